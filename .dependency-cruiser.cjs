@@ -329,6 +329,13 @@ module.exports = {
       to: { pathNot: '^src/base/domain/|^(node:)?crypto$' },
     },
     {
+      name: 'runtime-knows-no-subject',
+      comment: 'general tools and text know nothing about clusters, telemetry or healing',
+      severity: 'error',
+      from: { path: '^src/base/domain/(runtime|text)/' },
+      to: { path: '^src/base/domain/', pathNot: '^src/base/domain/(runtime|text)/' },
+    },
+    {
       name: 'theory-knows-no-package',
       severity: 'error',
       from: { path: '^src/theory/([^/]+)/' },
@@ -410,7 +417,7 @@ module.exports = {
         path: '^src/(control|cli|console)/',
         pathNot: '^src/control/healing/(diagnose/|report/status\\.ts$)',
       },
-      to: { path: '^src/(base/domain/disturbance\\.ts$|analysis/diagnosis/)' },
+      to: { path: '^src/(base/domain/diagnosis/disturbance\\.ts$|analysis/diagnosis/)' },
     },
     ...DIAGNOSE.map((folder, index) => ({
       name: `order:diagnose/${folder}`,

@@ -5,19 +5,24 @@
  * the analysis worker.
  */
 
+import type { ObjectDelta, ServiceDelta } from '../base/domain/cluster/entity.ts';
+import type { OpenFault } from '../base/domain/diagnosis/open-fault.ts';
+import type { Evidence } from '../base/domain/evidence/evidence.ts';
 import type {
   AnalysisAnswer,
   AnalysisQuery,
   Answers,
   Binding,
   QueryKind,
-} from '../base/domain/analysis.ts';
-import type { Clock, UnixMs } from '../base/domain/clock.ts';
-import type { ObjectDelta, ServiceDelta } from '../base/domain/entity.ts';
-import type { Evidence } from '../base/domain/evidence.ts';
-import type { IdentityClaim } from '../base/domain/identity-claim.ts';
-import type { OpenFault } from '../base/domain/open-fault.ts';
-import type { Batch, ResourceReading, Sink, SinkAnswer } from '../base/domain/telemetry.ts';
+} from '../base/domain/messages/analysis.ts';
+import type { Clock, UnixMs } from '../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../base/domain/telemetry/identity-claim.ts';
+import type {
+  Batch,
+  ResourceReading,
+  Sink,
+  SinkAnswer,
+} from '../base/domain/telemetry/telemetry.ts';
 import { ClusterFilter } from './clusters/cluster-filter.ts';
 import { checkpointQueries } from './core/checkpoint.ts';
 import type { Detector } from './core/detector.ts';

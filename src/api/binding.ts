@@ -4,8 +4,8 @@
  * the workload, or of another one there.
  */
 import { z } from 'zod';
-import type { Fact } from '../base/domain/fact.ts';
-import type { Measured } from '../base/domain/measured.ts';
+import type { Fact } from '../base/domain/actions/fact.ts';
+import type { Measured } from '../base/domain/telemetry/measured.ts';
 import { labelSelectorSchema } from './label-selector.ts';
 import { mapOf, ruled } from './rule.ts';
 import { durationFrom, objectNameSchema } from './scalars.ts';

@@ -5,9 +5,9 @@
  * Where a namespace has a policy of its own for a workload, that one alone counts.
  */
 import { z } from 'zod';
-import { selectorMatches } from '../base/domain/label-selector.ts';
-import { isSystemNamespace, protectingMark } from '../base/domain/marks.ts';
-import { MAX_SHARDS } from '../base/domain/shards.ts';
+import { selectorMatches } from '../base/domain/cluster/label-selector.ts';
+import { isSystemNamespace, protectingMark } from '../base/domain/cluster/marks.ts';
+import { MAX_SHARDS } from '../base/domain/cluster/shards.ts';
 import {
   type HealingPolicy,
   healingPolicyStatusSchema,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { timeText, type UnixMs } from '../base/domain/clock.ts';
+
 import type { ConditionReason } from '../base/domain/reasons/status.ts';
+import { timeText, type UnixMs } from '../base/domain/runtime/clock.ts';
 import type { Condition, ObjectMeta } from './scalars.ts';
 
 /** A condition before it is stored. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Evidence } from '../base/domain/evidence.ts';
+import type { ManualRemedy } from '../base/domain/actions/verdict.ts';
+import type { Evidence } from '../base/domain/evidence/evidence.ts';
 import type { IncidentReason } from '../base/domain/reasons/status.ts';
-import type { ManualRemedy } from '../base/domain/verdict.ts';
 import type { HealingAction } from './healing-action.ts';
 import type { Incident } from './incident.ts';
 

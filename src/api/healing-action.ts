@@ -5,10 +5,10 @@
  */
 
 import { z } from 'zod';
-import { MAX_TOGETHER } from '../base/domain/deadlock.ts';
-import { RESTART_EXCEPTIONS } from '../base/domain/healing.ts';
+import { RESTART_EXCEPTIONS } from '../base/domain/actions/healing.ts';
+import { BLOCK_REASONS } from '../base/domain/actions/verdict.ts';
+import { MAX_TOGETHER } from '../base/domain/evidence/deadlock.ts';
 import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
-import { BLOCK_REASONS } from '../base/domain/verdict.ts';
 import { approvalCaseSchema } from './approval-case.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { imagesSchema, newImageSchema } from './new-image.ts';

@@ -5,8 +5,8 @@
  */
 
 import { z } from 'zod';
-import { COVERAGE_STATES } from '../base/domain/coverage.ts';
-import { durationMs } from '../base/domain/duration.ts';
+import { COVERAGE_STATES } from '../base/domain/telemetry/coverage.ts';
+import { durationMs } from '../base/domain/text/duration.ts';
 import { addReplicas, addReplicasValidations } from './add-replicas.ts';
 import { storedWaiveSchema, waiveSchema } from './approval-case.ts';
 import { autoscale } from './autoscale.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import { CHANGE_KINDS } from '../base/domain/change.ts';
+import { CHANGE_KINDS } from '../base/domain/diagnosis/change.ts';
 import { deploySchema } from './deploy.ts';
 import { atomicList } from './rule.ts';
 import { timeSchema } from './scalars.ts';

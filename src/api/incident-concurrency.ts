@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import { CERTAINTIES, CONCURRENCY_KINDS } from '../base/domain/concurrency.ts';
+import { CERTAINTIES, CONCURRENCY_KINDS } from '../base/domain/evidence/concurrency.ts';
 import { atomicList } from './rule.ts';
 
 /** How much an Incident holds of concurrency findings, and of each one. */

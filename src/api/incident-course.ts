@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the track record needs to know of an Incident: when it did harm, and what a user did about it. */
 import { z } from 'zod';
-import { IMPACT_LEVELS } from '../base/domain/impact-level.ts';
+import { IMPACT_LEVELS } from '../base/domain/diagnosis/impact-level.ts';
 import { atomicList } from './rule.ts';
 import { timeSchema } from './scalars.ts';
 

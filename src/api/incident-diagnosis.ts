@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import { OBSERVATION_TYPES } from '../base/domain/observation.ts';
-import { CAUSE_VERDICTS } from '../base/domain/release.ts';
+import { CAUSE_VERDICTS } from '../base/domain/diagnosis/release.ts';
+import { OBSERVATION_TYPES } from '../base/domain/evidence/observation.ts';
 import { atomicList } from './rule.ts';
 import { timeSchema, uidSchema } from './scalars.ts';
 

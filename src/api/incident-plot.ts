@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The plot that an Incident keeps, so that it outlasts the pod and the operator's memory. */
 import { z } from 'zod';
-import { timeText } from '../base/domain/clock.ts';
-import { LINE_QUANTITIES, type Series } from '../base/domain/series.ts';
+import { LINE_QUANTITIES, type Series } from '../base/domain/messages/series.ts';
+import { timeText } from '../base/domain/runtime/clock.ts';
 import { atomicList } from './rule.ts';
 import { nameSchema, objectNameSchema, timeSchema, uidSchema } from './scalars.ts';
 

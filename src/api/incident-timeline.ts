@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The values that led to the violation of a temporal rule, as an Incident keeps them. */
 import { z } from 'zod';
-import { timeText, type UnixMs } from '../base/domain/clock.ts';
+import { timeText, type UnixMs } from '../base/domain/runtime/clock.ts';
 import { atomicList } from './rule.ts';
 import { timeSchema } from './scalars.ts';
 

@@ -5,8 +5,8 @@
  */
 
 import { z } from 'zod';
-import { MAX_FAULT_KEY } from '../base/domain/open-fault.ts';
-import { UNAVAILABLE } from '../base/domain/outage.ts';
+import { MAX_FAULT_KEY } from '../base/domain/diagnosis/open-fault.ts';
+import { UNAVAILABLE } from '../base/domain/evidence/outage.ts';
 import type { IncidentReason } from '../base/domain/reasons/status.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { incidentChangesFields } from './incident-changes.ts';

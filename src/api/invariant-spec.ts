@@ -4,7 +4,7 @@
  * worse. A field stands here only when something reads it and a test fails when it is ignored.
  */
 import { z } from 'zod';
-import type { WorkloadFacts } from '../base/domain/healing.ts';
+import type { WorkloadFacts } from '../base/domain/actions/healing.ts';
 import { type Choosable, type Chosen, choiceFields, chosenField, exactlyOne } from './choice.ts';
 import { atomicList, listBy, ruled, setOf } from './rule.ts';
 import {

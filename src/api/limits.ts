@@ -3,8 +3,9 @@
  * What a policy says of a limit holds for every action. What it leaves out goes by the cost of the action: one
  * that takes a ready replica away is rare, one that takes none is bounded by its own workload.
  */
-import { durationMs } from '../base/domain/duration.ts';
-import type { ActionSummary } from '../base/domain/healing.ts';
+
+import type { ActionSummary } from '../base/domain/actions/healing.ts';
+import { durationMs } from '../base/domain/text/duration.ts';
 import type { Budget, Safety } from './safety.ts';
 
 /** A limit, and which records it counts. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Maintenance windows of a policy, in the shape of the sync windows of Argo CD: `kind`, `schedule`, `duration`, `timeZone`. */
 import { z } from 'zod';
-import { zoneOffsetMs } from '../base/domain/time-zone.ts';
+import { zoneOffsetMs } from '../base/domain/runtime/time-zone.ts';
 import { ruled, setOf } from './rule.ts';
 import { durationFrom, nameSchema } from './scalars.ts';
 import { scheduleOf } from './schedule.ts';

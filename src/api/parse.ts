@@ -5,7 +5,7 @@
  * dropped first, and an unknown field is a mistake.
  */
 import { z } from 'zod';
-import { isRecord } from '../base/domain/json.ts';
+import { isRecord } from '../base/domain/runtime/json.ts';
 import { structuralSchema } from './crd-schema.ts';
 import { type HealingPolicy, healingPolicyStatusSchema } from './healing-policy.ts';
 import { API_VERSION, type ObjectMeta, objectNameSchema } from './scalars.ts';

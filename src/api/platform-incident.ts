@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What an Incident has if it is about an object of the platform or of another operator. */
 import { z } from 'zod';
-import { IMPACT_LEVELS } from '../base/domain/impact-level.ts';
-import { PLATFORM_TITLES } from '../base/domain/platform.ts';
+import { IMPACT_LEVELS } from '../base/domain/diagnosis/impact-level.ts';
+import { PLATFORM_TITLES } from '../base/domain/evidence/platform.ts';
 import { groupIncidentSpecSchema } from './quorum-incident.ts';
 import { atomicList } from './rule.ts';
 import { timeSchema, uidSchema } from './scalars.ts';

@@ -2,7 +2,7 @@
 /** `verify` and `history` of a policy. */
 
 import { z } from 'zod';
-import { durationMs } from '../base/domain/duration.ts';
+import { durationMs } from '../base/domain/text/duration.ts';
 import { ruled } from './rule.ts';
 import { celIsDuration, durationFrom, durationSchema } from './scalars.ts';
 

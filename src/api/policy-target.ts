@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { ALERT } from '../base/domain/alert.ts';
-import { LOG_TEXT } from '../base/domain/evidence.ts';
-import type { WorkloadFacts } from '../base/domain/healing.ts';
-import { STARTED_BY } from '../base/domain/marks.ts';
-import { OTHER_PODS } from '../base/domain/workload-kinds.ts';
+import type { WorkloadFacts } from '../base/domain/actions/healing.ts';
+import { STARTED_BY } from '../base/domain/cluster/marks.ts';
+import { OTHER_PODS } from '../base/domain/cluster/workload-kinds.ts';
+import { ALERT } from '../base/domain/evidence/alert.ts';
+import { LOG_TEXT } from '../base/domain/evidence/evidence.ts';
 import { addReplicas } from './add-replicas.ts';
 import { autoscale } from './autoscale.ts';
 import type { Chosen } from './choice.ts';

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../base/domain/clock.ts';
+
 import type { QuorumVerdict } from '../base/domain/reasons/controllers.ts';
+import type { UnixMs } from '../base/domain/runtime/clock.ts';
 import { awaitingApproval, type ConditionResult, conditionFor } from './conditions.ts';
 import type { QuorumGroup, QuorumGroupStatus } from './quorum-group.ts';
 import type { Condition } from './scalars.ts';

@@ -6,10 +6,10 @@
  */
 
 import { z } from 'zod';
+import type { Charge } from '../base/domain/actions/scaling.ts';
 import { namesOf } from '../base/domain/reasons/actions.ts';
 import type { ControllerReason } from '../base/domain/reasons/controllers.ts';
 import { QUORUM_VERDICTS } from '../base/domain/reasons/controllers.ts';
-import type { Charge } from '../base/domain/scaling.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { MODES } from './healing-policy.ts';
 import { repairSchema } from './repair.ts';

@@ -4,9 +4,9 @@
  * expire after an hour, and because a CI job can be allowed to read it and nothing else.
  */
 import { z } from 'zod';
-import { hashName } from '../base/domain/hash-name.ts';
+import { VERDICT_ORDER } from '../base/domain/diagnosis/release.ts';
 import type { ReleaseReason } from '../base/domain/reasons/releases.ts';
-import { VERDICT_ORDER } from '../base/domain/release.ts';
+import { hashName } from '../base/domain/runtime/hash-name.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { atomicList, immutable } from './rule.ts';
 import { GROUP, type ObjectMeta, reasonSchema, timeSchema, VERSION } from './scalars.ts';

@@ -2,10 +2,10 @@
 /** A rule is a step that names its triggers. Its author's word takes the place of the diagnosis, and of nothing else. */
 
 import { z } from 'zod';
-import { UNEVALUATED } from '../base/domain/alert.ts';
-import type { ErrorClass, FaultKind } from '../base/domain/fault.ts';
-import type { OutageReason } from '../base/domain/outage.ts';
-import { MAX_RUNBOOK_URL } from '../base/domain/polled.ts';
+import type { ErrorClass, FaultKind } from '../base/domain/diagnosis/fault.ts';
+import { UNEVALUATED } from '../base/domain/evidence/alert.ts';
+import type { OutageReason } from '../base/domain/evidence/outage.ts';
+import { MAX_RUNBOOK_URL } from '../base/domain/telemetry/polled.ts';
 import { atomicList, type Rule, setOf } from './rule.ts';
 import { nameSchema, objectNameSchema } from './scalars.ts';
 

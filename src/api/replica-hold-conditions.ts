@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../base/domain/clock.ts';
+import type { UnixMs } from '../base/domain/runtime/clock.ts';
 import { awaitingApproval, type ConditionResult, conditionFor } from './conditions.ts';
 import type { ReplicaHold, ReplicaHoldStatus } from './replica-hold.ts';
 import type { Condition } from './scalars.ts';

@@ -7,8 +7,8 @@
  */
 
 import { z } from 'zod';
+import type { Charge } from '../base/domain/actions/scaling.ts';
 import type { ControllerReason } from '../base/domain/reasons/controllers.ts';
-import type { Charge } from '../base/domain/scaling.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { MODES } from './healing-policy.ts';
 import { policyRefSchema, policyUidOf } from './policy-ref.ts';

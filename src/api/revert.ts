@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import { deployName } from '../base/domain/deploy.ts';
-import { MAX_REVERTED } from '../base/domain/revert.ts';
+import { MAX_REVERTED } from '../base/domain/actions/revert.ts';
+import { deployName } from '../base/domain/diagnosis/deploy.ts';
 import { deployerFields } from './deploy.ts';
 import { atomicList } from './rule.ts';
 import { objectNameSchema, timeSchema } from './scalars.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The guardrails of a policy. Each field is read by one guard in `plan/guards`. */
 import { z } from 'zod';
-import { durationMs } from '../base/domain/duration.ts';
+import { durationMs } from '../base/domain/text/duration.ts';
 import { listBy, ruled } from './rule.ts';
 import {
   celIsDuration,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import { DURATION_PATTERN, durationMs } from '../base/domain/duration.ts';
 import type { ConditionReason } from '../base/domain/reasons/status.ts';
+import { DURATION_PATTERN, durationMs } from '../base/domain/text/duration.ts';
 import { listBy, ruled } from './rule.ts';
 
 /** API group of every kind of ours. */

@@ -4,7 +4,7 @@
  * such as 30 February, goes through 400 years.
  */
 import { CronPattern } from 'croner';
-import { BoundedCache } from '../base/domain/bounded-cache.ts';
+import { BoundedCache } from '../base/domain/runtime/bounded-cache.ts';
 
 /** A schedule of five fields. Each list has a non-zero entry for each value that matches. */
 export type Schedule = Pick<

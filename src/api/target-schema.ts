@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import { OTHER_PODS, WATCHED_KINDS } from '../base/domain/workload-kinds.ts';
+import { OTHER_PODS, WATCHED_KINDS } from '../base/domain/cluster/workload-kinds.ts';
 import { FIELD_SYSTEMS, type QuorumTarget, quorumTargetSchema } from './quorum.ts';
 import { ruled, setOf } from './rule.ts';
 import { nameSchema, objectNameSchema } from './scalars.ts';

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** TrackRecord: the totals of one namespace, which outlive its Incidents and HealingActions. */
 import { z } from 'zod';
-import { type Counts, INCIDENT_COUNTERS, REMEDY_COUNTERS } from '../base/domain/track-record.ts';
+import {
+  type Counts,
+  INCIDENT_COUNTERS,
+  REMEDY_COUNTERS,
+} from '../base/domain/actions/track-record.ts';
 import { atomicList } from './rule.ts';
 import { GROUP, type ObjectMeta, timeSchema, VERSION } from './scalars.ts';
 

@@ -2,8 +2,8 @@
 /** The fields of a HealingAction that tries a remedy on one pod before it applies it to the others. */
 
 import { z } from 'zod';
+import { TRIAL_MEASURES, TRIAL_VERDICTS } from '../base/domain/actions/trial.ts';
 import { GUARD_REASONS, namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
-import { TRIAL_MEASURES, TRIAL_VERDICTS } from '../base/domain/trial.ts';
 import { atomicList } from './rule.ts';
 import { count, objectNameSchema, timeSchema, uidSchema } from './scalars.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The trigger `unavailable`, and what it adds to an Incident. */
 import { z } from 'zod';
-import { OUTAGE_TITLES, UNAVAILABLE } from '../base/domain/outage.ts';
+import { OUTAGE_TITLES, UNAVAILABLE } from '../base/domain/evidence/outage.ts';
 import { atomicList } from './rule.ts';
 import { durationFrom, timeSchema } from './scalars.ts';
 

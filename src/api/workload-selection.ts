@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How our kinds name workloads: all with the same words, rules and meaning. */
 import { z } from 'zod';
-import type { WorkloadFacts } from '../base/domain/healing.ts';
-import { type Selector, selectorMatches } from '../base/domain/label-selector.ts';
+import type { WorkloadFacts } from '../base/domain/actions/healing.ts';
+import { type Selector, selectorMatches } from '../base/domain/cluster/label-selector.ts';
 import { labelSelectorSchema } from './label-selector.ts';
 import type { Rule } from './rule.ts';
 import { objectNameSchema } from './scalars.ts';

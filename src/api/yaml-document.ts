@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { type Document, LineCounter, parseDocument, visit } from 'yaml';
-import { type YamlFault, yamlFaultText } from '../base/domain/yaml-fault.ts';
+import { type YamlFault, yamlFaultText } from '../base/domain/text/yaml-fault.ts';
 import { firstPasteFault } from './pasted-text.ts';
 
 /** Finds what keeps a document from being read: also an alias without its anchor or inside it, which the parser lets pass. */

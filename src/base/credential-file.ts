@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { readFile } from 'node:fs/promises';
-import { decodeText } from './domain/decode-text.ts';
+import { decodeText } from './domain/text/decode-text.ts';
 
 /**
  * Reads a password, token, key or certificate without what editors and shells add: a byte order mark, UTF-16, CRLF and

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The cluster as a subcommand sees it: through the API server, with the rights of whoever calls. */
-import { durationMs } from '../base/domain/duration.ts';
+import { durationMs } from '../base/domain/text/duration.ts';
 import { HomeostatError } from '../base/errors.ts';
 import { systemClock } from '../base/instrumentation/system-clock.ts';
 import { VERSION } from '../base/version.ts';

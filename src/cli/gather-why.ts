@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads everything that may say who did something to a workload, with the rights of whoever asks. */
 
-import { selectorText } from '../base/domain/label-selector.ts';
-import type { ToldEvent } from '../base/domain/told-event.ts';
-import { isHealable, workloadKind } from '../base/domain/workload-kinds.ts';
-import { JOBS } from '../base/domain/workloads/batch.ts';
+import { selectorText } from '../base/domain/cluster/label-selector.ts';
+import type { ToldEvent } from '../base/domain/cluster/told-event.ts';
+import { isHealable, workloadKind } from '../base/domain/cluster/workload-kinds.ts';
+import { JOBS } from '../base/domain/cluster/workloads/batch.ts';
 import type { WhyFacts } from '../console/timeline/activity.ts';
 import { holders } from '../console/views/policy-state.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../kubernetes/client/resource.ts';

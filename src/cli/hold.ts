@@ -4,7 +4,7 @@
  * everybody else find it; so it also works while the operator is away.
  */
 
-import { FREEZE } from '../base/domain/marks.ts';
+import { FREEZE } from '../base/domain/cluster/marks.ts';
 import { holders } from '../console/views/policy-state.ts';
 import {
   BUILT_IN,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Joins the answers of several shards to one query. Pure. */
-import type { GraphEdge, GraphNode, PairingRow } from '../base/domain/service-graph.ts';
+import type { GraphEdge, GraphNode, PairingRow } from '../base/domain/telemetry/service-graph.ts';
 import { at, listAt } from '../kubernetes/objects/raw-json.ts';
 
 /** Lists are joined and the counts of omitted rows added up; other fields are those of the first page. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds a CronJob, a Job, or another owner of pods. Of the last, only what its pods say is read. */
-import { isOnlyWatched } from '../base/domain/workload-kinds.ts';
-import { CRON_JOBS, isBatch, JOBS } from '../base/domain/workloads/batch.ts';
+import { isOnlyWatched } from '../base/domain/cluster/workload-kinds.ts';
+import { CRON_JOBS, isBatch, JOBS } from '../base/domain/cluster/workloads/batch.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../kubernetes/client/resource.ts';
 import { controllerOf } from '../kubernetes/objects/pod-facts.ts';
 import type { Cluster } from './cluster.ts';

@@ -5,7 +5,7 @@
  * goes to its owner, and any other to all shards.
  */
 
-import { shellQuoted } from '../base/domain/shell-quote.ts';
+import { shellQuoted } from '../base/domain/text/shell-quote.ts';
 import { ApiError } from '../kubernetes/client/api-error.ts';
 import { BUILT_IN, type KubeObject, objectPath } from '../kubernetes/client/resource.ts';
 import { textAt } from '../kubernetes/objects/raw-json.ts';

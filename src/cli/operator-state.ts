@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Who leads, and how many replicas there are, from the operator's own objects: it need not answer for that. */
-import { shardObjectName } from '../base/domain/shards.ts';
+import { shardObjectName } from '../base/domain/cluster/shards.ts';
 import { systemClock } from '../base/instrumentation/system-clock.ts';
 import { EPOCH_ANNOTATION, readLease } from '../kubernetes/client/lease/lease-record.ts';
 import { BUILT_IN, type KubeObject } from '../kubernetes/client/resource.ts';

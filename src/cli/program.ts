@@ -2,8 +2,8 @@
 /** The command line: flags, help, form of the output and exit codes, the same for every subcommand. */
 import { Command, CommanderError, Help, Option } from 'commander';
 import { stringify } from 'yaml';
-import { redact } from '../base/domain/redact.ts';
-import { shellQuoted } from '../base/domain/shell-quote.ts';
+import { redact } from '../base/domain/text/redact.ts';
+import { shellQuoted } from '../base/domain/text/shell-quote.ts';
 import { HomeostatError } from '../base/errors.ts';
 import { ApiError } from '../kubernetes/client/api-error.ts';
 import { BUILT_IN } from '../kubernetes/client/resource.ts';

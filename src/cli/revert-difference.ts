@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the difference of a revert from the operator's Secret. The open query routes do not know who asks, so they lack it. */
-import type { ObjectDifference } from '../base/domain/revert.ts';
+import type { ObjectDifference } from '../base/domain/actions/revert.ts';
 import { textsAt } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, isAllowed } from './cluster.ts';
 import { installationOf } from './doctor/installation.ts';

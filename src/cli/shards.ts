@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The shards of an installation, as its pods and its claims show them. */
-import { type Claim, claimsName, installationName, parseClaims } from '../base/domain/shards.ts';
+import {
+  type Claim,
+  claimsName,
+  installationName,
+  parseClaims,
+} from '../base/domain/cluster/shards.ts';
 import { BUILT_IN } from '../kubernetes/client/resource.ts';
 import { textsAt } from '../kubernetes/objects/raw-json.ts';
 import type { Cluster } from './cluster.ts';

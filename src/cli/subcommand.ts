@@ -13,7 +13,7 @@
  *     run: async () => ({ data: { version: VERSION }, print: (page) => page.line(VERSION) }),
  *   };
  */
-import type { UnixMs } from '../base/domain/clock.ts';
+import type { UnixMs } from '../base/domain/runtime/clock.ts';
 import type { Cluster } from './cluster.ts';
 import type { ExitCode } from './exit.ts';
 import type { Page } from './page.ts';

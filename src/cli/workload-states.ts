@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The state of each selected workload, for `status`. */
 
-import type { UnixMs } from '../base/domain/clock.ts';
-import type { WatchedCoverage } from '../base/domain/coverage.ts';
-import { humanDuration } from '../base/domain/duration.ts';
-import { EXHAUSTION } from '../base/domain/exhaustion.ts';
+import { EXHAUSTION } from '../base/domain/evidence/exhaustion.ts';
+import type { UnixMs } from '../base/domain/runtime/clock.ts';
+import type { WatchedCoverage } from '../base/domain/telemetry/coverage.ts';
+import { humanDuration } from '../base/domain/text/duration.ts';
 import type { WorkloadId } from '../console/model/parts.ts';
 import type { StateName, WorkloadState } from '../console/model/workload-state.ts';
 import { isUnresolved, PARSERS } from '../console/views/objects.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the workload that a person means. */
 
-import { isOptionalKind, WORKLOAD_KINDS } from '../base/domain/workload-kinds.ts';
+import { isOptionalKind, WORKLOAD_KINDS } from '../base/domain/cluster/workload-kinds.ts';
 import { ApiError } from '../kubernetes/client/api-error.ts';
 import { BUILT_IN } from '../kubernetes/client/resource.ts';
 import { controllerOf } from '../kubernetes/objects/pod-facts.ts';

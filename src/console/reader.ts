@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Where the console's data comes from: a cluster now, or a recording at one time. No read throws; it says what is missing. */
 
-import type { UnixMs } from '../base/domain/clock.ts';
-import type { WatchedCoverage } from '../base/domain/coverage.ts';
-import type { ManualFix, ObjectDifference } from '../base/domain/revert.ts';
-import type { Series, SeriesQuery } from '../base/domain/series.ts';
-import type { ServiceGraph, ServiceWorkload } from '../base/domain/service-graph.ts';
+import type { ManualFix, ObjectDifference } from '../base/domain/actions/revert.ts';
+import type { Series, SeriesQuery } from '../base/domain/messages/series.ts';
+import type { UnixMs } from '../base/domain/runtime/clock.ts';
+import type { WatchedCoverage } from '../base/domain/telemetry/coverage.ts';
+import type { ServiceGraph, ServiceWorkload } from '../base/domain/telemetry/service-graph.ts';
 import type { GuardedAction } from '../control/safety/guard-table.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import type { Missing, ObjectId, Part, Permission, Rows, WorkloadId } from './model/parts.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { counted } from '../base/domain/format.ts';
+import { counted } from '../base/domain/text/format.ts';
 import type { Reading } from '../control/incidents/text/time.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import { isApprovedButDelayed } from '../kubernetes/objects/approval-request.ts';

@@ -5,7 +5,12 @@ import { z } from 'zod';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { Incident } from '../api/incident.ts';
 import { decodePlot } from '../api/incident-plot.ts';
-import { fillFrom, MAX_POINTS, REQUEST_STEP_MS, type Series } from '../base/domain/series.ts';
+import {
+  fillFrom,
+  MAX_POINTS,
+  REQUEST_STEP_MS,
+  type Series,
+} from '../base/domain/messages/series.ts';
 import { isFailure, isOpenedByTrigger } from '../control/incidents/text/facts.ts';
 import { BUILT_IN, type KubeObject } from '../kubernetes/client/resource.ts';
 import { linesAbout, PLOT_TAIL_MS, plotQuery } from '../kubernetes/objects/plot-query.ts';

@@ -5,15 +5,15 @@ import { GROUPS } from '../api/quorum-group.ts';
 import { VERDICTS } from '../api/release-verdict.ts';
 import { HOLDS } from '../api/replica-hold.ts';
 import { TRACK_RECORDS } from '../api/track-record.ts';
-import type { Clock } from '../base/domain/clock.ts';
-import type { ClusterPort, Leadership } from '../base/domain/cluster.ts';
+import type { ClusterPort, Leadership } from '../base/domain/cluster/cluster.ts';
 import {
   claimsName,
   installationName,
   MAX_SHARD_NAMESPACES,
   type ShardIdentity,
-} from '../base/domain/shards.ts';
-import { OPTIONAL_KINDS } from '../base/domain/workload-kinds.ts';
+} from '../base/domain/cluster/shards.ts';
+import { OPTIONAL_KINDS } from '../base/domain/cluster/workload-kinds.ts';
+import type { Clock } from '../base/domain/runtime/clock.ts';
 import type { Log } from '../base/instrumentation/log.ts';
 import type { Metrics } from '../base/instrumentation/metrics.ts';
 import type { DecisionTracer } from '../base/instrumentation/trace.ts';

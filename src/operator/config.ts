@@ -7,9 +7,9 @@
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { MODES } from '../api/healing-policy.ts';
-import { isProviderNamespace } from '../base/domain/marks.ts';
-import { redact, secretsOfUrl } from '../base/domain/redact.ts';
-import { shardObjectName } from '../base/domain/shards.ts';
+import { isProviderNamespace } from '../base/domain/cluster/marks.ts';
+import { shardObjectName } from '../base/domain/cluster/shards.ts';
+import { redact, secretsOfUrl } from '../base/domain/text/redact.ts';
 import { HomeostatError } from '../base/errors.ts';
 import { LOG_LEVELS } from '../base/instrumentation/log.ts';
 import { declaredMetrics } from '../ingestion/declared/setting.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The connection to another cluster in which Argo CD runs. Healing must not depend on it, so it is made on first use, and fails fast. */
-import type { Clock } from '../base/domain/clock.ts';
-import type { ApiReply, ClusterPort } from '../base/domain/cluster.ts';
+
+import type { ApiReply, ClusterPort } from '../base/domain/cluster/cluster.ts';
+import type { Clock } from '../base/domain/runtime/clock.ts';
 import type { Log } from '../base/instrumentation/log.ts';
 import { VERSION } from '../base/version.ts';
 import { createClusterPort } from '../kubernetes/client/cluster-port.ts';

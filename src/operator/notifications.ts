@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The notifier of this process, and the route that tests its receivers. */
-import type { Clock } from '../base/domain/clock.ts';
+import type { Clock } from '../base/domain/runtime/clock.ts';
 import type { Log } from '../base/instrumentation/log.ts';
 import { createNotifier, type Notifier } from '../control/notifications/mail-room.ts';
 import { SampleSender } from '../control/notifications/samples.ts';

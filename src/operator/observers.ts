@@ -3,10 +3,10 @@
 
 import type { HealingAction } from '../api/healing-action.ts';
 import { MEMBER_STATES } from '../api/quorum-group.ts';
-import type { EventSink } from '../base/domain/cluster.ts';
-import type { Evidence } from '../base/domain/evidence.ts';
-import { type PollingStatus, problemOf } from '../base/domain/polled.ts';
+import type { EventSink } from '../base/domain/cluster/cluster.ts';
+import type { Evidence } from '../base/domain/evidence/evidence.ts';
 import type { EventReason } from '../base/domain/reasons/events.ts';
+import { type PollingStatus, problemOf } from '../base/domain/telemetry/polled.ts';
 import type { Log } from '../base/instrumentation/log.ts';
 import type { Metrics } from '../base/instrumentation/metrics.ts';
 import type { DecisionSpan, DecisionTracer } from '../base/instrumentation/trace.ts';

@@ -4,8 +4,8 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { ResourceMetricsStore } from '../analysis/windows/resource-metrics.ts';
-import type { LogRequest } from '../base/domain/clue.ts';
-import type { LogPlace } from '../base/domain/log-text.ts';
+import type { LogRequest } from '../base/domain/diagnosis/clue.ts';
+import type { LogPlace } from '../base/domain/telemetry/log-text.ts';
 import type { Log } from '../base/instrumentation/log.ts';
 import { createMetrics, type Metrics } from '../base/instrumentation/metrics.ts';
 import { systemClock } from '../base/instrumentation/system-clock.ts';

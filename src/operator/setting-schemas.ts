@@ -2,8 +2,8 @@
 /** Parses the text of a flag or an environment variable. */
 import { isAbsolute } from 'node:path';
 import { z } from 'zod';
-import { durationMs } from '../base/domain/duration.ts';
-import { MAX_SHARDS } from '../base/domain/shards.ts';
+import { MAX_SHARDS } from '../base/domain/cluster/shards.ts';
+import { durationMs } from '../base/domain/text/duration.ts';
 import { isOriginPattern } from '../ingestion/otlp/trust/origin-pattern.ts';
 
 export const duration = z.string().transform((text, context) => {

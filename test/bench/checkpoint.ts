@@ -8,7 +8,7 @@
 import { type AnalysisEngine, createEngine } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
 import { saveBuckets } from '../../src/analysis/windows/restored-buckets.ts';
-import type { Analysis } from '../../src/base/domain/analysis.ts';
+import type { Analysis } from '../../src/base/domain/messages/analysis.ts';
 import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import { encode } from '../../src/operator/checkpoint/format.ts';
 import { restore, save } from '../../src/operator/checkpoint/transfer.ts';

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The live memory of the analysis when Traefik's metrics count the requests of every pod, on a virtual clock.
+import { globSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { type ContainerFacts, containerKey } from '../../src/base/domain/entity.ts';
-import type { MetricPoint } from '../../src/base/domain/metrics.ts';
+import { type ContainerFacts, containerKey } from '../../src/base/domain/cluster/entity.ts';
+import type { MetricPoint } from '../../src/base/domain/telemetry/metrics.ts';
 import { benchFlags } from './bench-flags.ts';
 
 const flags = benchFlags({
@@ -15,8 +16,10 @@ const load = (path: string) => import(resolve(flags.checkout, 'src', path));
 const { createEngine }: typeof import('../../src/analysis/engine.ts') =
   await load('analysis/engine.ts');
 const { DETECTORS } = await load('analysis/registry.ts');
+// Earlier releases have this file in another folder.
+const [metrics] = globSync('base/domain/**/metrics.ts', { cwd: resolve(flags.checkout, 'src') });
 // A release without it does not ask Prometheus for these series.
-const { PROXY_METRIC } = await load('base/domain/metrics.ts');
+const { PROXY_METRIC } = await load(metrics!);
 setFlagsFromString('--expose-gc');
 const collect: () => void = runInNewContext('gc');
 

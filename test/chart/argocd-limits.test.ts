@@ -3,7 +3,7 @@
 // run: its kinds are stand-ins without a schema, and the test writes what a parent would.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import type { ClusterPort } from '../../src/base/domain/cluster.ts';
+import type { ClusterPort } from '../../src/base/domain/cluster/cluster.ts';
 import { systemClock as clock } from '../../src/base/instrumentation/system-clock.ts';
 import { withArgoHub } from '../../src/control/gitops/argo-hub.ts';
 import { APPLICATION_SETS, restoredByParent } from '../../src/control/gitops/parent.ts';

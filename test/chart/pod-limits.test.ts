@@ -4,10 +4,10 @@
 // The API server checks who changes an owner, as OpenShift's does.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ApiReply, ClusterPort } from '../../src/base/domain/cluster.ts';
-import { RELEASED, SERVING, WITHDRAWN } from '../../src/base/domain/marks.ts';
-import { refusalText } from '../../src/base/domain/refusal-cause.ts';
-import { FORCE } from '../../src/base/domain/repair-site.ts';
+import type { ApiReply, ClusterPort } from '../../src/base/domain/cluster/cluster.ts';
+import { RELEASED, SERVING, WITHDRAWN } from '../../src/base/domain/cluster/marks.ts';
+import { refusalText } from '../../src/base/domain/cluster/refusal-cause.ts';
+import { FORCE } from '../../src/base/domain/cluster/repair-site.ts';
 import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
 import { recoverPod } from '../../src/control/healing/execute/recover.ts';

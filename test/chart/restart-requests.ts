@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Takes a pod out of its ReplicaSet as the action `restart` does, with the operator's own client.
-import type { ApiReply, ClusterPort } from '../../src/base/domain/cluster.ts';
+import type { ApiReply, ClusterPort } from '../../src/base/domain/cluster/cluster.ts';
 import { restart } from '../../src/control/healing/actions/restart/action.ts';
 import { createClusterPort } from '../../src/kubernetes/client/cluster-port.ts';
 import { kubeconfigEndpoint } from '../../src/kubernetes/client/transport/kubeconfig.ts';

@@ -2,7 +2,7 @@
 // The chart with shards, without a cluster. test/cluster/shards runs what it renders.
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { claimsName, installationName, SHARD_LABEL } from '../../src/base/domain/shards.ts';
+import { claimsName, installationName, SHARD_LABEL } from '../../src/base/domain/cluster/shards.ts';
 import { at, listAt, textAt, textsAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { readConfig } from '../../src/operator/config.ts';
 import { template } from './helm.ts';

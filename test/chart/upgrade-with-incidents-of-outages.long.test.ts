@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { traitsOf } from '../../src/base/domain/action-traits.ts';
+import { traitsOf } from '../../src/base/domain/actions/action-traits.ts';
 import { actionIdOf, isAwaitingApproval } from '../../src/kubernetes/objects/healing-action.ts';
 import { packOciArchive } from '../../tools/image/oci-archive.ts';
 import { operatorImage, operatorTree } from '../../tools/image/operator-image.ts';

@@ -2,8 +2,8 @@
 // Which waivers count after Helm has installed or upgraded the chart on a real API server. No pod runs.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { policyIn } from '../../src/api/cluster-healing-policy.ts';
-import type { ClusterPort } from '../../src/base/domain/cluster.ts';
-import { known } from '../../src/base/domain/fact.ts';
+import { known } from '../../src/base/domain/actions/fact.ts';
+import type { ClusterPort } from '../../src/base/domain/cluster/cluster.ts';
 import { RECOMMENDED_WAIVERS } from '../../src/base/domain/reasons/approval.ts';
 import { whyWaiversUnchecked } from '../../src/control/change/approval/waiver-author.ts';
 import {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Histogram } from '../../src/analysis/histograms/histogram.ts';
 import { serviceEntity } from '../../src/analysis/metrics/entity.ts';
-import type { MetricPoint } from '../../src/base/domain/metrics.ts';
+import type { MetricPoint } from '../../src/base/domain/telemetry/metrics.ts';
 import { Columns } from '../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../src/ingestion/otlp/decode/decode.ts';
 import { Normaliser } from '../../src/ingestion/otlp/semantics/normalise.ts';

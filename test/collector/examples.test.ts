@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { engineSink } from '../../src/analysis/engine.ts';
-import type { SignalKind } from '../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../src/base/domain/telemetry/telemetry.ts';
 import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../src/ingestion/otlp/semantics/normalise.ts';
 import { decode, type Message, REQUEST_TYPES } from '../fixtures/otlp/oracle.ts';

@@ -5,7 +5,7 @@
  * count, and the same telemetry must mean the same in every encoding.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { SignalKind } from '../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../src/base/domain/telemetry/telemetry.ts';
 import { conformance } from '../fixtures/otlp/conformance.ts';
 import { type Rig, startRig } from '../fixtures/otlp/receiver-rig.ts';
 import { type Collector, startCollector } from '../rig/collector/collector.ts';

@@ -2,7 +2,7 @@
 /** What every registered action must hold, whatever it does. */
 import { existsSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
 import type {

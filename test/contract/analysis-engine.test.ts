@@ -3,10 +3,10 @@
 import { describe, expect, it } from 'vitest';
 import { createEngine, engineSink } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
-import type { Binding } from '../../src/base/domain/analysis.ts';
-import type { ContainerFacts } from '../../src/base/domain/entity.ts';
-import type { Evidence } from '../../src/base/domain/evidence.ts';
-import type { Batch } from '../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../src/base/domain/cluster/entity.ts';
+import type { Evidence } from '../../src/base/domain/evidence/evidence.ts';
+import type { Binding } from '../../src/base/domain/messages/analysis.ts';
+import type { Batch } from '../../src/base/domain/telemetry/telemetry.ts';
 import { inProcessAnalysis } from '../../src/offline/simulate/in-process-analysis.ts';
 
 const MIB = 2 ** 20;

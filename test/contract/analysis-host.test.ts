@@ -3,9 +3,9 @@
 import { Worker } from 'node:worker_threads';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { DEFAULT_STORE_LIMITS } from '../../src/analysis/windows/window-store.ts';
-import type { Binding } from '../../src/base/domain/analysis.ts';
-import type { ContainerFacts, ObjectDelta } from '../../src/base/domain/entity.ts';
-import type { Evidence } from '../../src/base/domain/evidence.ts';
+import type { ContainerFacts, ObjectDelta } from '../../src/base/domain/cluster/entity.ts';
+import type { Evidence } from '../../src/base/domain/evidence/evidence.ts';
+import type { Binding } from '../../src/base/domain/messages/analysis.ts';
 import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import {
   AnalysisHost,

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { redact } from '../../src/base/domain/redact.ts';
+import { redact } from '../../src/base/domain/text/redact.ts';
 import { createLog } from '../../src/base/instrumentation/log.ts';
 import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import { Connection } from '../../src/control/gitops/hosts/connection.ts';

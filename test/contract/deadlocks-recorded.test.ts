@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { deadlock } from '../../src/analysis/concurrency/deadlock/detector.ts';
-import { hasCleared } from '../../src/base/domain/evidence.ts';
+import { hasCleared } from '../../src/base/domain/evidence/evidence.ts';
 import { replayRecording, type Truth } from '../rig/concurrency-replay.ts';
 
 it.each([

@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { CAUSE_CHECKS, RESTART_CHECKS } from '../../src/base/domain/cause.ts';
+import { CAUSE_CHECKS, RESTART_CHECKS } from '../../src/base/domain/diagnosis/cause.ts';
 import { SHORT } from '../golden/cases.ts';
 import { expectedOf } from '../golden/compare.ts';
 

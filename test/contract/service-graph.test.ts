@@ -2,7 +2,7 @@
 /** Spans through the real receiver and the real worker to the pages over HTTP. */
 import { Worker } from 'node:worker_threads';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { ServiceGraph } from '../../src/base/domain/service-graph.ts';
+import type { ServiceGraph } from '../../src/base/domain/telemetry/service-graph.ts';
 import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import { ClusterIndex } from '../../src/kubernetes/cache/cluster-index.ts';
 import { Bindings } from '../../src/operator/manager/bindings.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A shard knows neither the pods nor the telemetry of services in other shards. The real engine diagnoses their faults.
 import { describe, expect, it } from 'vitest';
-import { isSure } from '../../src/base/domain/disturbance.ts';
+import { isSure } from '../../src/base/domain/diagnosis/disturbance.ts';
 import { type Fault, type Service, Shop } from '../bench/rca/shop.ts';
 import { EXPORT_MS } from '../bench/rca/stage.ts';
 import { ofLength } from '../length.ts';

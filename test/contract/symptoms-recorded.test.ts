@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The detectors of workloads on what real programs sent from the real node. */
 import { expect, it, vi } from 'vitest';
-import { hasCleared, subjectKey } from '../../src/base/domain/evidence.ts';
+import { hasCleared, subjectKey } from '../../src/base/domain/evidence/evidence.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
 import { requestsOf } from '../../src/offline/backtest/recording.ts';
 import { Replay } from '../../src/offline/backtest/replay.ts';

@@ -8,8 +8,8 @@ import { Agent } from 'node:http';
 import type { ClientHttp2Session } from 'node:http2';
 import { Worker } from 'node:worker_threads';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { ObjectDelta } from '../../src/base/domain/entity.ts';
-import type { SignalKind } from '../../src/base/domain/telemetry.ts';
+import type { ObjectDelta } from '../../src/base/domain/cluster/entity.ts';
+import type { SignalKind } from '../../src/base/domain/telemetry/telemetry.ts';
 import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import { startReceiverThread } from '../../src/ingestion/otlp/server/receiver-handle.ts';
 import {

@@ -15,8 +15,8 @@ import { DEFAULT_METRIC_LIMITS, MetricStore } from '../../src/analysis/metrics/m
 import type { TraceSpan } from '../../src/analysis/signals/held-spans.ts';
 import { OpenTraces } from '../../src/analysis/signals/open-traces.ts';
 import { SignalStore } from '../../src/analysis/signals/signal-store.ts';
-import { FairMap } from '../../src/base/domain/bounded-cache.ts';
-import type { Batch } from '../../src/base/domain/telemetry.ts';
+import { FairMap } from '../../src/base/domain/runtime/bounded-cache.ts';
+import type { Batch } from '../../src/base/domain/telemetry/telemetry.ts';
 import { IngestQueue } from '../../src/ingestion/ingest-queue.ts';
 import { SymbolTable } from '../../src/ingestion/otlp/decode/symbol-table.ts';
 import { ByteTable } from '../../src/ingestion/otlp/semantics/byte-table.ts';

@@ -21,7 +21,7 @@ it('each adds a folder, a test and its registration, nothing else', () => {
     [
       'src/control/healing/actions/remove-first/action.ts',
       'test/unit/control/healing/actions/remove-first/action.test.ts',
-      'src/base/domain/action-traits.ts',
+      'src/base/domain/actions/action-traits.ts',
       'src/control/healing/actions/index.ts',
     ],
   ]);

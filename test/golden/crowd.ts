@@ -6,8 +6,8 @@
 
 import { createEngine, type EngineOptions } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
-import { type ContainerFacts, containerKey } from '../../src/base/domain/entity.ts';
-import type { MetricPoint } from '../../src/base/domain/metrics.ts';
+import { type ContainerFacts, containerKey } from '../../src/base/domain/cluster/entity.ts';
+import type { MetricPoint } from '../../src/base/domain/telemetry/metrics.ts';
 import { Random } from '../../src/theory/series/random.ts';
 import { NOW_MS, spanRows, type TestSpan, TestSymbols } from '../fixtures/traces/span-rows.ts';
 import { DETECTOR_IDS } from './detectors.ts';

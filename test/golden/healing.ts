@@ -5,7 +5,7 @@
  */
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
-import type { ApiReply, ApiRequest } from '../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../src/base/domain/cluster/cluster.ts';
 import { isWrite } from '../model/fault-port.ts';
 import type { Surroundings } from '../soak/operator.ts';
 import type { Outputs } from './outputs.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The queries that are put to every engine at fixed times, about all that it knows. */
-import type { AnalysisQuery, Binding, QueryKind } from '../../src/base/domain/analysis.ts';
-import type { ObjectDelta, WorkloadRef } from '../../src/base/domain/entity.ts';
+
+import type { ObjectDelta, WorkloadRef } from '../../src/base/domain/cluster/entity.ts';
+import type { AnalysisQuery, Binding, QueryKind } from '../../src/base/domain/messages/analysis.ts';
 
 export type Pod = Extract<ObjectDelta, { kind: 'upsert' }>;
 

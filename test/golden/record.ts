@@ -6,8 +6,8 @@
 
 import { type AnalysisEngine, createEngine } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
-import type { Binding, QueryKind } from '../../src/base/domain/analysis.ts';
-import { type Evidence, subjectKey } from '../../src/base/domain/evidence.ts';
+import { type Evidence, subjectKey } from '../../src/base/domain/evidence/evidence.ts';
+import type { Binding, QueryKind } from '../../src/base/domain/messages/analysis.ts';
 import { Outputs } from './outputs.ts';
 import { type Pod, QUERY_KINDS, queriesOf } from './queries.ts';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Analysis, Answers } from '../../src/base/domain/analysis.ts';
+import type { Analysis, Answers } from '../../src/base/domain/messages/analysis.ts';
 
 /** Answers queries by a table; a kind that is not in it is a question that the model cannot answer. By default there is no livelock and no flag. */
 export const answerBy =

@@ -4,13 +4,13 @@
  * and diagnosis find, so that they can be late, unsure or wrong.
  */
 
-import type { Analysis, Binding } from '../../src/base/domain/analysis.ts';
-import type { WorkloadCoverage } from '../../src/base/domain/coverage.ts';
-import { isConcurrencyDetector } from '../../src/base/domain/deadlock.ts';
-import type { Disturbance, Suspect } from '../../src/base/domain/disturbance.ts';
-import { type Evidence, UNANSWERED } from '../../src/base/domain/evidence.ts';
-import type { Livelock } from '../../src/base/domain/livelock.ts';
-import type { ServedRequests } from '../../src/base/domain/measured.ts';
+import type { Disturbance, Suspect } from '../../src/base/domain/diagnosis/disturbance.ts';
+import { isConcurrencyDetector } from '../../src/base/domain/evidence/deadlock.ts';
+import { type Evidence, UNANSWERED } from '../../src/base/domain/evidence/evidence.ts';
+import type { Livelock } from '../../src/base/domain/evidence/livelock.ts';
+import type { Analysis, Binding } from '../../src/base/domain/messages/analysis.ts';
+import type { WorkloadCoverage } from '../../src/base/domain/telemetry/coverage.ts';
+import type { ServedRequests } from '../../src/base/domain/telemetry/measured.ts';
 import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import type { GitHosts } from '../../src/control/gitops/git-host.ts';

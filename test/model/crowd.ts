@@ -6,9 +6,9 @@
  */
 
 import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
-import type { Analysis, Binding } from '../../src/base/domain/analysis.ts';
-import { containerKey } from '../../src/base/domain/entity.ts';
-import type { Evidence } from '../../src/base/domain/evidence.ts';
+import { containerKey } from '../../src/base/domain/cluster/entity.ts';
+import type { Evidence } from '../../src/base/domain/evidence/evidence.ts';
+import type { Analysis, Binding } from '../../src/base/domain/messages/analysis.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';

@@ -3,8 +3,8 @@
  * The world of causes with a deadlock in it. A blocker is named until it is evicted, and the deadlock lasts until its
  * process is gone, as with the real detector.
  */
-import type { Deadlock } from '../../src/base/domain/deadlock.ts';
-import type { Evidence } from '../../src/base/domain/evidence.ts';
+import type { Deadlock } from '../../src/base/domain/evidence/deadlock.ts';
+import type { Evidence } from '../../src/base/domain/evidence/evidence.ts';
 import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { CauseWorld, CHAIN } from './cause-world.ts';
 import { ACTIONS } from './shop.ts';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Disturbance, Suspect } from '../../src/base/domain/disturbance.ts';
-import type { ContainerRef } from '../../src/base/domain/entity.ts';
-import type { Evidence, TriggerRef } from '../../src/base/domain/evidence.ts';
-import type { Party, ReleaseEvidence } from '../../src/base/domain/fault.ts';
-import { stated } from '../../src/base/domain/observation.ts';
+
+import type { ContainerRef } from '../../src/base/domain/cluster/entity.ts';
+import type { Disturbance, Suspect } from '../../src/base/domain/diagnosis/disturbance.ts';
+import type { Party, ReleaseEvidence } from '../../src/base/domain/diagnosis/fault.ts';
+import type { Evidence, TriggerRef } from '../../src/base/domain/evidence/evidence.ts';
+import { stated } from '../../src/base/domain/evidence/observation.ts';
 import { causeIn } from '../../src/control/healing/diagnose/causes/ranking.ts';
 
 /** The trace that every made-up sign names. */

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A model of etcd behind a network that can be cut: it elects, starves and notices cuts late, as the real one does. */
-import type { Clock } from '../../src/base/domain/clock.ts';
+
 import type {
   Answer,
   ChangeOutcome,
   MemberAddress,
   MemberView,
   QuorumAdapter,
-} from '../../src/base/domain/quorum.ts';
+} from '../../src/base/domain/evidence/quorum.ts';
+import type { Clock } from '../../src/base/domain/runtime/clock.ts';
 
 /** The id of the member with this ordinal. */
 export const idOf = (member: number): string => `a${member}`;

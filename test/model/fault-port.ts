@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ApiReply, ApiRequest, ClusterPort } from '../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest, ClusterPort } from '../../src/base/domain/cluster/cluster.ts';
 
 /** What goes wrong with one request. */
 export type Fault =

@@ -3,8 +3,8 @@
  * Field ownership on an HPA, which the model of the API server leaves out: for its minimum and our two marks.
  * test/cluster/autoscale checks the same against a real API server.
  */
-import { FIELD_MANAGER } from '../../src/base/domain/cluster.ts';
-import { FLOOR, HELD } from '../../src/base/domain/marks.ts';
+import { FIELD_MANAGER } from '../../src/base/domain/cluster/cluster.ts';
+import { FLOOR, HELD } from '../../src/base/domain/cluster/marks.ts';
 import { at, listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import type { ModelApiServer, ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { mergePatch } from '../../src/offline/simulate/patches.ts';

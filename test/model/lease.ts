@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Leadership } from '../../src/base/domain/cluster.ts';
+import type { Leadership } from '../../src/base/domain/cluster/cluster.ts';
 import type { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 
 /** Times of the lease in ms: 15 s, and 7/15 of it. */

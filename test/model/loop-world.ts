@@ -5,9 +5,9 @@
  * containers really hold, sampled as an SDK would.
  */
 
-import type { ApiReply, ClusterPort, EventSink } from '../../src/base/domain/cluster.ts';
-import type { MetricPoint } from '../../src/base/domain/metrics.ts';
-import type { GaugePoint } from '../../src/base/domain/telemetry.ts';
+import type { ApiReply, ClusterPort, EventSink } from '../../src/base/domain/cluster/cluster.ts';
+import type { MetricPoint } from '../../src/base/domain/telemetry/metrics.ts';
+import type { GaugePoint } from '../../src/base/domain/telemetry/telemetry.ts';
 import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
 import { type DecisionTracer, noTracer } from '../../src/base/instrumentation/trace.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';

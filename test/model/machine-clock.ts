@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock, MonoMs, UnixMs } from '../../src/base/domain/clock.ts';
+import type { Clock, MonoMs, UnixMs } from '../../src/base/domain/runtime/clock.ts';
 
 /** The clock of one machine: its wall clock may be set, its monotonic one is everybody's. */
 export class MachineClock implements Clock {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Notifications follow from Incidents alone: here those, the receivers and whole nights are made up. */
 
-import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../src/base/domain/cluster/cluster.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { NotificationController } from '../../src/control/notifications/controller.ts';
 import type { Post, PostReply } from '../../src/control/notifications/notification.ts';

@@ -3,10 +3,10 @@
 import { createEngine, engineSink } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
 import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
-import type { Analysis } from '../../src/base/domain/analysis.ts';
-import type { ClusterPort, EventSink } from '../../src/base/domain/cluster.ts';
-import type { MetricPoint } from '../../src/base/domain/metrics.ts';
-import type { GaugePoint, SpanRows } from '../../src/base/domain/telemetry.ts';
+import type { ClusterPort, EventSink } from '../../src/base/domain/cluster/cluster.ts';
+import type { Analysis } from '../../src/base/domain/messages/analysis.ts';
+import type { MetricPoint } from '../../src/base/domain/telemetry/metrics.ts';
+import type { GaugePoint, SpanRows } from '../../src/base/domain/telemetry/telemetry.ts';
 import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
 import type { DecisionTracer } from '../../src/base/instrumentation/trace.ts';
 import { tracedPort } from '../../src/base/instrumentation/traced-port.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ClusterPort, Leadership } from '../../src/base/domain/cluster.ts';
+import type { ClusterPort, Leadership } from '../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
 import type {

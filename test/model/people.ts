@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** People who approve, on a modelled API server, and the admission policy that proves who they are. */
 
-import type { Clock } from '../../src/base/domain/clock.ts';
+import type { Clock } from '../../src/base/domain/runtime/clock.ts';
 import {
   admissionPlace,
   admissionSpecs,

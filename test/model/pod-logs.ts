@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The logs of modelled pods, served as a kubelet does: `tailLines`, then `sinceTime`, then `limitBytes`. */
-import type { LogRequest } from '../../src/base/domain/clue.ts';
+import type { LogRequest } from '../../src/base/domain/diagnosis/clue.ts';
 import { readLogPart } from '../../src/kubernetes/client/container-log.ts';
 
 /** Stands for rotation. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A scaling world in which each request is simulated: it arrives at one pod, and waits there for a worker. */
-import { CALL_METRIC, type MetricPoint } from '../../src/base/domain/metrics.ts';
+import { CALL_METRIC, type MetricPoint } from '../../src/base/domain/telemetry/metrics.ts';
 import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { Random } from '../../src/theory/series/random.ts';
 import type { TestSpan } from '../fixtures/traces/span-rows.ts';

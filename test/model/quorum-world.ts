@@ -6,8 +6,8 @@ import {
   type QuorumGroupStatus,
   quorumGroupStatusSchema,
 } from '../../src/api/quorum-group.ts';
-import type { EventSink } from '../../src/base/domain/cluster.ts';
-import type { MetricPoint } from '../../src/base/domain/metrics.ts';
+import type { EventSink } from '../../src/base/domain/cluster/cluster.ts';
+import type { MetricPoint } from '../../src/base/domain/telemetry/metrics.ts';
 import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';

@@ -4,8 +4,8 @@
  * test plays the workload's controller.
  */
 import { VERDICTS } from '../../src/api/release-verdict.ts';
-import type { EventSink } from '../../src/base/domain/cluster.ts';
-import { collectionOf } from '../../src/base/domain/workload-kinds.ts';
+import type { EventSink } from '../../src/base/domain/cluster/cluster.ts';
+import { collectionOf } from '../../src/base/domain/cluster/workload-kinds.ts';
 import { Cluster } from '../../src/cli/cluster.ts';
 import { type GateRequest, waitForVerdict } from '../../src/cli/gate/wait.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';

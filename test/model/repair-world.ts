@@ -4,8 +4,9 @@
  * empty joins only as etcd does: as a listed learner, told of exactly the members that there are; and as no client writes,
  * it answers only once it is woken.
  */
-import type { MemberAddress, QuorumAdapter } from '../../src/base/domain/quorum.ts';
-import { FORCE } from '../../src/base/domain/repair-site.ts';
+
+import { FORCE } from '../../src/base/domain/cluster/repair-site.ts';
+import type { MemberAddress, QuorumAdapter } from '../../src/base/domain/evidence/quorum.ts';
 import { textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { type ModelObject, PODS } from '../../src/offline/simulate/api-server.ts';
 import { idOf } from './etcd-group.ts';

@@ -3,8 +3,9 @@
  * A model of a primary with replicas, which takes one write a second. As with the real programs, both ends claim a
  * connection for a minute into a partition, and a handover to a replica that is behind succeeds and loses writes.
  */
-import type { Clock } from '../../src/base/domain/clock.ts';
-import type { ChangeOutcome } from '../../src/base/domain/quorum.ts';
+
+import type { ChangeOutcome } from '../../src/base/domain/evidence/quorum.ts';
+import type { Clock } from '../../src/base/domain/runtime/clock.ts';
 import type {
   Diagnosis,
   ReplicatedGroup,

@@ -6,8 +6,8 @@ import {
   type QuorumGroupStatus,
   quorumGroupStatusSchema,
 } from '../../src/api/quorum-group.ts';
-import type { EventSink } from '../../src/base/domain/cluster.ts';
-import { SERVING } from '../../src/base/domain/marks.ts';
+import type { EventSink } from '../../src/base/domain/cluster/cluster.ts';
+import { SERVING } from '../../src/base/domain/cluster/marks.ts';
 import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';

@@ -10,9 +10,9 @@ import type {
 } from '../../src/analysis/windows/resource-metrics.ts';
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import { type Mode, policySpecSchema } from '../../src/api/healing-policy.ts';
-import type { Analysis } from '../../src/base/domain/analysis.ts';
-import type { Evidence } from '../../src/base/domain/evidence.ts';
-import type { Plan } from '../../src/base/domain/healing.ts';
+import type { Plan } from '../../src/base/domain/actions/healing.ts';
+import type { Evidence } from '../../src/base/domain/evidence/evidence.ts';
+import type { Analysis } from '../../src/base/domain/messages/analysis.ts';
 import { restart } from '../../src/control/healing/actions/restart/action.ts';
 import type { Action } from '../../src/control/healing/execute/action.ts';
 import { parseHealingAction } from '../../src/kubernetes/objects/parse-kinds.ts';

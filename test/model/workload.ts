@@ -6,7 +6,7 @@
  * a pod without its label, adopts one that has it, and deletes what is too much, past any PodDisruptionBudget.
  */
 
-import { parseQuantity } from '../../src/base/domain/quantity-text.ts';
+import { parseQuantity } from '../../src/base/domain/text/quantity-text.ts';
 import type { ModelApiServer, ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { PODS } from '../../src/offline/simulate/api-server.ts';
 import type { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';

@@ -10,7 +10,7 @@ import { Driver } from '../../demo/driver.ts';
 import { Narrator } from '../../demo/narrator.ts';
 import { OPERATOR_NAMESPACE, type Stage, setStage } from '../../demo/stage.ts';
 import type { HealingAction } from '../../src/api/healing-action.ts';
-import { parseQuantity } from '../../src/base/domain/quantity-text.ts';
+import { parseQuantity } from '../../src/base/domain/text/quantity-text.ts';
 import { listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { PATIENCE_MS } from '../patience.ts';
 import { collectorImage } from '../rig/collector/collector-image.ts';

@@ -4,7 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Incident } from '../../src/api/incident.ts';
-import { isUndo, traitsOf } from '../../src/base/domain/action-traits.ts';
+import { isUndo, traitsOf } from '../../src/base/domain/actions/action-traits.ts';
 import { actionIdOf } from '../../src/kubernetes/objects/healing-action.ts';
 import { limits, login, manifest, PASSWORD, script } from '../bench/heal/application.ts';
 import type { Stage } from '../bench/heal/stage.ts';

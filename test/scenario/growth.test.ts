@@ -2,7 +2,7 @@
 // Days of a crowd of workloads that leak again and again: what the operator leaves behind in etcd stays
 // inside its bound, the history limits plus what lies inside the longest window.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { durationMs } from '../../src/base/domain/duration.ts';
+import { durationMs } from '../../src/base/domain/text/duration.ts';
 import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../length.ts';
 import { Crowd } from '../model/crowd.ts';

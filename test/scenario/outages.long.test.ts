@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Incident } from '../../src/api/incident.ts';
-import type { OutageReason } from '../../src/base/domain/outage.ts';
+import type { OutageReason } from '../../src/base/domain/evidence/outage.ts';
 import { nodeAppImage } from '../rig/images/node-app-image.ts';
 import { bundleOperator } from '../rig/operator/bundle-operator.ts';
 import {

@@ -6,7 +6,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { PollingStatus } from '../../src/base/domain/polled.ts';
+import type { PollingStatus } from '../../src/base/domain/telemetry/polled.ts';
 import { at, listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { Alertmanager } from '../rig/alertmanager.ts';
 import { freePort } from '../rig/control-plane/ports.ts';

@@ -16,7 +16,7 @@ import { Driver } from '../../demo/driver.ts';
 import { Narrator } from '../../demo/narrator.ts';
 import { OPERATOR_NAMESPACE, type Stage, setStage } from '../../demo/stage.ts';
 import { type HealingActionStatus, TERMINAL_PHASES } from '../../src/api/healing-action.ts';
-import { RELEASED } from '../../src/base/domain/marks.ts';
+import { RELEASED } from '../../src/base/domain/cluster/marks.ts';
 import { IS_LONG, ofLength } from '../length.ts';
 import { PATIENCE_MS } from '../patience.ts';
 import { collectorImage } from '../rig/collector/collector-image.ts';

@@ -3,7 +3,7 @@
 // a namespace of its own on a stage that has the programs' images and a Collector, so it costs no node of its own.
 import { Driver } from '../../demo/driver.ts';
 import type { Stage } from '../../demo/stage.ts';
-import { parseQuantity } from '../../src/base/domain/quantity-text.ts';
+import { parseQuantity } from '../../src/base/domain/text/quantity-text.ts';
 import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { PATIENCE_MS } from '../patience.ts';
 import {

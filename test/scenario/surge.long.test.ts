@@ -4,8 +4,8 @@
 // At the height of the surge the operator is killed. The next one gets no telemetry: all it finds is a floor.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FLOOR } from '../../src/base/domain/marks.ts';
-import type { Floor } from '../../src/base/domain/scaling.ts';
+import type { Floor } from '../../src/base/domain/actions/scaling.ts';
+import { FLOOR } from '../../src/base/domain/cluster/marks.ts';
 import { ratesOf } from '../../src/offline/simulate/scaling/trace/read-trace.ts';
 import { ofLength } from '../length.ts';
 import type { AuditEvent } from '../rig/control-plane/audit.ts';

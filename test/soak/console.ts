@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Shows an episode in the console, at any of its times. */
 
-import { timeText } from '../../src/base/domain/clock.ts';
+import { timeText } from '../../src/base/domain/runtime/clock.ts';
 import { recordingBackend } from '../../src/cli/ui/recording.ts';
 import { pageAssets } from '../../src/console/page-assets.ts';
 import { MAP_WINDOW_MS } from '../../src/console/reader.ts';

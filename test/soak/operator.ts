@@ -6,7 +6,7 @@ import { type AnalysisEngine, createEngine, engineSink } from '../../src/analysi
 import type { SourceOptions } from '../../src/analysis/proxies/module.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
 import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
-import type { ClusterPort } from '../../src/base/domain/cluster.ts';
+import type { ClusterPort } from '../../src/base/domain/cluster/cluster.ts';
 import type { Log } from '../../src/base/instrumentation/log.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';

@@ -2,7 +2,7 @@
 /** Refuses the requests that the chart's roles do not allow. Watches are not affected. */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../src/base/domain/cluster/cluster.ts';
 import { refuse } from '../../src/offline/simulate/answers.ts';
 import type { Episode } from './episode.ts';
 

@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../src/base/domain/cluster/cluster.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
 import type { Tape } from '../../src/offline/backtest/tape.ts';
 import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';

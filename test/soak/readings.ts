@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the operator now and then what a rule would read about each service, and notes the truth beside it. */
 import type { AnalysisEngine } from '../../src/analysis/engine.ts';
-import { type Figures, requestFigures, SERVED_MS } from '../../src/base/domain/measured.ts';
+import {
+  type Figures,
+  requestFigures,
+  SERVED_MS,
+} from '../../src/base/domain/telemetry/measured.ts';
 import { NAMESPACE, workloadKindOf } from './episode.ts';
 import type { Operation } from './world/traffic.ts';
 import type { World } from './world/world.ts';

@@ -3,7 +3,7 @@
 
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
-import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../src/base/domain/cluster/cluster.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';
 import { parseReceivers } from '../../src/control/notifications/receivers.ts';
 import type { ModelChange } from '../../src/offline/simulate/api-server.ts';

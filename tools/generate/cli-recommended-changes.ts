@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isNode, parse, parseDocument, stringify } from 'yaml';
-import { isRecord } from '../../src/base/domain/json.ts';
+import { isRecord } from '../../src/base/domain/runtime/json.ts';
 import { at, listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import type { Generator } from './generator.ts';
 import { NEWEST_POLICY } from './newest-policy.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ActionId } from '../../src/base/domain/action-traits.ts';
+import type { ActionId } from '../../src/base/domain/actions/action-traits.ts';
 import {
   APPROVAL_REASONS,
   isWaivable,

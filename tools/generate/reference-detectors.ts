@@ -6,7 +6,7 @@ import { fieldOf } from '../../src/api/choice.ts';
 import { structuralSchema } from '../../src/api/crd-schema.ts';
 import { GROUP_TRIGGERS } from '../../src/api/quorum.ts';
 import { unavailable } from '../../src/api/unavailable.ts';
-import { humanDuration } from '../../src/base/domain/duration.ts';
+import { humanDuration } from '../../src/base/domain/text/duration.ts';
 import { detectorFile } from './detector-files.ts';
 import type { Generator } from './generator.ts';
 import { code, page, table } from './markdown.ts';

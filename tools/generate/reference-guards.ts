@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { structuralSchema } from '../../src/api/crd-schema.ts';
-import { BLOCK_REASONS } from '../../src/base/domain/verdict.ts';
+import { BLOCK_REASONS } from '../../src/base/domain/actions/verdict.ts';
 import { actions as registered } from '../../src/control/healing/actions/index.ts';
 import type { Action } from '../../src/control/healing/execute/action.ts';
 import { guardedActions, healingPolicySpecSchema } from '../../src/control/registered.ts';

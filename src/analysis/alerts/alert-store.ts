@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Alert, AlertReading } from '../../base/domain/polled.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Alert, AlertReading } from '../../base/domain/telemetry/polled.ts';
 import type { PlacedAlert } from './placement.ts';
 
 /** Alerts become unknown after this many intervals without a successful poll, but not before `leastMs`. */

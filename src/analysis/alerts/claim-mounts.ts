@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ObjectDelta } from '../../base/domain/entity.ts';
+import type { ObjectDelta } from '../../base/domain/cluster/entity.ts';
 
 /** Which pods mount each volume claim. */
 export class ClaimMounts {

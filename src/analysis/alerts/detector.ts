@@ -7,9 +7,9 @@ import {
   QUIET_MS,
   type SeenAlert,
   UNEVALUATED_TEXTS,
-} from '../../base/domain/alert.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Alert } from '../../base/domain/polled.ts';
+} from '../../base/domain/evidence/alert.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Alert } from '../../base/domain/telemetry/polled.ts';
 import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../triggers/symptom.ts';
 import { AlertStore, type KnownAlerts } from './alert-store.ts';
 import { matchAlert } from './match.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether an alert counts for one target of a trigger, and whether a rule may rely on that. Pure. */
-import type { SeenAlert } from '../../base/domain/alert.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { SeenAlert } from '../../base/domain/evidence/alert.ts';
 import type { AlertParams } from './params.ts';
 import { CLAIM, type Owner, type PlacedAlert } from './placement.ts';
 

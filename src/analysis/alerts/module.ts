@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type Alert, backendLabelOf, PROXY_ALERTS_NAMESPACE } from '../../base/domain/polled.ts';
+import {
+  type Alert,
+  backendLabelOf,
+  PROXY_ALERTS_NAMESPACE,
+} from '../../base/domain/telemetry/polled.ts';
 import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import type { Module } from '../core/module.ts';
 import { RouteTable } from '../proxies/route-table.ts';

@@ -5,9 +5,10 @@
  * Prometheus adds the `pod` and `service` of the target to every series, and most rules keep them. On the series of an
  * exporter such as kube-state-metrics they say who reported, and not what is wrong.
  */
-import type { AlertObject } from '../../base/domain/alert.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { type Alert, backendLabelOf } from '../../base/domain/polled.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { AlertObject } from '../../base/domain/evidence/alert.ts';
+import { type Alert, backendLabelOf } from '../../base/domain/telemetry/polled.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Module } from '../core/module.ts';
 import { list, text, timeMs } from '../core/saved-schemas.ts';
 import {

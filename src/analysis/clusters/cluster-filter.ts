@@ -8,7 +8,7 @@
  * another cluster: see {@link reasonToIgnore}.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import {
   ADDRESS,
   CLUSTER_LABELS,
@@ -17,9 +17,9 @@ import {
   type OtherCluster,
   POD_WIDE_LABELS,
   REPORTER,
-} from '../../base/domain/cluster-labels.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import type { Batch } from '../../base/domain/telemetry.ts';
+} from '../../base/domain/telemetry/cluster-labels.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import type { Batch } from '../../base/domain/telemetry/telemetry.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { dropSpansOf } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';

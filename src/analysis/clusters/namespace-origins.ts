@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which clusters report on a namespace. Kept per namespace, so that one tenant's labels cannot affect another. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import {
   ADDRESS,
   CLUSTER_LABELS,
@@ -8,7 +8,7 @@ import {
   differingLabel,
   NAMING_LABELS,
   SCRAPER,
-} from '../../base/domain/cluster-labels.ts';
+} from '../../base/domain/telemetry/cluster-labels.ts';
 
 /** Another cluster counts as present for this long after its last report. */
 export const PRESENT_MS = 300_000;

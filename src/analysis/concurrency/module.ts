@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { subjectKey } from '../../base/domain/evidence.ts';
-import { CONCURRENCY_ATTRIBUTES } from '../../base/domain/telemetry.ts';
+import { subjectKey } from '../../base/domain/evidence/evidence.ts';
+import { CONCURRENCY_ATTRIBUTES } from '../../base/domain/telemetry/telemetry.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { GraphStore } from '../graph/graph-store.ts';

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ConcurrencyCoverage, Sent } from '../../base/domain/concurrency-coverage.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type {
+  ConcurrencyCoverage,
+  Sent,
+} from '../../base/domain/telemetry/concurrency-coverage.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { MetricView } from '../metrics/metric-view.ts';

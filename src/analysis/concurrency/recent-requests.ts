@@ -5,14 +5,14 @@
  * a whole. Other namespaces are never read.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import {
   type DatabaseUse,
   type RecentRequests,
   shapeOf,
   type TracedRequest,
-} from '../../base/domain/traced-requests.ts';
+} from '../../base/domain/messages/traced-requests.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { fingerprint } from '../core/statement-fingerprint.ts';
 import type { Use } from '../core/stores.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Causal ordering of two requests' database steps, and the interleaving shown in findings. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Interleaving } from '../../base/domain/concurrency.ts';
+
+import type { Interleaving } from '../../base/domain/evidence/concurrency.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { CausalOrder, type Moment, type SkewBound } from '../../theory/causality/causal-order.ts';
 import type { DatabaseStep, ObservedRequest } from './observation/observed.ts';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Finding, SampleSummary } from '../triggers/symptom.ts';
 import type { Observation, ObservedRequest } from './observation/observed.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** How many of the newest buckets still accept samples: a retried batch arrives after its successors. */
 export const OPEN_BUCKETS = 16;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Saves and restores what the engine has learned, in pieces that are small enough not to hold up ingestion. */
 
-import type { Answers } from '../../base/domain/analysis.ts';
-import { dropOldest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Answers } from '../../base/domain/messages/analysis.ts';
+import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PRIORITIES, type SavedState } from './saved-state.ts';
 
 /** A piece ends after this many characters or lines. Lines longer than `maxLine` are left out. */

@@ -10,10 +10,10 @@
  * See docs/howto/add-a-detector.md.
  */
 import type { z } from 'zod';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Evidence, TriggerRef } from '../../base/domain/evidence.ts';
-import type { OpenFault } from '../../base/domain/open-fault.ts';
-import type { SignalKind } from '../../base/domain/telemetry.ts';
+import type { OpenFault } from '../../base/domain/diagnosis/open-fault.ts';
+import type { Evidence, TriggerRef } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { SignalKind } from '../../base/domain/telemetry/telemetry.ts';
 import type { WindowSpec } from './bucket-frame.ts';
 import type { DetectorView } from './view.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ExceededShare, SharedTable } from '../../base/domain/shares.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { ExceededShare, SharedTable } from '../../base/domain/telemetry/shares.ts';
 import type { PodDirectory } from './pod-directory.ts';
 import type { Quota } from './quota.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A gauge as detectors read it. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** Bytes, one value for each bucket. */
 export type BucketValues = Float32Array | Float64Array;

@@ -5,11 +5,11 @@
  * that it uses. No hook reads a clock or does I/O. See docs/howto/add-a-detector.md.
  */
 
-import type { Answers, Binding } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ServiceDelta } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { Batch } from '../../base/domain/telemetry.ts';
+import type { ServiceDelta } from '../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { Answers, Binding } from '../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Batch } from '../../base/domain/telemetry/telemetry.ts';
 import type { Detector } from './detector.ts';
 import type { DropCounts } from './drop-reason.ts';
 import type { PodChange } from './pod-directory.ts';

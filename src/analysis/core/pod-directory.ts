@@ -3,8 +3,6 @@
  * Resolves the identity that telemetry claims against the pods of the API server. A mismatch is refused, not guessed.
  */
 
-import { FairMap } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
 import {
   type ContainerFacts,
   type ContainerRef,
@@ -12,8 +10,10 @@ import {
   type ObjectDelta,
   type WorkloadName,
   workloadKey,
-} from '../../base/domain/entity.ts';
-import { type IdentityClaim, saidByOf } from '../../base/domain/identity-claim.ts';
+} from '../../base/domain/cluster/entity.ts';
+import { FairMap } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { type IdentityClaim, saidByOf } from '../../base/domain/telemetry/identity-claim.ts';
 import type { DropReason } from './drop-reason.ts';
 import { namespaceTenant, senderTenant, type Tenant } from './quota.ts';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 export interface RingShape {
   /** Length of a bucket. Buckets start at multiples of it. */

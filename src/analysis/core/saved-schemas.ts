@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Schemas of saved state that several detectors share. Restored data comes from outside the process. */
 import { z } from 'zod';
-import { MAX_FAULT_KEY } from '../../base/domain/open-fault.ts';
+import { MAX_FAULT_KEY } from '../../base/domain/diagnosis/open-fault.ts';
 
 /** A count, a duration or a time. */
 export const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER);

@@ -4,7 +4,7 @@
  * Other versions ignore kinds and fields that they do not know. A change that they would misread needs a new `FORMAT`
  * in `checkpoint/format.ts`.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** When the checkpoint is full, lines of the last priorities are left out. */
 export const PRIORITIES = ['fault', 'baseline', 'samples'] as const;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { SPAN_KIND } from '../../base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry/telemetry.ts';
 
 export const isCaller = (kind: number): boolean =>
   kind === SPAN_KIND.client || kind === SPAN_KIND.producer;

@@ -3,10 +3,11 @@
  * The one view of a span: a cursor over the decoder's columns. A single object serves for all spans, so a module may
  * keep the values that it reads, but never the span. Texts are decoded only when they are read.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import { fold, hex } from '../../base/domain/hash-value.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { fold, hex } from '../../base/domain/runtime/hash-value.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
 import {
   type ByteRange,
   type LogLine,
@@ -15,7 +16,7 @@ import {
   SPAN_STATUS,
   SPAN_TRAIT,
   type SpanRows,
-} from '../../base/domain/telemetry.ts';
+} from '../../base/domain/telemetry/telemetry.ts';
 import type { Tenant } from './quota.ts';
 import { type StatementReader, Statements } from './statements.ts';
 

@@ -4,8 +4,8 @@
  * may be a value is removed, even if that loses an identifier.
  */
 
-import { redact } from '../../base/domain/redact.ts';
-import { MASK } from '../../base/domain/redaction/rule.ts';
+import { redact } from '../../base/domain/text/redact.ts';
+import { MASK } from '../../base/domain/text/redaction/rule.ts';
 
 const MAX_CHARS = 160;
 const SQL =

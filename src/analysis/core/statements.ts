@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decoding and parsing a statement is slow, so each distinct one is read once. */
 
-import { HashCache } from '../../base/domain/hash-cache.ts';
-import { type HashValue, hashBytes, valueHasher } from '../../base/domain/hash-value.ts';
-import type { ByteRange } from '../../base/domain/telemetry.ts';
+import { HashCache } from '../../base/domain/runtime/hash-cache.ts';
+import { type HashValue, hashBytes, valueHasher } from '../../base/domain/runtime/hash-value.ts';
+import type { ByteRange } from '../../base/domain/telemetry/telemetry.ts';
 import { fingerprint, isCommand } from './statement-fingerprint.ts';
 
 /** A pure function that lives as long as the engine. */

@@ -7,9 +7,9 @@
  * 30th percentile of bucket `i`, a baseline that a short peak cannot lift.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../base/domain/entity.ts';
-import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
+import type { ContainerFacts, WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { GaugeQuantity } from '../../base/domain/telemetry/telemetry.ts';
 import type { GaugeView } from './gauge-view.ts';
 import type { Use } from './stores.ts';
 

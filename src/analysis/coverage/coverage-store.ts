@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+
+import type { ObjectDelta, WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import {
   COVERAGE_SIGNALS,
   type CoverageSignal,
@@ -7,8 +9,7 @@ import {
   LISTEN_MS,
   type SignalCoverage,
   type WorkloadCoverage,
-} from '../../base/domain/coverage.ts';
-import type { ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
+} from '../../base/domain/telemetry/coverage.ts';
 
 /** Telemetry of this age is recent, whatever the sender's interval. */
 const RECENT_MS = 60_000;

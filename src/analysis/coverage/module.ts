@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { SpanLimit } from '../../base/domain/coverage.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { SpanLimit } from '../../base/domain/telemetry/coverage.ts';
 import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import { ExceededShares } from '../core/exceeded-shares.ts';
 import type { Module } from '../core/module.ts';

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { EXHAUSTION } from '../../base/domain/evidence/exhaustion.ts';
 import type {
   TriggerFinding,
   WatchedCoverage,
   WorkloadCoverage,
-} from '../../base/domain/coverage.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import { EXHAUSTION } from '../../base/domain/exhaustion.ts';
+} from '../../base/domain/telemetry/coverage.ts';
 import { LEAK_CLASSES } from '../leaks/assess.ts';
 import type { BoundTrigger } from '../triggers/bound-trigger.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The calls to one workload. An SDK, a sidecar and an ingress may report the same ones, so sources are never added up. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isInTime } from '../../theory/control/queue-sample.ts';
 import { KEPT_MS, Reports, type Sample, sampleOf } from './reports.ts';
 

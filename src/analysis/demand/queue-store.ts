@@ -6,11 +6,15 @@
  * A proxy and the application behind it report the same requests, so each program is counted apart and one is chosen.
  */
 
-import { dropOldest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
-import type { DemandFigure, EndedRequests, QueueSample } from '../../base/domain/scaling.ts';
-import { SPAN_KIND } from '../../base/domain/telemetry.ts';
+import type {
+  DemandFigure,
+  EndedRequests,
+  QueueSample,
+} from '../../base/domain/actions/scaling.ts';
+import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry/telemetry.ts';
 import { isInTime } from '../../theory/control/queue-sample.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import { PodDirectory } from '../core/pod-directory.ts';

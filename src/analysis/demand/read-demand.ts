@@ -4,14 +4,14 @@
  * compared, so this takes the newest data of each and uses the higher rate, unless sampling explains the difference.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { ADVISORY_TEXT } from '../../base/domain/evidence.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
 import {
   DEMAND_STEP_MS,
   type DemandFigure,
   type DemandQuestion,
-} from '../../base/domain/scaling.ts';
+} from '../../base/domain/actions/scaling.ts';
+import { ADVISORY_TEXT } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { Tally } from '../histograms/tally.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finished requests by the second. Each sender is read up to its own last export, by its own clock. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { EndedRequests, QueueSample } from '../../base/domain/scaling.ts';
+
+import type { EndedRequests, QueueSample } from '../../base/domain/actions/scaling.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { Ring } from '../core/ring.ts';
 import type { Span } from '../core/span.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds a failing workload among those that a workload calls. In a shared cluster, a service name is not enough. */
 
-import type { DemandQuestion, TroubledWorkload } from '../../base/domain/scaling.ts';
-import type { GraphNode } from '../../base/domain/service-graph.ts';
+import type { DemandQuestion, TroubledWorkload } from '../../base/domain/actions/scaling.ts';
+import type { GraphNode } from '../../base/domain/telemetry/service-graph.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';

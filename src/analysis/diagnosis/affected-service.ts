@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A service with findings, and its place in the call graph. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Party } from '../../base/domain/fault.ts';
+
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { type Finding, isAfter, isSymptom } from './finding.ts';
 import type { PropagationPath } from './propagation.ts';
 import type { Situation } from './situation.ts';

@@ -4,7 +4,7 @@
  * only a reaction. Each rule maps findings to findings, so that the benchmark can leave it out.
  */
 
-import type { Party } from '../../base/domain/fault.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
 import {
   type Family,
   type Finding,

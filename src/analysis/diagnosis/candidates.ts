@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the services that could be a root cause, each with its features and competitors. Uses no weights. */
 
-import type { Party } from '../../base/domain/fault.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
 import type { AffectedService } from './affected-service.ts';
 import { RULES, type Rule } from './attribution.ts';
 import { DISCOUNTS, type Discount, unexplained } from './explained.ts';

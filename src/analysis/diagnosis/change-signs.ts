@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes what changed before a fault: the changes that are blamed, and flags that only coincide with it. */
 
-import { AFTER_MS } from '../../base/domain/changes/timing.ts';
-import type { Suspect } from '../../base/domain/disturbance.ts';
-import type { Party } from '../../base/domain/fault.ts';
-import { stated } from '../../base/domain/observation.ts';
+import { AFTER_MS } from '../../base/domain/diagnosis/changes/timing.ts';
+import type { Suspect } from '../../base/domain/diagnosis/disturbance.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import { stated } from '../../base/domain/evidence/observation.ts';
 import type { Change } from '../signals/changes.ts';
 import type { ServiceInGraph } from './affected-service.ts';
 import { mayHaveCaused } from './logged-changes.ts';

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { FairMap } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Disturbance, Suspect } from '../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { ReleaseEvidence } from '../../base/domain/fault.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { Disturbance, Suspect } from '../../base/domain/diagnosis/disturbance.ts';
+import type { ReleaseEvidence } from '../../base/domain/diagnosis/fault.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { FairMap } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Use } from '../core/stores.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { SignalStore } from '../signals/signal-store.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a situation into faults, each with its likeliest cause, other suspects and victims. */
 
-import type { Disturbance, Suspect, Victim } from '../../base/domain/disturbance.ts';
-import { type Party, SURE } from '../../base/domain/fault.ts';
-import { stated } from '../../base/domain/observation.ts';
+import type { Disturbance, Suspect, Victim } from '../../base/domain/diagnosis/disturbance.ts';
+import { type Party, SURE } from '../../base/domain/diagnosis/fault.ts';
+import { stated } from '../../base/domain/evidence/observation.ts';
 import { probabilitiesOf, scoreOf } from '../../theory/inference/choice.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { type AffectedService, isCutOff, isHarm, mayFollow } from './affected-service.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Safety rules that keep a suspect from being named as the root cause, whatever its rank. None is fitted. */
 
-import type { FaultKind, Party } from '../../base/domain/fault.ts';
+import type { FaultKind, Party } from '../../base/domain/diagnosis/fault.ts';
 import type { Candidate } from './candidates.ts';
 import { waitsOf } from './explained.ts';
 import { isCause, isEstablished, isTogether, natureOf, only } from './finding.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A leak may last for days, and fails no request while there is memory left. It must not hide what does. */
-import type { Evidence } from '../../base/domain/evidence.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import { type Finding, isEstablished, natureOf } from './finding.ts';
 
 /** Garbage collection and reclaim may stall a process that is this close to its limit. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Classifies the error messages of runtimes and drivers, before they become part of a sentence. */
-import type { Quote } from '../../base/domain/disturbance.ts';
-import { classifyError } from '../../base/domain/logs/error-classes.ts';
+import type { Quote } from '../../base/domain/diagnosis/disturbance.ts';
+import { classifyError } from '../../base/domain/telemetry/logs/error-classes.ts';
 
 /** The error of a span has its host in brackets. A log line has it after the words of the failed step. An IPv6 address is no name. */
 const HOST =

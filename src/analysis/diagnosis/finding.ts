@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The common form of everything that may point to a root cause. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Sign } from '../../base/domain/disturbance.ts';
-import type { FaultKind, Party } from '../../base/domain/fault.ts';
-import type { Lookup } from '../../base/domain/logs/lookup-errors.ts';
-import type { Wording } from '../../base/domain/observation.ts';
+
+import type { Sign } from '../../base/domain/diagnosis/disturbance.ts';
+import type { FaultKind, Party } from '../../base/domain/diagnosis/fault.ts';
+import type { Wording } from '../../base/domain/evidence/observation.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Lookup } from '../../base/domain/telemetry/logs/lookup-errors.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 
 /**

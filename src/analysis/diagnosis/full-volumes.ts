@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The kubelet's volume metrics can explain a fault also where no trigger watches them. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Disturbance } from '../../base/domain/disturbance.ts';
-import { hasOrdinals } from '../../base/domain/workload-kinds.ts';
+
+import { hasOrdinals } from '../../base/domain/cluster/workload-kinds.ts';
+import type { Disturbance } from '../../base/domain/diagnosis/disturbance.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { fullClaimOf } from '../volumes/detector.ts';

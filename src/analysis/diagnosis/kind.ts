@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Determines a candidate's kind of fault, which decides the actions that may be taken. */
 
-import { type FaultKind, FROM_OUTSIDE, LOAD_FAULT_KINDS } from '../../base/domain/fault.ts';
+import {
+  type FaultKind,
+  FROM_OUTSIDE,
+  LOAD_FAULT_KINDS,
+} from '../../base/domain/diagnosis/fault.ts';
 import type { Change } from '../signals/changes.ts';
 import type { ServiceInGraph } from './affected-service.ts';
 import { FAMILIES, type Family, type Finding } from './finding.ts';

@@ -5,10 +5,10 @@ import {
   MOUNT_DELAY_MS,
   type ObservedChange,
   type WorkloadChange,
-} from '../../base/domain/change.ts';
-import type { Candidate, FaultFacts } from '../../base/domain/changes/facts.ts';
-import { AFTER_MS } from '../../base/domain/changes/timing.ts';
-import { isNotCleared, verdictsOn } from '../../base/domain/changes/verdict.ts';
+} from '../../base/domain/diagnosis/change.ts';
+import type { Candidate, FaultFacts } from '../../base/domain/diagnosis/changes/facts.ts';
+import { AFTER_MS } from '../../base/domain/diagnosis/changes/timing.ts';
+import { isNotCleared, verdictsOn } from '../../base/domain/diagnosis/changes/verdict.ts';
 import type { Change } from '../signals/changes.ts';
 
 export const fromLog = ({

@@ -5,7 +5,7 @@
  * that no tenant's calls count for another.
  */
 
-import type { Party } from '../../base/domain/fault.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
 import { type Finding, isEstablished, isTogether, natureOf } from './finding.ts';
 
 interface Observed {

@@ -3,9 +3,10 @@
  * Behind a proxy, an overload looks like a hang: requests wait, and clients give up. Retries raise the rate in both.
  * But pods that hang complete fewer requests than before, and overloaded ones more.
  */
-import { FairMap } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Disturbance } from '../../base/domain/disturbance.ts';
+
+import type { Disturbance } from '../../base/domain/diagnosis/disturbance.ts';
+import { FairMap } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 
 const MINUTE_MS = 60_000;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the pods that have a change with those that have a finding, and asks for the verdict on the change. */
-import type { Candidate, FaultFacts } from '../../base/domain/changes/facts.ts';
-import { AFTER_MS, AT_ONCE_MS, POD_CLOCK_MS } from '../../base/domain/changes/timing.ts';
-import { isNotCleared, verdictsOn } from '../../base/domain/changes/verdict.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Candidate, FaultFacts } from '../../base/domain/diagnosis/changes/facts.ts';
+import { AFTER_MS, AT_ONCE_MS, POD_CLOCK_MS } from '../../base/domain/diagnosis/changes/timing.ts';
+import { isNotCleared, verdictsOn } from '../../base/domain/diagnosis/changes/verdict.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Change } from '../signals/changes.ts';
 import { type Family, type Finding, natureOf } from './finding.ts';
 import { asLogged } from './logged-changes.ts';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns the API server's facts about a service's pods into findings. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { Party } from '../../base/domain/fault.ts';
-import { typeOfTermination } from '../../base/domain/observation.ts';
+
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import { typeOfTermination } from '../../base/domain/evidence/observation.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { type Family, type Finding, LONG_STANDING_MS } from './finding.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Determines along which calls a fault propagates from a callee to its callers. */
 
-import type { Party } from '../../base/domain/fault.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
 import { type Finding, isEstablished, isSymptom, natureOf, only } from './finding.ts';
 import type { Situation } from './situation.ts';
 

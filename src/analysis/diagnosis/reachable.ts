@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Party } from '../../base/domain/fault.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
 /** Returns the services reachable from `start`, excluding itself, nearest first. Cycles are allowed. */
 export const reachedFrom = (
   start: Party,

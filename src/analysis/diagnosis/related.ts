@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Divides a situation, so that a fault in one namespace cannot change the diagnosis of an unrelated one. */
 
-import type { Party } from '../../base/domain/fault.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
 import type { Situation } from './situation.ts';
 
 /** Returns one situation for each group of namespaces that calls connect. What is in no namespace counts as one. */

@@ -3,9 +3,10 @@
  * Rises of metrics, weighed by how far they moved and how surely. They order the suspects where no finding is
  * conclusive. A rise carries no evidence, so it establishes nothing and no rule of attribution sees it.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Party } from '../../base/domain/fault.ts';
-import { latencyText, percent, significant, wholePercent } from '../../base/domain/format.ts';
+
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { latencyText, percent, significant, wholePercent } from '../../base/domain/text/format.ts';
 import type { Gauge, RisenLevel } from '../signals/levels.ts';
 import type { SignalStore } from '../signals/signal-store.ts';
 import type { ShiftedSignal } from '../signals/signals.ts';

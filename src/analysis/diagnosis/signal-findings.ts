@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns changed signals and new log templates into findings, with their text. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Party } from '../../base/domain/fault.ts';
-import { significant, wholePercent } from '../../base/domain/format.ts';
-import { lookupOf } from '../../base/domain/logs/lookup-errors.ts';
-import type { ObservationType } from '../../base/domain/observation.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import type { ObservationType } from '../../base/domain/evidence/observation.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { lookupOf } from '../../base/domain/telemetry/logs/lookup-errors.ts';
+import { significant, wholePercent } from '../../base/domain/text/format.ts';
 import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
 import { evidenceOfRun, isRunOngoing, type ServiceLogs } from '../signals/logs/log-patterns.ts';
 import { shownTemplate } from '../signals/logs/template.ts';

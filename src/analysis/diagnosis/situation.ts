@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Gathers the inputs of a diagnosis: signals, logs, detector evidence, API server facts and changes. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   type Evidence,
   isReportedByCallers,
   observationIn,
   subjectKey,
-} from '../../base/domain/evidence.ts';
-import type { Party } from '../../base/domain/fault.ts';
+} from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { WaitStore } from '../concurrency/waits/wait-store.ts';
 import { PodDirectory } from '../core/pod-directory.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes a candidate: its kind of fault, its pod, and the evidence. */
-import type { Sign, Suspect } from '../../base/domain/disturbance.ts';
-import type { Party } from '../../base/domain/fault.ts';
-import { stated } from '../../base/domain/observation.ts';
+import type { Sign, Suspect } from '../../base/domain/diagnosis/disturbance.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import { stated } from '../../base/domain/evidence/observation.ts';
 import type { ServiceInGraph } from './affected-service.ts';
 import type { Candidate } from './candidates.ts';
 import { describeChanges } from './change-signs.ts';

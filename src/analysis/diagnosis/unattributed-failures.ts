@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The failures of a route that is not known, or that its proxy may not report on, count for no backend. */
-import type { Disturbance, Suspect } from '../../base/domain/disturbance.ts';
+import type { Disturbance, Suspect } from '../../base/domain/diagnosis/disturbance.ts';
 import type { Use } from '../core/stores.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 

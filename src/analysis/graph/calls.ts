@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { SPAN_KIND } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry/telemetry.ts';
 import { isCallee, isCaller } from '../core/span-kinds.ts';
 import { CONNECTION, type EdgeStore } from './edge-store.ts';
 import type { ServiceTable } from './service-table.ts';

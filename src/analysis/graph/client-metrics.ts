@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import type { GraphStore } from './graph-store.ts';

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isDeepStrictEqual } from 'node:util';
-import { FairMap } from '../../base/domain/bounded-cache.ts';
 import {
   type ServiceDelta,
   type ServiceFacts,
   serviceKey,
   type WorkloadRef,
-} from '../../base/domain/entity.ts';
+} from '../../base/domain/cluster/entity.ts';
+import { FairMap } from '../../base/domain/runtime/bounded-cache.ts';
 import { canonicalHost } from './host-text.ts';
 import type { NodeTable } from './node-table.ts';
 import type { PodAddresses } from './pod-addresses.ts';

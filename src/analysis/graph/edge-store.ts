@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { CONNECTION_TYPES, type ConnectionType } from '../../base/domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import {
+  CONNECTION_TYPES,
+  type ConnectionType,
+} from '../../base/domain/telemetry/service-graph.ts';
 import { Quota, type Tenant } from '../core/quota.ts';
 import type { HistogramPool } from './histogram-pool.ts';
 import { type NodeTable, OVERFLOW_NODE } from './node-table.ts';

@@ -7,10 +7,15 @@
  * its self time is computed and, if it is still unpaired, the other end of its call is inferred. Later it is dropped.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../base/domain/entity.ts';
-import type { GraphNode, ServiceId } from '../../base/domain/service-graph.ts';
-import { type Batch, PEER_KIND, SPAN_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
+import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { GraphNode, ServiceId } from '../../base/domain/telemetry/service-graph.ts';
+import {
+  type Batch,
+  PEER_KIND,
+  SPAN_KIND,
+  type SpanRows,
+} from '../../base/domain/telemetry/telemetry.ts';
 import type { Hooks } from '../core/module.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { withReserve } from '../core/quota.ts';

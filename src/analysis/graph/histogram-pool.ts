@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { hex } from '../../base/domain/hash-value.ts';
-import type { SpanRows } from '../../base/domain/telemetry.ts';
+import { hex } from '../../base/domain/runtime/hash-value.ts';
+import type { SpanRows } from '../../base/domain/telemetry/telemetry.ts';
 import { BUCKETS, bucketOf } from '../histograms/log-linear.ts';
 
 const FIRST_PAGES = 64;

@@ -3,13 +3,13 @@
  * The service graph as the tenants of some namespaces may see it: their services, and what their own spans name.
  * All other services are one node, so neither their names nor their number shows.
  */
-import type { TraceRange } from '../../base/domain/analysis.ts';
+import type { TraceRange } from '../../base/domain/messages/analysis.ts';
 import {
   type GraphEdge,
   type GraphNode,
   type ServiceGraph,
   serviceIn,
-} from '../../base/domain/service-graph.ts';
+} from '../../base/domain/telemetry/service-graph.ts';
 import { EDGE_HISTOGRAM, EDGE_SUM } from './edge-store.ts';
 import type { GraphStore } from './graph-store.ts';
 import { type Limited, quantilesOf, sumOf } from './read-graph.ts';

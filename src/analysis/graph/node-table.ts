@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { GraphNode } from '../../base/domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { GraphNode } from '../../base/domain/telemetry/service-graph.ts';
 import { namespaceTenant, Quota, senderTenant, type Tenant } from '../core/quota.ts';
 
 /** Stands for all nodes beyond the limit. */

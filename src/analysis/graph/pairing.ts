@@ -10,7 +10,7 @@
  * A pair counts when its second span arrives. {@link Settling} handles spans that are still unpaired after a fixed
  * time, so the order of arrival within that time makes no difference.
  */
-import { SPAN_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
+import { SPAN_KIND, type SpanRows } from '../../base/domain/telemetry/telemetry.ts';
 import { isCallee, isCaller, isTransparent } from '../core/span-kinds.ts';
 import type { Calls } from './calls.ts';
 import { FLAG } from './span-flags.ts';

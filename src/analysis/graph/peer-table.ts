@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { GraphNode } from '../../base/domain/service-graph.ts';
-import { PEER_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { GraphNode } from '../../base/domain/telemetry/service-graph.ts';
+import { PEER_KIND, type SpanRows } from '../../base/domain/telemetry/telemetry.ts';
 import { Quota, type Tenant } from '../core/quota.ts';
 import type { ClusterAddresses } from './cluster-addresses.ts';
 import { canonicalHost } from './host-text.ts';

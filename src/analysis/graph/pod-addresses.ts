@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
+import type { ObjectDelta, WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import { canonicalHost } from './host-text.ts';
 import type { NodeTable } from './node-table.ts';
 

@@ -4,8 +4,8 @@
  * Collector's `spanmetrics` and `servicegraph` connectors, so that the results can be compared.
  */
 
-import type { ConnectionType, GraphNode, Said } from '../../base/domain/service-graph.ts';
-import { SPAN_KIND, SPAN_STATUS } from '../../base/domain/telemetry.ts';
+import type { ConnectionType, GraphNode, Said } from '../../base/domain/telemetry/service-graph.ts';
+import { SPAN_KIND, SPAN_STATUS } from '../../base/domain/telemetry/telemetry.ts';
 import type { GraphStore } from './graph-store.ts';
 import { TOTAL_BOUNDS_MS, type TotalDurations } from './totals.ts';
 

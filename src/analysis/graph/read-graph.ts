@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Queries of RED metrics and the service graph. Every result is bounded. */
-import type { TraceRange } from '../../base/domain/analysis.ts';
+import type { TraceRange } from '../../base/domain/messages/analysis.ts';
 import type {
   DurationQuantiles,
   GraphEdge,
@@ -11,7 +11,7 @@ import type {
   ServiceGraph,
   ServiceId,
   SpanRedRow,
-} from '../../base/domain/service-graph.ts';
+} from '../../base/domain/telemetry/service-graph.ts';
 import { isCallee } from '../core/span-kinds.ts';
 import { BUCKETS, meanNs, quantileNs } from '../histograms/log-linear.ts';
 import { EDGE_HISTOGRAM, EDGE_SUM } from './edge-store.ts';

@@ -7,8 +7,8 @@
  * Series count every span, as the Collector's connector does. The few server and consumer spans that are not plain
  * requests are also counted in a second series, which queries of requests subtract.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { SPAN_STATUS, type SpanRows } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { SPAN_STATUS, type SpanRows } from '../../base/domain/telemetry/telemetry.ts';
 import { Quota } from '../core/quota.ts';
 import type { HistogramPool } from './histogram-pool.ts';
 import type { ServiceTable } from './service-table.ts';

@@ -6,9 +6,9 @@
  * by span name are corrected in the same way, also for senders that are not pods.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerRef } from '../../base/domain/entity.ts';
-import { SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../base/domain/telemetry.ts';
+import type { ContainerRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../base/domain/telemetry/telemetry.ts';
 import { GAVE_UP_MS, isRequest, type RequestKind, type Sender, type Span } from '../core/span.ts';
 import { isCallee } from '../core/span-kinds.ts';
 import { type Account, familyOf } from '../requests/account.ts';

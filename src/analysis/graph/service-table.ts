@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { saidByOf } from '../../base/domain/identity-claim.ts';
-import type { ServiceId } from '../../base/domain/service-graph.ts';
-import type { SpanSender } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { saidByOf } from '../../base/domain/telemetry/identity-claim.ts';
+import type { ServiceId } from '../../base/domain/telemetry/service-graph.ts';
+import type { SpanSender } from '../../base/domain/telemetry/telemetry.ts';
 import { Quota, senderTenant, type Tenant } from '../core/quota.ts';
 import { type NodeTable, OVERFLOW_NODE } from './node-table.ts';
 

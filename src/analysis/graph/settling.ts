@@ -4,7 +4,7 @@
  * known pod or Service has it; otherwise what the span names (service, database, queue, host); and for a root server
  * span, the user. Spans that are settled early because the ring is full count as unknown rather than being guessed.
  */
-import { PEER_KIND, SPAN_KIND } from '../../base/domain/telemetry.ts';
+import { PEER_KIND, SPAN_KIND } from '../../base/domain/telemetry/telemetry.ts';
 import { isCallee, isCaller, isTransparent } from '../core/span-kinds.ts';
 import type { Calls } from './calls.ts';
 import { CONNECTION } from './edge-store.ts';

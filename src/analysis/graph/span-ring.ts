@@ -9,7 +9,7 @@
  * Most lookups find nothing, and reading a row to learn that is a CPU cache miss. So each chain has a 32-bit filter, in
  * which each of its rows sets two bits chosen by its hash. A span costs one row and one index cell.
  */
-import type { SpanRows } from '../../base/domain/telemetry.ts';
+import type { SpanRows } from '../../base/domain/telemetry/telemetry.ts';
 import { FLAG } from './span-flags.ts';
 
 const WORDS = 24;

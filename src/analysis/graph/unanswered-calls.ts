@@ -3,10 +3,11 @@
  * Passes the calls that got no response to the ledger, as failed requests of the workload that was called. A call is
  * judged when it is settled: by then the callee's span has arrived if it is not stuck, and so has the winner of a hedge.
  */
-import { dropOldest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { PEER_KIND, SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { PEER_KIND, SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry/telemetry.ts';
 import { isRequest, type Span, WAITED_MS } from '../core/span.ts';
 import type { Account } from '../requests/account.ts';
 import type { UnansweredCall } from '../requests/caller-counts.ts';

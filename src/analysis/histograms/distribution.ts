@@ -5,7 +5,7 @@ import type {
   ExplicitBuckets,
   ExponentialBuckets,
   ExponentialSide,
-} from '../../base/domain/metrics.ts';
+} from '../../base/domain/telemetry/metrics.ts';
 import { boundAt, mergeExponential, subtractExponential } from './exponential-buckets.ts';
 import type { Mass } from './percentile.ts';
 

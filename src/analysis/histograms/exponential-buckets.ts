@@ -3,7 +3,7 @@
  * Exponential histograms: scale changes, merging and differences.
  * Source: OpenTelemetry metrics data model, "ExponentialHistogram".
  */
-import type { ExponentialBuckets, ExponentialSide } from '../../base/domain/metrics.ts';
+import type { ExponentialBuckets, ExponentialSide } from '../../base/domain/telemetry/metrics.ts';
 
 /** Above this scale, neighbouring doubles fall into different buckets over most of the range. */
 const MAX_SCALE = 20;

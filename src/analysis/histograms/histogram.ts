@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Percentiles } from '../../base/domain/bounds.ts';
-import type { Distribution } from '../../base/domain/metrics.ts';
-import type { DurationQuantiles } from '../../base/domain/service-graph.ts';
+import type { Percentiles } from '../../base/domain/telemetry/bounds.ts';
+import type { Distribution } from '../../base/domain/telemetry/metrics.ts';
+import type { DurationQuantiles } from '../../base/domain/telemetry/service-graph.ts';
 import { masses } from './distribution.ts';
 import { type Mass, type Percentile, percentileOf } from './percentile.ts';
 

@@ -3,7 +3,7 @@
  * The one rule for percentiles of histograms. A percentile lies within its bucket, and where the sum of all values
  * allows. It has a value only if its bucket is narrow; otherwise these bounds are all that is known.
  */
-import type { Bounds } from '../../base/domain/bounds.ts';
+import type { Bounds } from '../../base/domain/telemetry/bounds.ts';
 
 /** A bucket is narrow if its bounds differ by at most this factor, or by 5 ms. Default ones differ by up to 2.5. */
 const NARROW = { factor: 3.001, width: 0.005_001 } as const;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Distribution } from '../../base/domain/metrics.ts';
-import type { DurationQuantiles } from '../../base/domain/service-graph.ts';
+import type { Distribution } from '../../base/domain/telemetry/metrics.ts';
+import type { DurationQuantiles } from '../../base/domain/telemetry/service-graph.ts';
 import { masses } from './distribution.ts';
 import { Histogram, inserted } from './histogram.ts';
 import { bucketOf, lowerBoundNs } from './log-linear.ts';

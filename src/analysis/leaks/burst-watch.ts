@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Watches one container run for growth in bursts (`bursts.ts`), and reports when the next could cause an OOM kill. */
-import { humanDuration } from '../../base/domain/duration.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
+
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { GaugeQuantity } from '../../base/domain/telemetry/telemetry.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';
 import { type Bursts, findBursts } from './bursts.ts';

@@ -5,7 +5,7 @@
  * which rules out garbage collection, spikes and memory that follows the load.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import { median } from '../../theory/series/quantile.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';

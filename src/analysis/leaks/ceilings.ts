@@ -10,16 +10,16 @@
  * This wraps the analysis of the trend, and changes nothing for a container without a ceiling.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { humanDuration } from '../../base/domain/duration.ts';
-import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import { mib } from '../../base/domain/format.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
 import {
   HEAP_RUNTIMES,
   type HeapCeiling,
   type HeapRuntime,
-} from '../../base/domain/heap-ceiling.ts';
+} from '../../base/domain/cluster/heap-ceiling.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
+import { mib } from '../../base/domain/text/format.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
 import type { ContainerView, DetectorView } from '../core/view.ts';

@@ -4,10 +4,10 @@
  * (`ladder.ts`) and chooses when to act. With one, every duration is a multiple of it.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import { containerKey } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+import { containerKey } from '../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { type BoundDetector, defineDetector } from '../core/detector.ts';
 import type { DetectorView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';

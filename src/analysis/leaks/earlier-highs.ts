@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { GaugeQuantity } from '../../base/domain/telemetry/telemetry.ts';
 import { at } from '../../theory/series/element.ts';
 import type { ContainerView } from '../core/view.ts';
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Combines a container's evaluations at several resolutions, and updates them as time passes. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView } from '../core/view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';

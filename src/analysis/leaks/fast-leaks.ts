@@ -3,8 +3,9 @@
  * Finds leaks that are too fast for the trend analysis. The rules say whether the newest samples show a leak, and when
  * it reaches the limit. Whether that is urgent is decided here, with the times of `urgency.ts`.
  */
-import { humanDuration } from '../../base/domain/duration.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
 import { hiddenPeaks } from './hidden-peaks.ts';
 import { evidenceOfPace, PACE_POINTS, type RecentMemory } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';

@@ -4,9 +4,9 @@
  * confirmations. Every duration is a multiple of the resolution.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
-import type { Evidence, TriggerRef } from '../../base/domain/evidence.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
+import type { Evidence, TriggerRef } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import { Random, seedOf } from '../../theory/series/random.ts';
 import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';

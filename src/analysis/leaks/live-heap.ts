@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Follows the heap that survives garbage collection. The working set cannot show it: a runtime keeps the pages that it has used once. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import { EVEN, MIN_T_STATISTIC, type Pace } from './pace.ts';

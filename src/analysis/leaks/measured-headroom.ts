@@ -4,8 +4,8 @@
  * so by the prediction alone a cache that has just become full would lose its pods.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import type { ContainerView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';

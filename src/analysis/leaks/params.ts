@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { ruled } from '../../api/rule.ts';
 import { celIsDuration, durationFrom } from '../../api/scalars.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 
 /** Defaults for omitted values. The horizon applies only if a resolution is set. */
 export const DEFAULTS = { horizon: '30m', minSlopeBytesPerHour: 0 } as const;

@@ -11,11 +11,11 @@
  * - `unprovenRestarts`: so many of its pods were restarted without an answer that the next restart needs approval.
  */
 import { z } from 'zod';
-import { setNewest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import { wholeMib } from '../../base/domain/format.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { wholeMib } from '../../base/domain/text/format.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
 import type { GaugeView } from '../core/gauge-view.ts';

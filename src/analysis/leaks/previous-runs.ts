@@ -3,10 +3,11 @@
  * Uses previous container runs as evidence. A leak that fills the limit in minutes leaves too few samples for a
  * verdict, but a run that grows as fast as an OOM-killed one of the same program needs little proof.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { humanDuration } from '../../base/domain/duration.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';

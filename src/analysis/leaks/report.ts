@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns an assessment into the measures and the summary of evidence. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { humanDuration } from '../../base/domain/duration.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import { mib } from '../../base/domain/format.ts';
+
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
+import { mib } from '../../base/domain/text/format.ts';
 import { studentTQuantile } from '../../theory/series/distributions.ts';
 import type { Assessment } from './assess.ts';
 

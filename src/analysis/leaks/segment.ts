@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Selects the buckets of the current container run. A fit must never span a restart, which resets memory. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at, tabulate } from '../../theory/series/element.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';

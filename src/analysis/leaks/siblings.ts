@@ -7,9 +7,10 @@
  * and the others wait for as long as it still lets each be replaced in turn. If one levels off, later pods wait below
  * its level too. If none does, no pod waits for a day.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+
+import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
 import type { ContainerView, DetectorView } from '../core/view.ts';

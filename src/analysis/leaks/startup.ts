@@ -3,8 +3,9 @@
  * Hides the start-up of containers from the leak analysis. What a container loads before its pod is Ready, such as a
  * write-ahead log or a model, its replacement would load too.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
+
+import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { BoundDetector } from '../core/detector.ts';
 import { withFacts } from './with-facts.ts';
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { setNewest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
+
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** What happened to one run is evidence about the runs that start within this time, so that an accident is forgotten. */
 const RELEVANT_MS = 24 * 3_600_000;

@@ -4,7 +4,7 @@
  * moment is the last safe one. The closer it is, the fewer confirmations are needed.
  */
 
-import type { Evidence } from '../../base/domain/evidence.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import { CONFIRMATIONS } from '../triggers/confirmations.ts';
 import type { Assessment } from './assess.ts';
 import type { FactsAfterStartup } from './startup.ts';

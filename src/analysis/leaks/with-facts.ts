@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
 import type { DetectorView } from '../core/view.ts';
 
 /** Wraps a view so that the trend analysis sees modified container facts. */

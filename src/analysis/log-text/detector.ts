@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
 import { durationFrom } from '../../api/scalars.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import { counted } from '../../base/domain/format.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../triggers/symptom.ts';
 import { LogSearches, MAX_MATCHES, MAX_TEXTS } from './log-searches.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import type { LogLine } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import type { LogLine } from '../../base/domain/telemetry/telemetry.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 

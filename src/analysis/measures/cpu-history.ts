@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The `cpu-history` query. Only the counter shows a process that has stopped, because a rate is rounded. */
-import type { AnalysisQuery } from '../../base/domain/analysis.ts';
-import type { CpuHistory } from '../../base/domain/telemetry.ts';
+import type { AnalysisQuery } from '../../base/domain/messages/analysis.ts';
+import type { CpuHistory } from '../../base/domain/telemetry/telemetry.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { containerEntity } from '../metrics/entity.ts';
 import type { MetricView } from '../metrics/metric-view.ts';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The `measured` query: the value of a metric, or a count of logs, for some pods. */
-import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import type { Figures } from '../../base/domain/measured.ts';
-import { isLogCount, LOG_COUNTS } from '../../base/domain/metrics.ts';
+
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/messages/analysis.ts';
+import type { Figures } from '../../base/domain/telemetry/measured.ts';
+import { isLogCount, LOG_COUNTS } from '../../base/domain/telemetry/metrics.ts';
 import type { CoverageStore } from '../coverage/coverage-store.ts';
 import { countLogs, measure } from '../metrics/measure.ts';
 import type { MetricView } from '../metrics/metric-view.ts';

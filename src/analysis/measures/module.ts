@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { PodsRange } from '../../base/domain/analysis.ts';
+import type { PodsRange } from '../../base/domain/messages/analysis.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { CoverageStore } from '../coverage/coverage-store.ts';

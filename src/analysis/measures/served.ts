@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { HeardTime } from '../../base/domain/coverage.ts';
-import { type ObservedRate, rateOf, type ServedRequests } from '../../base/domain/measured.ts';
-import type { RequestTotals } from '../../base/domain/service-graph.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { HeardTime } from '../../base/domain/telemetry/coverage.ts';
+import {
+  type ObservedRate,
+  rateOf,
+  type ServedRequests,
+} from '../../base/domain/telemetry/measured.ts';
+import type { RequestTotals } from '../../base/domain/telemetry/service-graph.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { CoverageStore } from '../coverage/coverage-store.ts';

@@ -4,13 +4,13 @@
  * are summed from the series of spans and metrics, excluding what the ledger excludes.
  */
 
-import type { AnalysisQuery } from '../../base/domain/analysis.ts';
+import type { AnalysisQuery } from '../../base/domain/messages/analysis.ts';
 import type {
   MetricRedRow,
   RequestTotals,
   ServiceRedRow,
   WorkloadRedRow,
-} from '../../base/domain/service-graph.ts';
+} from '../../base/domain/telemetry/service-graph.ts';
 import type { GraphStore } from '../graph/graph-store.ts';
 import { readSent, readServed } from '../graph/read-graph.ts';
 import { type EntityKey, type ServiceName, serviceEntity } from '../metrics/entity.ts';

@@ -3,8 +3,11 @@
  * The workloads whose counters the poller has found to be wrong. One pod stands for all: the others run the same program
  * and are scraped in the same way, and without that pod their sum would look like less load.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { CounterFault, IgnoredCounters } from '../../base/domain/ignored-counters.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type {
+  CounterFault,
+  IgnoredCounters,
+} from '../../base/domain/telemetry/ignored-counters.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 
 /** The poller repeats a fault with each scrape. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Distribution } from '../../base/domain/metrics.ts';
+import type { Distribution } from '../../base/domain/telemetry/metrics.ts';
 import { OPEN_BUCKETS, type WindowSpec } from '../core/bucket-frame.ts';
 import { isMergeable, merge } from '../histograms/distribution.ts';
 

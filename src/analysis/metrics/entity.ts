@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which object of the cluster, or which service, a canonical series belongs to. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { containerKey } from '../../base/domain/entity.ts';
-import { type IdentityClaim, saidByOf } from '../../base/domain/identity-claim.ts';
-import type { EntityScope, MetricSeries } from '../../base/domain/metrics.ts';
-import type { ServiceId } from '../../base/domain/service-graph.ts';
+
+import { containerKey } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { type IdentityClaim, saidByOf } from '../../base/domain/telemetry/identity-claim.ts';
+import type { EntityScope, MetricSeries } from '../../base/domain/telemetry/metrics.ts';
+import type { ServiceId } from '../../base/domain/telemetry/service-graph.ts';
 import type { DropReason } from '../core/drop-reason.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { runStartMs } from '../core/pod-directory.ts';

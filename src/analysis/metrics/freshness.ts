@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** The interval is the median of this many gaps between points. */
 const GAPS = 5;

@@ -4,10 +4,15 @@
  * fell silent would be wrong just when it matters.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import { countFigure, type Figures, isLongEnough, rateOf } from '../../base/domain/measured.ts';
-import { type Distribution, declaredTypeOf } from '../../base/domain/metrics.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import {
+  countFigure,
+  type Figures,
+  isLongEnough,
+  rateOf,
+} from '../../base/domain/telemetry/measured.ts';
+import { type Distribution, declaredTypeOf } from '../../base/domain/telemetry/metrics.ts';
 import { Histogram } from '../histograms/histogram.ts';
 import type { EntityKey } from './entity.ts';
 import type { MetricView, MetricWindow, Selector } from './metric-view.ts';

@@ -4,8 +4,8 @@
  * bounded and divided among namespaces, and dropped points are counted.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint, MetricSeries } from '../../base/domain/telemetry/metrics.ts';
 import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
 import { namespaceTenant, Quota, type Tenant, withReserve } from '../core/quota.ts';
 import { throttle } from '../core/throttle.ts';

@@ -3,8 +3,8 @@
  * Queries on the metric store. Every result is either known, or says why it is not. Gaps are never filled, and silence
  * is not zero: only a counter that a sender omits from an export is.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Distribution } from '../../base/domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Distribution } from '../../base/domain/telemetry/metrics.ts';
 import type { EntityKey } from './entity.ts';
 import type { MetricStore } from './metric-store.ts';
 import type { TimedValue } from './number-ring.ts';

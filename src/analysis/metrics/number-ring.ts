@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { BucketFrame, OPEN_BUCKETS, type WindowSpec } from '../core/bucket-frame.ts';
 import { SampleColumn } from '../windows/sample-column.ts';
 

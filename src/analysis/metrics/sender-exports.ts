@@ -7,7 +7,7 @@
  * export. While the process exports nothing at all, its counters are unknown.
  * Source: OpenTelemetry metrics data model, "Resets and gaps".
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import { CoveredTime } from './covered-time.ts';
 import { Freshness } from './freshness.ts';

@@ -3,9 +3,9 @@
  * Totals of the request histograms by service name or by route. The ledger decides which series are requests, and
  * which of those are errors or streams.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Distribution } from '../../base/domain/metrics.ts';
-import type { DurationQuantiles, MetricRedRow } from '../../base/domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Distribution } from '../../base/domain/telemetry/metrics.ts';
+import type { DurationQuantiles, MetricRedRow } from '../../base/domain/telemetry/service-graph.ts';
 import { Histogram } from '../histograms/histogram.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
 import type { RequestLedger } from '../requests/ledger.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import { GaugeOwner } from '../windows/sender-conflicts.ts';
 import { CoveredTime } from './covered-time.ts';

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Passes what sidecars and ingress controllers count to the ledger, for the workload that they call. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { CALL_METRIC, type MetricPoint, type MetricSeries } from '../../base/domain/metrics.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import {
+  CALL_METRIC,
+  type MetricPoint,
+  type MetricSeries,
+} from '../../base/domain/telemetry/metrics.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Hands workload history from Prometheus to the detectors and the autoscaler, and keeps it only until they read it. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { HistoryRequest, WorkloadHistory } from '../../base/domain/polled.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { HistoryRequest, WorkloadHistory } from '../../base/domain/telemetry/polled.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { Account } from '../requests/account.ts';
 

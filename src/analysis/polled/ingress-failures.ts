@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { FairMap } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
+import { FairMap } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import { outcomeOf } from '../requests/definition.ts';
 
 const MAX = { services: 1_024, points: 32 } as const;

@@ -4,11 +4,11 @@
  * telemetry.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import { IGNORED_METRIC, isCounterFault } from '../../base/domain/ignored-counters.ts';
-import { CALL_METRIC, type MetricPoint } from '../../base/domain/metrics.ts';
-import type { Batch } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import { IGNORED_METRIC, isCounterFault } from '../../base/domain/telemetry/ignored-counters.ts';
+import { CALL_METRIC, type MetricPoint } from '../../base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../base/domain/telemetry/telemetry.ts';
 import { ExceededShares } from '../core/exceeded-shares.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds the calls counted by a mesh, ingress controller or connector to the service graph and the diagnosis. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
-import type { GraphNode } from '../../base/domain/service-graph.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
+import type { GraphNode } from '../../base/domain/telemetry/service-graph.ts';
 import { ExceededShares } from '../core/exceeded-shares.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { namespaceTenant, Quota } from '../core/quota.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';

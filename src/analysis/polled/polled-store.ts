@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import { Histories } from './histories.ts';
 import { IngressFailures } from './ingress-failures.ts';
 

@@ -4,9 +4,13 @@
  * pods, but only where that cannot hide a difference between pods or releases.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { Distribution, MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type {
+  Distribution,
+  MetricPoint,
+  MetricSeries,
+} from '../../base/domain/telemetry/metrics.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An upgrade that reads more request metrics must not start automatic actions, or change which source counts. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns the reports of proxies into request metrics of the pods behind them, unless those have a better source. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { countForCallees } from '../polled/callee-counts.ts';

@@ -3,7 +3,7 @@
  * What proxies call a backend in their metrics. Sources: traefik 3.7, pkg/provider/kubernetes; envoyproxy/gateway,
  * internal/gatewayapi/helpers.go; haproxytech/kubernetes-ingress, pkg/service/service.go.
  */
-import type { RouteRule, ServiceName } from '../../base/domain/entity.ts';
+import type { RouteRule, ServiceName } from '../../base/domain/cluster/entity.ts';
 
 export interface Route extends ServiceName {
   readonly rule: RouteRule;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the API server says of the pods behind a route, and which failures that explains. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts, ServiceName, WorkloadRef } from '../../base/domain/entity.ts';
+
+import type { ContainerFacts, ServiceName, WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Resolves the series of proxies to Services. They wait a second, so that all routes of a proxy are assessed together. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ServiceName, serviceKey } from '../../base/domain/entity.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
-import { proxyExporter } from '../../base/domain/proxy-exporters.ts';
+
+import { type ServiceName, serviceKey } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
+import { proxyExporter } from '../../base/domain/telemetry/proxy-exporters.ts';
 import { ExceededShares } from '../core/exceeded-shares.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type MetricPoint, PROXY_METRIC } from '../../base/domain/metrics.ts';
-import type { Batch } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { type MetricPoint, PROXY_METRIC } from '../../base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../base/domain/telemetry/telemetry.ts';
 import type { Module } from '../core/module.ts';
 import { isRequest } from '../core/span.ts';
 import { PolledStore } from '../polled/polled-store.ts';

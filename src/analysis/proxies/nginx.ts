@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** ingress-nginx names the Service in its series, and the poller has checked that it may. The rules are those of any proxy. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ServiceName } from '../../base/domain/entity.ts';
-import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
-import { NGINX_CANARIES } from '../../base/domain/proxy-exporters.ts';
+
+import type { ServiceName } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint, MetricSeries } from '../../base/domain/telemetry/metrics.ts';
+import { NGINX_CANARIES } from '../../base/domain/telemetry/proxy-exporters.ts';
 import type { Use } from '../core/stores.ts';
 import { countForCallees } from '../polled/callee-counts.ts';
 import type { Measured } from '../requests/definition.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { RequestLedger } from '../requests/ledger.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether a proxy is at fault for the requests that fail on its routes. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** Failures that begin within this time, which is one slow scrape, began together. */
 const TOGETHER_MS = 60_000;

@@ -4,10 +4,10 @@
  * the pod. Both must agree, because the endpoints of a tenant's Service can have any address.
  */
 
-import { dropOldest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ContainerFacts, serviceKey } from '../../base/domain/entity.ts';
-import { refusalsOf } from '../../base/domain/proxy-exporters.ts';
+import { type ContainerFacts, serviceKey } from '../../base/domain/cluster/entity.ts';
+import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { refusalsOf } from '../../base/domain/telemetry/proxy-exporters.ts';
 import {
   type Batch,
   CONCURRENCY_ATTRIBUTE,
@@ -15,7 +15,7 @@ import {
   SPAN_KIND,
   SPAN_TRAIT,
   type SpanSender,
-} from '../../base/domain/telemetry.ts';
+} from '../../base/domain/telemetry/telemetry.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { Span } from '../core/span.ts';
 import type { Use } from '../core/stores.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ServiceName } from '../../base/domain/entity.ts';
-import type { Distribution } from '../../base/domain/metrics.ts';
+
+import type { ServiceName } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Distribution } from '../../base/domain/telemetry/metrics.ts';
 import type { ReverseProxy } from './proxy.ts';
 
 export const STATUS = 'http.response.status_code';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Resolves what a proxy says of a request to a Service. What two namespaces could both mean resolves to nothing. */
-import type { RouteRule, ServiceName } from '../../base/domain/entity.ts';
+import type { RouteRule, ServiceName } from '../../base/domain/cluster/entity.ts';
 import { keysOfName, keysOfRoute, type Route, serviceAfter, serviceIn } from './backend-names.ts';
 
 /** The key of all routes whose backend is a TraefikService. */

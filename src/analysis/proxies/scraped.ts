@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what one scrape of a proxy says about one backend, and leaves out the failures that a start explains. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
-import { proxyExporter, refusalsOf } from '../../base/domain/proxy-exporters.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
+import { proxyExporter, refusalsOf } from '../../base/domain/telemetry/proxy-exporters.ts';
 import type { Measured } from '../requests/definition.ts';
 import { isGatewayError, isServerError } from '../requests/status-codes.ts';
 import {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds up the requests in a proxy's spans, so that they are attributed in the same way as its metrics. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ServiceName, serviceKey } from '../../base/domain/entity.ts';
+
+import { type ServiceName, serviceKey } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Span } from '../core/span.ts';
 import { isGatewayError, isServerError } from '../requests/status-codes.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';

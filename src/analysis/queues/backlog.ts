@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 const STEP_MS = 15_000;
 /** Samples to keep: half an hour, or two hours of a metric that is exported once a minute. */

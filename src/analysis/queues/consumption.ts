@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { BacklogSample } from './backlog.ts';
 import type { GroupLag } from './group-lag.ts';
 import type { Queue } from './namespace-queues.ts';

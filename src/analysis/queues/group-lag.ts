@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The backlog of a Kafka consumer group, from the lag and the offsets that the broker reports. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { Backlog, type BacklogSample } from './backlog.ts';
 
 const MAX_PARTITIONS = 256;

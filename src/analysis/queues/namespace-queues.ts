@@ -3,8 +3,8 @@
  * The destinations of one namespace, and the workloads that consume them. A consumer is matched to a destination by
  * name or by a few tracked messages: a RabbitMQ exchange or an SNS topic is consumed under another name.
  */
-import { dropOldest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { GroupLag } from './group-lag.ts';
 import { isSameSlice, type Message, Subscription } from './subscription.ts';
 

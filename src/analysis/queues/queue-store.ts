@@ -4,12 +4,18 @@
  * destinations and limits, and telemetry counts in the namespace of the pod that sent it. Only namespaces that a
  * detector reads are tracked.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../base/domain/entity.ts';
-import { fold } from '../../base/domain/hash-value.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
-import { type Batch, PEER_KIND, SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
+
+import type { ContainerFacts, WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { fold } from '../../base/domain/runtime/hash-value.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
+import {
+  type Batch,
+  PEER_KIND,
+  SPAN_KIND,
+  SPAN_TRAIT,
+} from '../../base/domain/telemetry/telemetry.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { Sender, Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';

@@ -3,7 +3,7 @@
  * One workload as a consumer of one destination. All times are arrival times of telemetry, so neither a wrong clock nor
  * a Collector that catches up makes a message look old.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { Backlog } from './backlog.ts';
 

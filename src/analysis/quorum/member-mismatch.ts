@@ -3,9 +3,9 @@
  * Compares the pods of a StatefulSet with the member list of its database. A repair or a scaling that stopped halfway
  * leaves a group in which every voter serves, and which tolerates fewer failures than its replica count suggests.
  */
-import type { PodFacts, WorkloadFacts } from '../../base/domain/healing.ts';
-import type { Membership } from '../../base/domain/quorum.ts';
-import { FORCE } from '../../base/domain/repair-site.ts';
+import type { PodFacts, WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import { FORCE } from '../../base/domain/cluster/repair-site.ts';
+import type { Membership } from '../../base/domain/evidence/quorum.ts';
 import type { Mismatch } from '../../theory/quorum/classify.ts';
 
 type Member = Membership['members'][number];

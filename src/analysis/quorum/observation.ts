@@ -2,9 +2,14 @@
 /** Combines probes, metrics and spans into one observation of a group. Inconsistent identities void all of it. */
 import { MAX_MEMBERS } from '../../api/quorum-group.ts';
 import type { ManualStep } from '../../api/replication.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PeerCall, PeerSample } from '../../base/domain/group-standing.ts';
-import type { Answer, CommitProof, Membership, MemberView } from '../../base/domain/quorum.ts';
+import type { PeerCall, PeerSample } from '../../base/domain/cluster/group-standing.ts';
+import type {
+  Answer,
+  CommitProof,
+  Membership,
+  MemberView,
+} from '../../base/domain/evidence/quorum.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { type Sight, type Voter, votersIn } from '../../theory/quorum/classify.ts';
 import { Matrix, type Report } from '../../theory/quorum/matrix.ts';
 import type { SystemKind } from '../../theory/quorum/remedies.ts';

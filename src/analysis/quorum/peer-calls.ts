@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Tracks calls between a group's members pod by pod, because the service graph merges them into one node. */
-import { dropOldest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { CalledPod, PeerCall } from '../../base/domain/group-standing.ts';
-import { SPAN_KIND } from '../../base/domain/telemetry.ts';
+
+import type { CalledPod, PeerCall } from '../../base/domain/cluster/group-standing.ts';
+import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry/telemetry.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns the metrics that the operator reads from a member into the samples that a Collector's would give. Pure. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PeerSample } from '../../base/domain/group-standing.ts';
-import type { MemberId, PeerMetrics } from '../../base/domain/quorum.ts';
+
+import type { PeerSample } from '../../base/domain/cluster/group-standing.ts';
+import type { MemberId, PeerMetrics } from '../../base/domain/evidence/quorum.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Increment } from '../metrics/stored-series.ts';
 import { pulsesOf } from './peer-samples.ts';
 

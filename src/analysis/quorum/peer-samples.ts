@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PeerSample } from '../../base/domain/group-standing.ts';
+import type { PeerSample } from '../../base/domain/cluster/group-standing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { MetricView } from '../metrics/metric-view.ts';
 import type { PodEntities } from '../metrics/pod-entities.ts';
 import type { Increment } from '../metrics/stored-series.ts';

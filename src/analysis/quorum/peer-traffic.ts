@@ -4,7 +4,7 @@
  * until a write fails, which takes a full buffer. So a link on which messages are due is up only while they arrive.
  * They are due between the leader and every member, and from a leaderless member, which keeps requesting votes.
  */
-import type { PeerSample } from '../../base/domain/group-standing.ts';
+import type { PeerSample } from '../../base/domain/cluster/group-standing.ts';
 import type { Sight } from '../../theory/quorum/classify.ts';
 
 /** Five of etcd's default heartbeat intervals. */

@@ -4,8 +4,7 @@
  * comes from the workload's controller, because pods do not show a rollback until it has finished.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
 import {
   isSameRelease,
   mayReplace,
@@ -13,7 +12,8 @@ import {
   type ReleaseResult,
   type RequestSummary,
   type WatchedRelease,
-} from '../../base/domain/release.ts';
+} from '../../base/domain/diagnosis/release.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Tally } from '../histograms/tally.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { isRootOf } from '../../base/domain/disturbance.ts';
-import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
-import type { ComparedRelease, WatchedRelease } from '../../base/domain/release.ts';
-import { type ReleaseSuspicion, suspicionOf } from '../../base/domain/release.ts';
+import { isRootOf } from '../../base/domain/diagnosis/disturbance.ts';
+import type { ComparedRelease, WatchedRelease } from '../../base/domain/diagnosis/release.ts';
+import { type ReleaseSuspicion, suspicionOf } from '../../base/domain/diagnosis/release.ts';
+import { type Evidence, subjectKey } from '../../base/domain/evidence/evidence.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { DiagnosisCache } from '../diagnosis/diagnosis.ts';

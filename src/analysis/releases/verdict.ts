@@ -3,10 +3,11 @@
  * Turns the state of a comparison into a verdict. The detector merely stays quiet without evidence, but Good needs
  * positive evidence: enough requests on both sides, over a long enough time, and still arriving.
  */
-import { ADVISORY_TEXT } from '../../base/domain/evidence.ts';
+
+import type { ReleaseResult } from '../../base/domain/diagnosis/release.ts';
+import { ADVISORY_TEXT } from '../../base/domain/evidence/evidence.ts';
+import { WARM_UP } from '../../base/domain/evidence/warm-up.ts';
 import type { ReleaseReason } from '../../base/domain/reasons/releases.ts';
-import type { ReleaseResult } from '../../base/domain/release.ts';
-import { WARM_UP } from '../../base/domain/warm-up.ts';
 import type { Tally } from '../histograms/tally.ts';
 import { showsInRequests } from '../triggers/advisory.ts';
 import type { Finding } from '../triggers/symptom.ts';

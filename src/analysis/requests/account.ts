@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Counts the requests of one pod, and passes each one on to the detectors once. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import { DEMAND_STEP_MS } from '../../base/domain/scaling.ts';
-import { SPAN_KIND } from '../../base/domain/telemetry.ts';
+
+import { DEMAND_STEP_MS } from '../../base/domain/actions/scaling.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry/telemetry.ts';
 import { isRequest, type RequestKind, type Span } from '../core/span.ts';
 import { Tally } from '../histograms/tally.ts';
 import { BatchLoad } from './batch-load.ts';

@@ -6,8 +6,8 @@
  * Spans identify each request, so they correct the pods' counts exactly. A metric does not say which requests it
  * counts, so it adds only the failures beyond those that are known already.
  */
-import { setNewest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { Ring } from '../core/ring.ts';
 import { type Counts, KEPT_MS } from './request-counts.ts';
 import { SLICE_MS } from './traffic/slices.ts';

@@ -3,9 +3,10 @@
  * Decides which failed calls count as failed requests of the workload that was called, and keeps their counts. Only
  * workloads that report requests have any, so the table is bounded by the cluster.
  */
-import { dropOldest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { WAITED_MS } from '../core/span.ts';
 import type { Account, AccountGroup } from './account.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the requests of a trial pod and of the other pods of its workload, step by step. */
-import type { AnalysisQuery } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ComparedRequests, ComparedStep, Outcomes } from '../../base/domain/trial.ts';
+
+import type { ComparedRequests, ComparedStep, Outcomes } from '../../base/domain/actions/trial.ts';
+import type { AnalysisQuery } from '../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { RequestLedger } from './ledger.ts';
 import { MetricCounts } from './metric-counts.ts';
 import { countersOf, countingStores, reportedUntilMs } from './read-ledger.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Counts one export of the request histograms of one process. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import { masses } from '../histograms/distribution.ts';
 import { Tally } from '../histograms/tally.ts';
 import type { Account } from './account.ts';

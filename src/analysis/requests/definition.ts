@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a request is. The ledger applies these rules for every reader; docs/reference/requests.md explains them. */
 
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { Distribution, MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
-import { SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type {
+  Distribution,
+  MetricPoint,
+  MetricSeries,
+} from '../../base/domain/telemetry/metrics.ts';
+import { SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry/telemetry.ts';
 import { GAVE_UP_MS, isRequest, type RequestKind, type Span } from '../core/span.ts';
 import { servesPath } from './probe.ts';
 import type { Route } from './routes.ts';

@@ -5,10 +5,10 @@
  * staging and production share. Memory grows with the number of pods in the cluster, not with the telemetry sent.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { RequestMinute } from '../../base/domain/measured.ts';
-import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { RequestMinute } from '../../base/domain/telemetry/measured.ts';
+import type { MetricPoint, MetricSeries } from '../../base/domain/telemetry/metrics.ts';
 import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
 import type { RequestKind } from '../core/span.ts';
 import {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { setNewest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { RequestCounts } from './request-counts.ts';
 import { SenderClock } from './sender-clock.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { RequestMinute } from '../../base/domain/measured.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { RequestMinute } from '../../base/domain/telemetry/measured.ts';
 import type { Account } from './account.ts';
 import type { CallerTotals } from './caller-counts.ts';
 import { countingStores } from './read-ledger.ts';

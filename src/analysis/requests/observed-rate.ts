@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The rate of requests, over the part of a window in which they were observed. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type HeardTime, LISTEN_MS } from '../../base/domain/coverage.ts';
-import { type ObservedRate, rateOf } from '../../base/domain/measured.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { type HeardTime, LISTEN_MS } from '../../base/domain/telemetry/coverage.ts';
+import { type ObservedRate, rateOf } from '../../base/domain/telemetry/measured.ts';
 import type { Account } from './account.ts';
 import { countersOf, countStep, reportedUntilMs } from './read-ledger.ts';
 import { SLICE_MS } from './traffic/slices.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Sums the request counts of several pods. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { RequestTotals } from '../../base/domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { RequestTotals } from '../../base/domain/telemetry/service-graph.ts';
 import { Tally } from '../histograms/tally.ts';
 import type { Account, AccountGroup } from './account.ts';
 import { type Counts, noCounts, type RequestCounts } from './request-counts.ts';

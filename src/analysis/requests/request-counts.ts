@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { Ring } from '../core/ring.ts';
 import { Tally } from '../histograms/tally.ts';
 import { SLICE_MS } from './traffic/slices.ts';

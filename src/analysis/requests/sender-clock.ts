@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** A lag this long is explained by export intervals and queues. */
 const TOLERANCE_MS = 10_000;

@@ -3,7 +3,7 @@
  * Chooses the source that counts a pod's requests: the one that sees more. Spans arrive sooner and identify traces, so
  * they are used until an export of the metric shows requests or errors that they missed.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Tally } from '../histograms/tally.ts';
 import { MetricCounts } from './metric-counts.ts';
 import { type Counts, RequestCounts } from './request-counts.ts';

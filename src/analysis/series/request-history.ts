@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { REQUEST_STEP_MS, type Series, timesOf } from '../../base/domain/series.ts';
+
+import { REQUEST_STEP_MS, type Series, timesOf } from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { Ring } from '../core/ring.ts';
 import type { Tally } from '../histograms/tally.ts';
 import type { Slice } from '../requests/traffic/slices.ts';

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Answers the query `series`. Telemetry counts by the pod that sent it, so a series never mixes namespaces. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import { type WorkloadName, workloadKey } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import { type WorkloadName, workloadKey } from '../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import {
   DETECTOR_LINES,
   hasValues,
@@ -19,7 +18,8 @@ import {
   type SeriesQuery,
   timesOf,
   type Values,
-} from '../../base/domain/series.ts';
+} from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';

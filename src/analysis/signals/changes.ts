@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Changes to a service other than rollouts: configuration, feature flags and replicas. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Party } from '../../base/domain/fault.ts';
-import type { ToldChange } from '../../base/domain/telemetry.ts';
+
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { ToldChange } from '../../base/domain/telemetry/telemetry.ts';
 import { FlagVariants, type Flip } from './flag-variants.ts';
 
 const MAX_CHANGES = 8;

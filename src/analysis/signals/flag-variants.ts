@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the changes of a service's feature flags in their evaluations. A flag may have several variants at a time. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 const MAX = { flags: 128, variants: 8 } as const;
 /** A flag with more than the maximum of variants within this time has a result for each user. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** With few traces, a rare call is seen once in hours, and not at all while it hangs. So edges outlast their signals. */
-import { setNewest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { IDLE_MS, type KnownService } from './services.ts';
 
 const KEPT_MS = 86_400_000;

@@ -3,7 +3,7 @@
  * The recent levels of each service's metrics, and how far they have risen. Unlike signals, levels have no thresholds
  * and need no call graph. They rank suspects, and never establish a cause.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { Level, type Step } from '../../theory/series/level.ts';
 import type { KnownService } from './services.ts';
 

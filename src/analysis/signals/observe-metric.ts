@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns points of metrics into observations of signals. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { MetricPoint } from '../../base/domain/metrics.ts';
+
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import type { MeasuredRequests } from '../requests/definition.ts';
 import type { Gauge, Levels } from './levels.ts';
 import type { KnownService } from './services.ts';

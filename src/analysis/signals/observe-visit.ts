@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns one visit into observations of its operation's signals: where the time went, what failed, which steps ran. */
 
-import { lookupOf } from '../../base/domain/logs/lookup-errors.ts';
+import { lookupOf } from '../../base/domain/telemetry/logs/lookup-errors.ts';
 import { criticalPath } from '../../theory/flow/critical-path.ts';
 import type { Taken } from '../../theory/flow/form.ts';
 import type { Visit } from '../../theory/flow/path.ts';

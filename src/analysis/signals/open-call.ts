@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A span is exported when it ends. So a request that ends while a call still hangs looks as if it had worked all that time. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { TraceSpan } from './held-spans.ts';
 import { idOf } from './services.ts';
 import type { Operation } from './signals.ts';

@@ -4,7 +4,7 @@
  * sampled by id, so that each is collected either whole or not at all.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isUnderWay } from '../../theory/flow/path.ts';
 import type { SpanIds } from '../core/span.ts';
 import { HeldSpans, NO_ROW, type TraceSpan } from './held-spans.ts';

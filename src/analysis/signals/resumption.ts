@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Tenant } from '../core/quota.ts';
 
 /** Time to settle: two metric exports at the default interval after the first trace, and at most ten minutes. */

@@ -7,7 +7,7 @@
  * Following a span costs several times as much as counting it. That is worth it for seeing every trace, but not for a
  * larger sample, so the sampled namespaces together get only a part of the buffer.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** A share stays for this long before it rises, and then the traces that it began with are whole. */
 const STEADY_MS = 20_000;

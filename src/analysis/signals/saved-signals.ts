@@ -2,7 +2,7 @@
 /** The saved state of one service's signals. It describes its callees in full, so it can be restored on its own. */
 
 import { z } from 'zod';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { amount, list, text, timeMs } from '../core/saved-schemas.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import type { Change } from './changes.ts';

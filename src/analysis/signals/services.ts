@@ -4,12 +4,12 @@
  * service name and version, so that baselines survive rollouts and spans, logs and metrics are joined.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { Party } from '../../base/domain/fault.ts';
-import { type IdentityClaim, saidByOf } from '../../base/domain/identity-claim.ts';
-import type { GraphNode, Said } from '../../base/domain/service-graph.ts';
-import { WORKLOAD_KINDS as HEALABLE } from '../../base/domain/workload-kinds.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { WORKLOAD_KINDS as HEALABLE } from '../../base/domain/cluster/workload-kinds.ts';
+import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { type IdentityClaim, saidByOf } from '../../base/domain/telemetry/identity-claim.ts';
+import type { GraphNode, Said } from '../../base/domain/telemetry/service-graph.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { namespaceTenant, Quota, senderTenant, type Tenant, withReserve } from '../core/quota.ts';
 

@@ -4,12 +4,12 @@
  * shifts, and of the levels of metrics. It needs no policy.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import { CALL_METRIC, type MetricPoint } from '../../base/domain/metrics.ts';
-import type { GraphNode } from '../../base/domain/service-graph.ts';
-import { type Batch, type LogLine, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import { CALL_METRIC, type MetricPoint } from '../../base/domain/telemetry/metrics.ts';
+import type { GraphNode } from '../../base/domain/telemetry/service-graph.ts';
+import { type Batch, type LogLine, SPAN_TRAIT } from '../../base/domain/telemetry/telemetry.ts';
 import { type Visit, visitsOf } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
 import { idsOfLine, isRequest, type Sender, type Span } from '../core/span.ts';

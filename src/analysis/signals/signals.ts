@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The signals that are watched for changes in each service, and its callees. Bounded; overflows are counted. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { type Departure, Form, type SavedForm } from '../../theory/flow/form.ts';
 import { GoodStart } from '../../theory/inference/good-start.ts';
 import {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Tracks container crashes. The API server provides only a count and the time of the last one. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
-import type { RecordedFault } from '../../base/domain/open-fault.ts';
+
+import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
+import type { RecordedFault } from '../../base/domain/diagnosis/open-fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { SampleSummary } from '../triggers/symptom.ts';
 

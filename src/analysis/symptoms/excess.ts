@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Tests for too many failed or slow calls. Several detectors use them, each with its own limits. */
 
-import { percent } from '../../base/domain/format.ts';
-import { EARLY_ALARM } from '../../base/domain/warm-up.ts';
+import { EARLY_ALARM } from '../../base/domain/evidence/warm-up.ts';
+import { percent } from '../../base/domain/text/format.ts';
 import { type BatchTime, ShareAlarm } from '../../theory/series/alarm.ts';
 import type { Tally } from '../histograms/tally.ts';
 import type { PodShare, Slice } from '../requests/traffic/slices.ts';

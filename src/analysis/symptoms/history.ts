@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Fills baselines from Prometheus' history. Historical values never raise an alarm. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Course, WorkloadHistory } from '../../base/domain/polled.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Course, WorkloadHistory } from '../../base/domain/telemetry/polled.ts';
 import { SeasonalBaseline } from '../../theory/series/seasonal-baseline.ts';
 import { PolledStore } from '../polled/polled-store.ts';
 import type { WorkloadView } from '../triggers/symptom.ts';

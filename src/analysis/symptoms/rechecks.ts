@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Checks for the end of a fault that was found before the operator restarted. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ShareAlarm } from '../../theory/series/alarm.ts';
 import type { Tally } from '../histograms/tally.ts';
 import { SLICE_MS, type Slice } from '../requests/traffic/slices.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The statistics by which the durations of requests are compared. */
-import { WARM_UP } from '../../base/domain/warm-up.ts';
+import { WARM_UP } from '../../base/domain/evidence/warm-up.ts';
 import type { Tally } from '../histograms/tally.ts';
 
 /** The baseline of a statistic, and the duration above which a request is slow. */

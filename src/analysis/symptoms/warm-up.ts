@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { WARMING_UP } from '../../base/domain/warm-up.ts';
+import { WARMING_UP } from '../../base/domain/evidence/warm-up.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import type { Finding, WorkloadView } from '../triggers/symptom.ts';
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type Evidence, isReportedByCallers } from '../../base/domain/evidence.ts';
+
+import { type Evidence, isReportedByCallers } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import { KEPT_MS } from '../requests/request-counts.ts';
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Binding } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { containerKey } from '../../base/domain/entity.ts';
-import { type Evidence, subjectKey, type TriggerRef } from '../../base/domain/evidence.ts';
+import { containerKey } from '../../base/domain/cluster/entity.ts';
+import { type Evidence, subjectKey, type TriggerRef } from '../../base/domain/evidence/evidence.ts';
+import type { Binding } from '../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector, Detector } from '../core/detector.ts';
 import { PodDirectory } from '../core/pod-directory.ts';

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { OpenFault } from '../../base/domain/open-fault.ts';
+
+import type { OpenFault } from '../../base/domain/diagnosis/open-fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { BoundDetector } from '../core/detector.ts';
 
 /** One detector on one workload, shared by all triggers with the same parameters. */

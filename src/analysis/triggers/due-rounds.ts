@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { BoundTrigger } from './bound-trigger.ts';
 
 /** The round of one trigger, from when it is due to its end. */

@@ -4,10 +4,10 @@
  * callers and proxies report. `prometheus.trusted` applies only to the others.
  */
 import { z } from 'zod';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import { isLogCount, type MetricPoint } from '../../base/domain/metrics.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import { isLogCount, type MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { timeMs } from '../core/saved-schemas.ts';
 import { throttle } from '../core/throttle.ts';

@@ -6,8 +6,9 @@
  * next occurrence yet, so its all-clear is withheld until telemetry shows the end by the values that were recorded.
  * A recalled fault never fires: no action rests on a record alone.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { OpenFault, RecordedFault } from '../../base/domain/open-fault.ts';
+
+import type { OpenFault, RecordedFault } from '../../base/domain/diagnosis/open-fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** After this time, even a detector that saw the fault begin has learned it as the baseline. */
 const NEW_BASELINE_MS = 3 * 86_400_000;

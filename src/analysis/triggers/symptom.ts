@@ -5,13 +5,21 @@
  */
 
 import { z } from 'zod';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts, ContainerRef, WorkloadRef } from '../../base/domain/entity.ts';
-import type { Evidence, Symptom, TriggerRef } from '../../base/domain/evidence.ts';
-import { asClause } from '../../base/domain/format.ts';
-import { ignoredCountersText } from '../../base/domain/ignored-counters.ts';
-import type { Observation, Wording } from '../../base/domain/observation.ts';
-import { MAX_FAULT_KEY, type OpenFault, type RecordedFault } from '../../base/domain/open-fault.ts';
+import type {
+  ContainerFacts,
+  ContainerRef,
+  WorkloadRef,
+} from '../../base/domain/cluster/entity.ts';
+import {
+  MAX_FAULT_KEY,
+  type OpenFault,
+  type RecordedFault,
+} from '../../base/domain/diagnosis/open-fault.ts';
+import type { Evidence, Symptom, TriggerRef } from '../../base/domain/evidence/evidence.ts';
+import type { Observation, Wording } from '../../base/domain/evidence/observation.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { ignoredCountersText } from '../../base/domain/telemetry/ignored-counters.ts';
+import { asClause } from '../../base/domain/text/format.ts';
 import { type BoundDetector, type Detector, defineDetector } from '../core/detector.ts';
 import { faultSchema } from '../core/saved-schemas.ts';
 import type { Use } from '../core/stores.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Binding } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Evidence, TriggerRef } from '../../base/domain/evidence.ts';
-import type { OpenFault } from '../../base/domain/open-fault.ts';
+import type { OpenFault } from '../../base/domain/diagnosis/open-fault.ts';
+import type { Evidence, TriggerRef } from '../../base/domain/evidence/evidence.ts';
+import type { Binding } from '../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Detector } from '../core/detector.ts';
 import type { Use } from '../core/stores.ts';
 import { selectWindows } from '../windows/selection.ts';

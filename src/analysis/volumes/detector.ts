@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
 import { durationFrom } from '../../api/scalars.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs, humanDuration } from '../../base/domain/duration.ts';
-import { percent } from '../../base/domain/format.ts';
-import type { RecordedFault } from '../../base/domain/open-fault.ts';
+import type { RecordedFault } from '../../base/domain/diagnosis/open-fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs, humanDuration } from '../../base/domain/text/duration.ts';
+import { percent } from '../../base/domain/text/format.ts';
 import { amount, text as textSchema } from '../core/saved-schemas.ts';
 import { type PodLevel, podLevels } from '../metrics/pod-levels.ts';
 import { observedFor, TWO_EXPORTS_MS } from '../symptoms/rechecks.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { Alarm } from '../../theory/series/alarm.ts';
 import { amount } from '../core/saved-schemas.ts';
 import { evaluatePersistence, isSignificant } from '../symptoms/growth/persistence.ts';

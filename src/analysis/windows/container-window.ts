@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { GaugeQuantity } from '../../base/domain/telemetry/telemetry.ts';
 import { GaugeSeries, type WindowSpecs } from './gauge-series.ts';
 import { RequestRing } from './request-ring.ts';
 import type { ReadingHistory } from './resource-metrics.ts';

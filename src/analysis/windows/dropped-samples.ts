@@ -3,7 +3,7 @@
  * Explains in a policy's status why a pod's samples were dropped: "none has arrived" would mislead the user. Holds at
  * most one entry for each known pod.
  */
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
 import type { DropReason } from '../core/drop-reason.ts';
 
 /** Valid container names. Any other text from a sender is not echoed. */

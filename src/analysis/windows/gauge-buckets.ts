@@ -3,7 +3,7 @@
  * The buckets of a gauge at one resolution. A sample is stored once: first among the recent raw samples, where late
  * ones can still be inserted, then in its bucket. Reads combine both.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import { BucketSample, STATISTICS, sampleCap } from './bucket-sample.ts';

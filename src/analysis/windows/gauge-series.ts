@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import { OPEN_BUCKETS, type WindowSpec } from '../core/bucket-frame.ts';
 import type { GaugeView } from '../core/gauge-view.ts';

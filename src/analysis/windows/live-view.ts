@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ContainerFacts, WorkloadRef } from '../../base/domain/entity.ts';
-import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
+import type { ContainerFacts, WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { GaugeQuantity } from '../../base/domain/telemetry/telemetry.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { Use } from '../core/stores.ts';

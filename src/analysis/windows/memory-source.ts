@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type GaugeQuantity, RESOURCE_METRICS } from '../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { type GaugeQuantity, RESOURCE_METRICS } from '../../base/domain/telemetry/telemetry.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView } from '../core/view.ts';
 

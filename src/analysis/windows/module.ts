@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { containerKey } from '../../base/domain/entity.ts';
+import { containerKey } from '../../base/domain/cluster/entity.ts';
 import { addDrops } from '../core/drop-reason.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';

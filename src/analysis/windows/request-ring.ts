@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { BucketFrame, type WindowSpec } from '../core/bucket-frame.ts';
 
 /** An increment is spread over at most this many buckets. The ring accepts late samples for longer. */

@@ -3,9 +3,14 @@
  * Memory readings from metrics.k8s.io, a source that is independent of telemetry. They are kept as series, to expose a
  * forged history even if it ends at the true value.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { containerKey } from '../../base/domain/entity.ts';
-import { BUSY_CORES, type CpuReading, type ResourceReading } from '../../base/domain/telemetry.ts';
+
+import { containerKey } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import {
+  BUSY_CORES,
+  type CpuReading,
+  type ResourceReading,
+} from '../../base/domain/telemetry/telemetry.ts';
 import { SampleColumn } from './sample-column.ts';
 
 export type ResourceSample = Pick<ResourceReading, 'timeMs' | 'bytes'>;

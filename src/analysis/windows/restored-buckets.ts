@@ -3,7 +3,7 @@
  * A container's memory history from the checkpoint. A slow leak takes days to show, and a daily peak takes a day to be
  * recognized. Detectors read these buckets in front of the live ones, until those fill the window.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The memory samples in the checkpoint: one line for each container. */
 import { z } from 'zod';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { type PodDirectory, runStartMs } from '../core/pod-directory.ts';
 import { amount, list, text, timeMs } from '../core/saved-schemas.ts';
 import type { SavedLine, SavedState } from '../core/saved-state.ts';

@@ -3,16 +3,17 @@
  * The memory samples of the containers that some trigger selects. Containers, bytes and samples per second are
  * bounded, and what is dropped is counted by reason.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { containerKey } from '../../base/domain/entity.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+
+import { containerKey } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
 import {
   type Batch,
   type GaugePoint,
   type GaugeQuantity,
   RESOURCE_METRICS,
   type ResourceReading,
-} from '../../base/domain/telemetry.ts';
+} from '../../base/domain/telemetry/telemetry.ts';
 import { addDrops, type DropCounts, type DropReason } from '../core/drop-reason.ts';
 import {
   type Identity,

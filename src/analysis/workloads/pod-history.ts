@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The history of a workload's pods. The API server shows only their current state, and forgets deleted ones. */
-import { backoffMs } from '../../base/domain/backoff.ts';
-import { dropOldest } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts, ObjectDelta } from '../../base/domain/entity.ts';
-import { isOnEachNode } from '../../base/domain/workload-kinds.ts';
+
+import type { ContainerFacts, ObjectDelta } from '../../base/domain/cluster/entity.ts';
+import { isOnEachNode } from '../../base/domain/cluster/workload-kinds.ts';
+import { backoffMs } from '../../base/domain/runtime/backoff.ts';
+import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 const KEPT = { runs: 24, losses: 8, templates: 4 } as const;
 /** The kubelet's backoff between restarts. */

@@ -3,9 +3,10 @@
  * State of workloads that outlives their pods. Telemetry is attributed by the pod that sent it, never by
  * `service.name`, which staging and production share. Only the API server and policies make this store grow.
  */
-import type { ObservedChange } from '../../base/domain/change.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ContainerFacts, ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
+
+import type { ContainerFacts, ObjectDelta, WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { ObservedChange } from '../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { throttle } from '../core/throttle.ts';
 import { PodHistory } from './pod-history.ts';
 import { type Rollout, type SavedTemplates, Templates } from './templates.ts';

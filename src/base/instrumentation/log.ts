@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import winston from 'winston';
-import { redact } from '../domain/redact.ts';
+import { redact } from '../domain/text/redact.ts';
 
 /**
  * The one vocabulary of log keys. The same key always means the same thing; a message is constant,

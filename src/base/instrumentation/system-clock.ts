@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock } from '../domain/clock.ts';
+import type { Clock } from '../domain/runtime/clock.ts';
 
 /** Tells the machine's time: the only clock of live operation. */
 export const systemClock: Clock = {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ClusterPort } from '../domain/cluster.ts';
+import type { ClusterPort } from '../domain/cluster/cluster.ts';
 import type { DecisionTracer } from './trace.ts';
 
 /** Makes each request a span of the decision that it belongs to. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The hazards of a workload, as data and as text. */
 
-import { countedWithCommas } from '../../base/domain/format.ts';
+import { countedWithCommas } from '../../base/domain/text/format.ts';
 import type { Hazard, HazardSearch } from '../../offline/hazards/hazards.ts';
 import type { Evidence } from '../../offline/hazards/resource.ts';
 import type { LearnedRoutes } from '../../offline/hazards/routes.ts';

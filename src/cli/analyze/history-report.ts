@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The verdict on a history, as data and as text. */
-import { countedWithCommas } from '../../base/domain/format.ts';
+import { countedWithCommas } from '../../base/domain/text/format.ts';
 import type { RecordedOperation } from '../../offline/consistency/history-operations.ts';
 import type { Linearizability } from '../../offline/consistency/linearizability.ts';
 import type { Page } from '../page.ts';

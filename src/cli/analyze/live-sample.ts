@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the requests of a workload from the operator, for a while. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { durationMs } from '../../base/domain/duration.ts';
-import { countedWithCommas } from '../../base/domain/format.ts';
-import type { RecentRequests } from '../../base/domain/traced-requests.ts';
+import type { RecentRequests } from '../../base/domain/messages/traced-requests.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
+import { countedWithCommas } from '../../base/domain/text/format.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import { RequestSample } from '../../offline/hazards/sample.ts';
 import { EXIT, Failure } from '../exit.ts';

@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { kinds } from '../../api/kinds.ts';
 import { parseObject } from '../../api/parse.ts';
 import { API_VERSION } from '../../api/scalars.ts';
-import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import { WATCHED_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
 import { registered } from '../../control/registered.ts';
 import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import { at, textAt } from '../../kubernetes/objects/raw-json.ts';

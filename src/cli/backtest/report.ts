@@ -2,8 +2,8 @@
 /** The answer of a backtest for people. Times are UTC: it is read in pull requests, by people elsewhere. */
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
-import { humanDuration } from '../../base/domain/duration.ts';
-import { countedWithCommas } from '../../base/domain/format.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
+import { countedWithCommas } from '../../base/domain/text/format.ts';
 import { adviceText } from '../../control/incidents/text/advice.ts';
 import { suspectsOf, suspectText } from '../../control/incidents/text/diagnosis.ts';
 import type { Difference, Report } from '../../offline/backtest/backtest.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { counted } from '../../base/domain/format.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { Check, Finding, Patient } from '../doctor/check.ts';
 import { EXIT } from '../exit.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { durationMs } from '../../base/domain/duration.ts';
-import { ROLLOUTS } from '../../base/domain/workloads/rollout.ts';
+import { ROLLOUTS } from '../../base/domain/cluster/workloads/rollout.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { EXIT, Failure } from '../exit.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { SampleResult } from '../../base/domain/sample-report.ts';
+import type { SampleResult } from '../../base/domain/messages/sample-report.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, type ExitCode, Failure } from '../exit.ts';
 import { askEachShard, DEFAULT_PLACE, type PodReply } from '../operator-pages.ts';

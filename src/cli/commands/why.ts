@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { type ActivityRow, type Story, storyOf } from '../../console/timeline/story.ts';
 import { NO_WORKLOAD, selectsNothing } from '../../console/views/policy-state.ts';
 import { observationsOf } from '../../control/incidents/text/investigation.ts';

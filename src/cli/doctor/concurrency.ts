@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** For workloads with a concurrency trigger: clocks that disagree, and SDK settings that would make findings surer. */
-import type { ConcurrencyCoverage, Sent } from '../../base/domain/concurrency-coverage.ts';
+import type {
+  ConcurrencyCoverage,
+  Sent,
+} from '../../base/domain/telemetry/concurrency-coverage.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';
 import { askOneReplica } from '../operator-pages.ts';

@@ -4,7 +4,7 @@
  * was lost. A simple token is prolonged by use. A JWT is not: the operator renews it when half of its life is over.
  */
 
-import { durationText } from '../../base/domain/duration.ts';
+import { durationText } from '../../base/domain/text/duration.ts';
 import { repairSettingsOf } from '../../control/quorum/decide/repair/guards.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';

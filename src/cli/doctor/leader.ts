@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { SHARD_LABEL } from '../../base/domain/shards.ts';
+import { SHARD_LABEL } from '../../base/domain/cluster/shards.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import { DEFAULT_NAME, OWN_PODS } from '../operator-pages.ts';

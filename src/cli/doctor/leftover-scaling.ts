@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what `autoscale` changed and no operator undoes: none runs, or it no longer watches the namespace. */
 import { HOLDS, heldReplicas, type ReplicaHold } from '../../api/replica-hold.ts';
-import { HELD } from '../../base/domain/marks.ts';
-import { undoCommand } from '../../base/domain/scaling.ts';
+import { undoCommand } from '../../base/domain/actions/scaling.ts';
+import { HELD } from '../../base/domain/cluster/marks.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';
 import { parseReplicaHold } from '../../kubernetes/objects/parse-kinds.ts';
 import {

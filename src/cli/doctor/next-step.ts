@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says what comes next on the way from an installation to its first fix. */
-import { UNDO_OF } from '../../base/domain/action-traits.ts';
+import { UNDO_OF } from '../../base/domain/actions/action-traits.ts';
 import { chartUpgrade } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';

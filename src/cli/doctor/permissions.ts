@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the API server for each right of the operator's account whether it has it. */
 
-import { OPTIONAL_KINDS } from '../../base/domain/workload-kinds.ts';
+import { OPTIONAL_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
 import { conditionOf, neededToAct } from '../../console/views/policy-state.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';

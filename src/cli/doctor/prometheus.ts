@@ -6,8 +6,8 @@ import {
   type PrometheusStatus,
   problemOf,
   type StoreBuild,
-} from '../../base/domain/polled.ts';
-import { isKnownProxy } from '../../base/domain/proxy-exporters.ts';
+} from '../../base/domain/telemetry/polled.ts';
+import { isKnownProxy } from '../../base/domain/telemetry/proxy-exporters.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { askEachShard, OWN_PODS, type PodReply } from '../operator-pages.ts';
 import { settingOf } from '../operator-pod.ts';

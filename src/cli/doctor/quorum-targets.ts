@@ -2,8 +2,8 @@
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { quorumTargetOf } from '../../api/policy-target.ts';
 import { SYSTEM_KINDS } from '../../api/quorum.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { typeOf } from '../../base/domain/workload-kinds.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { typeOf } from '../../base/domain/cluster/workload-kinds.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { parseQuorumGroup } from '../../kubernetes/objects/parse-kinds.ts';
 import { workloadFacts } from '../../kubernetes/objects/pod-facts.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type Claim, SHARD_LABEL, shardFor } from '../../base/domain/shards.ts';
+import { type Claim, SHARD_LABEL, shardFor } from '../../base/domain/cluster/shards.ts';
 import { BUILT_IN, type ObjectMeta } from '../../kubernetes/client/resource.ts';
 import { OWN_PODS } from '../operator-pages.ts';
 import { readClaims, shardNamesOf } from '../shards.ts';

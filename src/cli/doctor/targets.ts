@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names the HealingPolicies that select no workload, as after a typo in a selector. */
-import { type Selector, selectorText } from '../../base/domain/label-selector.ts';
+import { type Selector, selectorText } from '../../base/domain/cluster/label-selector.ts';
 import { selectsNothing } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the workloads that policies watch send what is needed to judge them, as the statuses of the policies say. */
 
-import { TELEMETRY_IGNORED } from '../../base/domain/cluster-labels.ts';
-import { LISTEN_MS } from '../../base/domain/coverage.ts';
-import { counted } from '../../base/domain/format.ts';
+import { TELEMETRY_IGNORED } from '../../base/domain/telemetry/cluster-labels.ts';
+import { LISTEN_MS } from '../../base/domain/telemetry/coverage.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { selectsNothing } from '../../console/views/policy-state.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the watched workloads send traces, if a policy has a trigger that reads them. */
-import type { WatchedCoverage } from '../../base/domain/coverage.ts';
+import type { WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';

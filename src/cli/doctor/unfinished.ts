@@ -3,9 +3,10 @@
  * Finds work that Homeostat began and nobody continues. An operator has no permission left in a namespace that was
  * taken out of `watchNamespaces`, so only a user's own permissions can find what it left there.
  */
-import { RELEASED, SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
-import { FORCE } from '../../base/domain/repair-site.ts';
-import type { Unfinished } from '../../base/domain/unfinished.ts';
+
+import type { Unfinished } from '../../base/domain/actions/unfinished.ts';
+import { RELEASED, SERVING, WITHDRAWN } from '../../base/domain/cluster/marks.ts';
+import { FORCE } from '../../base/domain/cluster/repair-site.ts';
 import { unfinishedAction } from '../../control/healing/execute/unfinished-action.ts';
 import {
   forcedPodReport,

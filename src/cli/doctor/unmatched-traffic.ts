@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists the requests that a proxy reports, and that count for no workload. */
-import type { UnmatchedTraffic } from '../../base/domain/failing-route.ts';
-import { counted } from '../../base/domain/format.ts';
+import type { UnmatchedTraffic } from '../../base/domain/evidence/failing-route.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { askEachShard } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';
 

@@ -2,8 +2,8 @@
 /** An Incident as a person reads it in half a minute: four lines, then what happened when, and the evidence. */
 
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { objectText } from '../../base/domain/platform.ts';
+import { objectText } from '../../base/domain/evidence/platform.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { branchesOf } from '../../console/views/chain.ts';
 import { changesView } from '../../console/views/changes.ts';
 import { certainOutcome } from '../../control/incidents/outcome.ts';

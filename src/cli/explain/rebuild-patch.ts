@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Builds the patch that an Incident leaves out, from the revisions that the user may read. */
 import type { IncidentSource } from '../../api/incident-source.ts';
-import { workloadKind } from '../../base/domain/workload-kinds.ts';
+import { workloadKind } from '../../base/domain/cluster/workload-kinds.ts';
 import { revisionsOf } from '../../control/healing/diagnose/release/revisions.ts';
 import { patchBack } from '../../control/healing/source/template-changes.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides from the workload and its ReleaseVerdict whether the gate opens. Pure. */
 import type { Release } from '../../api/release-verdict.ts';
-import { lacksTraffic } from '../../base/domain/release.ts';
+import { lacksTraffic } from '../../base/domain/diagnosis/release.ts';
 import { at, countAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { revisionIn } from '../../kubernetes/objects/revision.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

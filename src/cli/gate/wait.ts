@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Waits for the verdict on one release. It only reads, and needs `get` on the workload and on its ReleaseVerdict. */
 import { HEARTBEAT_MS, type Release, verdictName } from '../../api/release-verdict.ts';
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import { releaseText } from '../../base/domain/release.ts';
+import { releaseText } from '../../base/domain/diagnosis/release.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import {
   apiVersionOf,

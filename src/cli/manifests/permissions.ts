@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Every right of the operator as roles beside those of its installation, which may be older than it. */
-import { shardObjectName } from '../../base/domain/shards.ts';
+import { shardObjectName } from '../../base/domain/cluster/shards.ts';
 import { type Grant, LEASE_NAME, OPERATOR_NAMESPACE, rbac } from '../../operator/rbac.ts';
 
 /** How the operator was installed. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One call of a tool: what it may use, and how its failures become errors that say what to do. */
-import { redact } from '../../base/domain/redact.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import { HomeostatError } from '../../base/errors.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { Missing, Part } from '../../console/model/parts.ts';

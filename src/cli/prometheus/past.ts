@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import type { z } from 'zod';
-import { timeText } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import {
   REQUEST_SOURCES,
   readClusterLabel,

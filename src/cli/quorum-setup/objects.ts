@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The policy, Services and NetworkPolicy for a database. Applying them changes no existing object, and no client's traffic. Pure. */
 import { GROUP, VERSION } from '../../api/scalars.ts';
-import { selectorMatches } from '../../base/domain/label-selector.ts';
-import { SERVING } from '../../base/domain/marks.ts';
+import { selectorMatches } from '../../base/domain/cluster/label-selector.ts';
+import { SERVING } from '../../base/domain/cluster/marks.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { selectorAt } from '../../kubernetes/objects/selecting-facts.ts';

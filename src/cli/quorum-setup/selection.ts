@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which pods are the members of a StatefulSet, and which others a selector takes in. Pure. */
-import { selectorMatches } from '../../base/domain/label-selector.ts';
-import { SERVING } from '../../base/domain/marks.ts';
+import { selectorMatches } from '../../base/domain/cluster/label-selector.ts';
+import { SERVING } from '../../base/domain/cluster/marks.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { podLabelsOf } from '../../kubernetes/objects/stores/recognize.ts';

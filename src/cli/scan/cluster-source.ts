@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads for a scan from an API server. Every request is a GET. */
 
-import { countedWithCommas } from '../../base/domain/format.ts';
+import { countedWithCommas } from '../../base/domain/text/format.ts';
 import { ApiError, isNotFound } from '../../kubernetes/client/api-error.ts';
 import { readLogEnd, readLogPart } from '../../kubernetes/client/container-log.ts';
 import {

@@ -2,7 +2,7 @@
 
 import { stat } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
-import { decodeText } from '../../base/domain/decode-text.ts';
+import { decodeText } from '../../base/domain/text/decode-text.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { bytesOf, filesOf } from '../verify/documents.ts';
 import type { KubectlError } from './kubectl-lines.ts';

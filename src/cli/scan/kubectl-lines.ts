@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The lines that kubectl, a shell or a chat put among the objects. They are never indented, and the text of a value always is. */
-import { redact } from '../../base/domain/redact.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 
 const ERRORS = [
   /Error from server\b|(?:error|Error): (?:--)?[A-Za-z]|F\d{4} \d\d:/,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The parser needs many times the size of its input in memory, so a large file is given to it a few objects at a time. */
 import { loadAll, YAMLException } from 'js-yaml';
-import { isRecord } from '../../base/domain/json.ts';
+import { isRecord } from '../../base/domain/runtime/json.ts';
 import { expectFreeMemory, maxYamlValues, TooLarge } from './memory.ts';
 
 const BATCH_LENGTH = 65_536;

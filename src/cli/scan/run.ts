@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { UNAVAILABLE_DEFAULTS } from '../../api/unavailable.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import { counted } from '../../base/domain/format.ts';
-import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import { WATCHED_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { HomeostatError } from '../../base/errors.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { ScanReport } from '../../offline/scan/report.ts';

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Objects from files, made to look as the API server lists them. People remove uids, and save only some kinds. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { counted } from '../../base/domain/format.ts';
-import { isRecord } from '../../base/domain/json.ts';
-import { maskedLines } from '../../base/domain/log-text.ts';
-import { redact } from '../../base/domain/redact.ts';
-import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import { WATCHED_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { isRecord } from '../../base/domain/runtime/json.ts';
+import { maskedLines } from '../../base/domain/telemetry/log-text.ts';
+import { counted } from '../../base/domain/text/format.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';
 import { isCustomGroup } from '../../kubernetes/objects/platform/kinds.ts';
 import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';

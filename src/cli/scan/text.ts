@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { humanDuration } from '../../base/domain/duration.ts';
-import { countedWithCommas } from '../../base/domain/format.ts';
-import { objectText } from '../../base/domain/platform.ts';
+import { objectText } from '../../base/domain/evidence/platform.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
+import { countedWithCommas } from '../../base/domain/text/format.ts';
 import { observationsOf } from '../../control/incidents/text/investigation.ts';
 import type { ScanProblem, ScanReport } from '../../offline/scan/report.ts';
 import type { Page } from '../page.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { access, constants, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { shellQuoted } from '../../base/domain/shell-quote.ts';
+import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import { VERSION } from '../../base/version.ts';
 import { apiUrl } from '../../ingestion/prometheus/settings.ts';
 import { expectNamespace } from '../cluster.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The shared console as a process: flags, signals and exit code. */
-import { redact } from '../../base/domain/redact.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import { HomeostatError } from '../../base/errors.ts';
 import { createLog } from '../../base/instrumentation/log.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';

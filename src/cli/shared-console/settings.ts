@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The flags of `homeostat console`. */
 import { parseArgs } from 'node:util';
-import { durationMs } from '../../base/domain/duration.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { LOG_LEVELS } from '../../base/instrumentation/log.ts';
 import { type Impersonation, isPersonsName } from '../../console/shared/identity.ts';
 import { EXIT, Failure } from '../exit.ts';

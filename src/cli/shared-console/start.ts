@@ -2,7 +2,7 @@
 /** Puts the shared console together. It starts without the identity provider, the API server and the operator. */
 
 import { readCredential } from '../../base/credential-file.ts';
-import type { Clock } from '../../base/domain/clock.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { VERSION } from '../../base/version.ts';
 import { AUTH_PATHS } from '../../console/model/login.ts';

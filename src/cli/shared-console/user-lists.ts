@@ -3,8 +3,8 @@
  * The objects that one user reads, in one namespace or in all. The API server authorizes a watch only when it starts, so here
  * a watch is used only while a recent review still allows it, and ends soon after its last use.
  */
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
 import type { ListName } from '../../console/reader.ts';
 import { type KubeObject, objectKey } from '../../kubernetes/client/resource.ts';
 import { listPages } from '../../kubernetes/client/watch/list.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Gives each user readings of their own, and bounds what one user and all together can make the console hold. */
 import { createHash } from 'node:crypto';
-import type { MonoMs } from '../../base/domain/clock.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
 import type { Backend } from '../../console/server.ts';
 import type { Identity } from '../../console/shared/identity.ts';
 import { LoginFailure } from '../../console/shared/login-failure.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** All that the console holds for one identity in one namespace, or in all: connections, watches and recent reads. */
-import type { Clock } from '../../base/domain/clock.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
 import { VERSION } from '../../base/version.ts';
 import type { ConsoleSettings, Reach } from '../../console/reader.ts';
 import type { Backend } from '../../console/server.ts';

@@ -3,7 +3,7 @@
 import { type Autoscale, autoscale, scalingStepOf } from '../../api/autoscale.ts';
 import { clusterPolicySpecSchema } from '../../api/cluster-healing-policy.ts';
 import { parseHealingPolicy, parseObject, problemText } from '../../api/parse.ts';
-import type { ReplicaOwner } from '../../base/domain/scaling.ts';
+import type { ReplicaOwner } from '../../base/domain/actions/scaling.ts';
 import { healingPolicySpecSchema, registered } from '../../control/registered.ts';
 import { at, countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { SCALERS, scalerAsOwner } from '../../kubernetes/objects/replica-owner.ts';

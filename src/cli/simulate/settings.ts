@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is simulated: flags first, then the file of the policy, then what is usual. */
-import { durationMs } from '../../base/domain/duration.ts';
-import { significant } from '../../base/domain/format.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
+import { significant } from '../../base/domain/text/format.ts';
 import { boundsWithin, goalOf, rulesOf } from '../../control/scaling/decide/rules.ts';
 import type { SimulateOptions } from '../../offline/simulate/autoscale.ts';
 import { EXIT, Failure } from '../exit.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `ui --contexts` and `ui --all-contexts`. */
 
-import { counted } from '../../base/domain/format.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { isAllowed } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import { WATCHED_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
 import type { Missing, WorkloadId } from '../../console/model/parts.ts';
 import type { ListName } from '../../console/reader.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads a cluster for the console, with the user's own credentials. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WatchedCoverage } from '../../base/domain/coverage.ts';
-import type { ReadCache } from '../../base/domain/read-cache.ts';
-import type { ObjectDifference } from '../../base/domain/revert.ts';
-import type { Series, SeriesQuery } from '../../base/domain/series.ts';
+import type { ObjectDifference } from '../../base/domain/actions/revert.ts';
+import type { Series, SeriesQuery } from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { ReadCache } from '../../base/domain/runtime/read-cache.ts';
+import type { WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { Missing, ObjectId, Part, Permission, WorkloadId } from '../../console/model/parts.ts';
 import type { PodsView } from '../../console/model/pods.ts';

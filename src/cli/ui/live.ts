@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { ReadCache } from '../../base/domain/read-cache.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { VERSION } from '../../base/version.ts';
 import type { ConsoleSettings } from '../../console/reader.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The console on replayed recordings: the same screens at any time of the past, without a cluster. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { VERSION } from '../../base/version.ts';
 import type { RecordingInfo } from '../../console/model/session.ts';
 import { MAP_WINDOW_MS, type Reader } from '../../console/reader.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Explains a failed request to the API server, with the command that helps. */
 
-import { hashName } from '../../base/domain/hash-name.ts';
-import { shellQuoted } from '../../base/domain/shell-quote.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
+import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import type { Missing } from '../../console/model/parts.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads several clusters for one console. Each is connected to and read on its own, so none waits for another. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Clock, MonoMs, UnixMs } from '../../base/domain/clock.ts';
-import { redact } from '../../base/domain/redact.ts';
+import type { Clock, MonoMs, UnixMs } from '../../base/domain/runtime/clock.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import type { Clusters } from '../../console/clusters.ts';
 import type { ClusterRow } from '../../console/model/clusters.ts';
 import type { Missing, Part } from '../../console/model/parts.ts';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the pods, Events and log of a workload with the user's credentials. Each needs its own permission, and may be missing alone. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { selectorText } from '../../base/domain/label-selector.ts';
-import { errorLine, quoteOf, tellingLines } from '../../base/domain/log-text.ts';
-import { shellQuoted } from '../../base/domain/shell-quote.ts';
+
+import { selectorText } from '../../base/domain/cluster/label-selector.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { errorLine, quoteOf, tellingLines } from '../../base/domain/telemetry/log-text.ts';
+import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import type { Part, Rows, WorkloadId } from '../../console/model/parts.ts';
 import type { EventRow, LogSource, PodsView } from '../../console/model/pods.ts';
 import { mapPart } from '../../console/views/parts.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the input of `verify --cluster`. */
-import { isOptionalKind, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
+import { isOptionalKind, WORKLOAD_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
 import { objectText } from '../../control/verify/finding.ts';
 import { manifestOf } from '../../control/verify/manifest.ts';
 import { apiVersionOf, BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';

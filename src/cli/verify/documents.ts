@@ -6,8 +6,8 @@ import { buffer } from 'node:stream/consumers';
 import { type Document, LineCounter, parseAllDocuments, type Tags } from 'yaml';
 import { firstPasteFault } from '../../api/pasted-text.ts';
 import { firstYamlFault, withLineFeeds } from '../../api/yaml-document.ts';
-import { decodeText } from '../../base/domain/decode-text.ts';
-import { yamlFaultText } from '../../base/domain/yaml-fault.ts';
+import { decodeText } from '../../base/domain/text/decode-text.ts';
+import { yamlFaultText } from '../../base/domain/text/yaml-fault.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
 

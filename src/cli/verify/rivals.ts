@@ -10,7 +10,7 @@ import {
   selectingTarget,
   type Targetable,
 } from '../../api/policy-target.ts';
-import type { Selector } from '../../base/domain/label-selector.ts';
+import type { Selector } from '../../base/domain/cluster/label-selector.ts';
 
 /** A workload, and how it is called for people. */
 export type Imagined = Targetable & { readonly text: string };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs `verify`: reads the input, checks each object and then all together, and chooses the exit code. */
 import { durationSchema } from '../../api/scalars.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { objectText } from '../../control/verify/finding.ts';
 import { manifestOf } from '../../control/verify/manifest.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The output of `verify` for a terminal. */
-import { counted } from '../../base/domain/format.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { objectText } from '../../control/verify/finding.ts';
 import { ANY_NAME } from '../../control/verify/inventory.ts';
 import { OVERDUE } from '../../control/verify/model-check.ts';

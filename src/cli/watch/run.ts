@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { setFlagsFromString } from 'node:v8';
-import { redact } from '../../base/domain/redact.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';

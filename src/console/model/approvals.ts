@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { FieldDifference } from '../../base/domain/revert.ts';
+import type { FieldDifference } from '../../base/domain/actions/revert.ts';
 import type { Badge, ObjectId, Part, Permission, Rows, ViewBase, WorkloadId } from './parts.ts';
 
 /** Identifies exactly one approval request. The page sends it back unchanged. */

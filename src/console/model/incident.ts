@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ManualFix } from '../../base/domain/revert.ts';
+import type { ManualFix } from '../../base/domain/actions/revert.ts';
 import type { ApprovalDetail, ChangedField, RequestOutcome } from './approvals.ts';
 import type { FindingView, TraceLink } from './finding.ts';
 import type { Badge, IncidentRow, ObjectId, Part, ViewBase, WorkloadId } from './parts.ts';

@@ -4,7 +4,7 @@
  * may come from a workload (a span name, a log line, an annotation): the page shows it as text, never as markup.
  */
 
-import type { ImpactLevel } from '../../base/domain/impact-level.ts';
+import type { ImpactLevel } from '../../base/domain/diagnosis/impact-level.ts';
 
 /** Why a part of a view could not be read. */
 export type MissingReason =

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The track record, as `report` prints it and the Policies screen draws it. */
-import type { RemedyCounter } from '../../base/domain/track-record.ts';
+import type { RemedyCounter } from '../../base/domain/actions/track-record.ts';
 
 export interface RemedyTotals extends Readonly<Record<RemedyCounter, number>> {
   readonly namespace: string;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The OpenID provider: the authorization code flow with PKCE, state and nonce, and refresh tokens. */
 import * as oidc from 'openid-client';
-import type { Clock } from '../../base/domain/clock.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
-import { redact } from '../../base/domain/redact.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import type { IdToken } from './identity.ts';
 import { LoginFailure } from './login-failure.ts';
 

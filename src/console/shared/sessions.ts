@@ -6,8 +6,8 @@
  * does, and the page holds a lock across its tabs meanwhile: so a token that rotates is used once, whichever replica gets it.
  */
 import { randomUUID } from 'node:crypto';
-import { FairMap } from '../../base/domain/bounded-cache.ts';
-import type { Clock, UnixMs } from '../../base/domain/clock.ts';
+import { FairMap } from '../../base/domain/runtime/bounded-cache.ts';
+import type { Clock, UnixMs } from '../../base/domain/runtime/clock.ts';
 import { type Cookies, MAX_LONG_CHARACTERS } from './cookies.ts';
 import {
   type Identity,

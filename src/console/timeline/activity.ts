@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Release } from '../../api/release-verdict.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ToldEvent } from '../../base/domain/told-event.ts';
+import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 
 /** What somebody did to a workload, or would not do. */

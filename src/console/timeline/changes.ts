@@ -2,7 +2,7 @@
 /** The changes that the Incidents of a workload have recorded. Its own rollouts and scalings have better sources. */
 
 import { incidentChangesFields } from '../../api/incident-changes.ts';
-import { changeClause } from '../../base/domain/change.ts';
+import { changeClause } from '../../base/domain/diagnosis/change.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { managerName, NEAR_MS } from './managers.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Who ended pods and containers, besides rollouts and scaling. */
-import type { ToldEvent } from '../../base/domain/told-event.ts';
+import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { countAt, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 

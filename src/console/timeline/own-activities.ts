@@ -6,7 +6,7 @@ import {
   isReplacement,
   isStopgap,
   traitsOf,
-} from '../../base/domain/action-traits.ts';
+} from '../../base/domain/actions/action-traits.ts';
 import { urgencyText } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';

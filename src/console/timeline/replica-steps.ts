@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The steps in which the Deployment controller scaled ReplicaSets, from its Events. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ToldEvent } from '../../base/domain/told-event.ts';
+
+import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** One change of the size of a ReplicaSet. */
 export interface Step {

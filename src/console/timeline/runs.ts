@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { humanDuration } from '../../base/domain/duration.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
 import { cronFacts, runOf } from '../../kubernetes/objects/run-facts.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 

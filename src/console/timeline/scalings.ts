@@ -3,7 +3,7 @@
  * Who changed the number of replicas. An autoscaler says why, and the Deployment says from how many to how many: that
  * is one activity. What the Deployment did during a rollout is no scaling.
  */
-import type { ToldEvent } from '../../base/domain/told-event.ts';
+import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
 import { countAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { changedBy } from './managers.ts';

@@ -4,9 +4,9 @@
 import { incidentDiagnosisSchema } from '../../api/incident-diagnosis.ts';
 import { verdictName } from '../../api/release-verdict.ts';
 import { changeText } from '../../api/replica-hold.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { beforeAndAfter, releaseName } from '../../base/domain/release.ts';
-import { workloadKind } from '../../base/domain/workload-kinds.ts';
+import { workloadKind } from '../../base/domain/cluster/workload-kinds.ts';
+import { beforeAndAfter, releaseName } from '../../base/domain/diagnosis/release.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { checkLines } from '../../control/incidents/text/diagnosis.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { messageOf } from '../../kubernetes/objects/message.ts';

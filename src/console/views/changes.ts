@@ -3,8 +3,8 @@
 
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentChange } from '../../api/incident-changes.ts';
-import { CHANGE_KINDS, changeClause } from '../../base/domain/change.ts';
-import { deployName } from '../../base/domain/deploy.ts';
+import { CHANGE_KINDS, changeClause } from '../../base/domain/diagnosis/change.ts';
+import { deployName } from '../../base/domain/diagnosis/deploy.ts';
 import { shortCommit } from '../../control/gitops/source-text.ts';
 import { isPartOf } from '../../control/incidents/text/suspect.ts';
 import type { IncidentDetail } from '../model/incident.ts';

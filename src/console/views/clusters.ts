@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Sums up each of several clusters in one row. */
-import { worstImpactFirst } from '../../base/domain/impact-level.ts';
+import { worstImpactFirst } from '../../base/domain/diagnosis/impact-level.ts';
 import type { ClusterRow } from '../model/clusters.ts';
 import type { OverviewView } from '../model/overview.ts';
 import type { Missing, MissingReason, Rows } from '../model/parts.ts';

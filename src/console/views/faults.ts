@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Groups the Incidents that have one cause, for lists and for counting. Nothing is decided by it. Pure. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { counted } from '../../base/domain/format.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { endOfHarm } from '../../control/incidents/harm-end.ts';
 import {
   factsOf,

@@ -6,8 +6,8 @@
  */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
+import { isRefusalReason } from '../../base/domain/actions/verdict.ts';
 import type { GuardReason } from '../../base/domain/reasons/actions.ts';
-import { isRefusalReason } from '../../base/domain/verdict.ts';
 import { DRY_RUN_GUARD, type GuardedAction } from '../../control/safety/guard-table.ts';
 import { type GuardId, guards } from '../../control/safety/guards/index.ts';
 import { actionIdOf, isOpen } from '../../kubernetes/objects/healing-action.ts';

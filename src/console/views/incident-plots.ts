@@ -2,8 +2,14 @@
 /** The plots that show an Incident's failure, and whether its action helped. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { DETECTOR_LINES, endOf, gridOver, type Series, timesOf } from '../../base/domain/series.ts';
+import {
+  DETECTOR_LINES,
+  endOf,
+  gridOver,
+  type Series,
+  timesOf,
+} from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isUnreachable } from '../../control/incidents/text/harm.ts';
 import { detectorLineOf, isAboutMemory, onsetOf } from '../../kubernetes/objects/plot-query.ts';
 import type { Plot, PlotSeries } from '../model/plot.ts';

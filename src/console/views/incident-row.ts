@@ -2,8 +2,8 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentState } from '../../api/incident.ts';
-import { worstImpactFirst } from '../../base/domain/impact-level.ts';
-import { objectText } from '../../base/domain/platform.ts';
+import { worstImpactFirst } from '../../base/domain/diagnosis/impact-level.ts';
+import { objectText } from '../../base/domain/evidence/platform.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { certainOutcome } from '../../control/incidents/outcome.ts';
 import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';

@@ -3,9 +3,9 @@
 import type { HealingAction, Phase } from '../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { Series } from '../../base/domain/messages/series.ts';
 import { ACTION_PHASES } from '../../base/domain/reasons/status.ts';
-import type { Series } from '../../base/domain/series.ts';
 import {
   adviceOf,
   applicationText,

@@ -2,7 +2,7 @@
 /** Parses the objects of the screens, each version of an object once. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { factsOf } from '../../control/incidents/text/facts.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { parseIncident, parseViolation } from '../../kubernetes/objects/parse-incident.ts';

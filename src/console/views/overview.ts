@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { WatchedCoverage } from '../../base/domain/coverage.ts';
-import { counted } from '../../base/domain/format.ts';
+import type { WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { isFailure } from '../../control/incidents/text/facts.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';

@@ -2,8 +2,6 @@
 /** Turns series into plots. */
 
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { significant, wholeMib } from '../../base/domain/format.ts';
 import {
   gridOver,
   type Line,
@@ -12,7 +10,9 @@ import {
   type Series,
   timesOf,
   type Values,
-} from '../../base/domain/series.ts';
+} from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { significant, wholeMib } from '../../base/domain/text/format.ts';
 import { ordinaryNoun } from '../../kubernetes/objects/approval-request.ts';
 import { actionIdOf } from '../../kubernetes/objects/healing-action.ts';
 import type { Plot, PlotUnit } from '../model/plot.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes the pods and Events of a workload that is down. Pure. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { selectorText } from '../../base/domain/label-selector.ts';
+import { selectorText } from '../../base/domain/cluster/label-selector.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { shortImage } from '../../control/incidents/text/release.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { messageOf } from '../../kubernetes/objects/message.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a policy is doing, for `kubectl homeostat status` and the console alike. Raw JSON, so any version can be read. */
-import { FREEZE } from '../../base/domain/marks.ts';
+import { FREEZE } from '../../base/domain/cluster/marks.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';

@@ -2,7 +2,7 @@
 /** An Incident as a Markdown document: the facts of a post-mortem, with an empty section for its authors. */
 
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
-import { humanDuration } from '../../base/domain/duration.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
 import { drawingsOf } from '../../control/incidents/concurrency-drawing.ts';
 import { findingHeadline } from '../../control/incidents/concurrency-text.ts';
 import { faultText } from '../../control/incidents/text/diagnosis.ts';

@@ -6,7 +6,7 @@ import {
   type QuorumGroupStatus,
 } from '../../api/quorum-group.ts';
 import type { Repair } from '../../api/repair.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isReplicated, memberChangeText } from '../../control/incidents/text/replication.ts';
 import { inWords } from '../../control/incidents/text/words.ts';
 import type { ApprovalRow } from '../model/approvals.ts';

@@ -2,10 +2,10 @@
 /** What a request would write, field by field. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
-import { isUndo } from '../../base/domain/action-traits.ts';
-import { isFieldOfReason } from '../../base/domain/changes/outage-fit.ts';
-import { MASK } from '../../base/domain/redaction/rule.ts';
-import type { FieldDifference, ObjectDifference } from '../../base/domain/revert.ts';
+import { isUndo } from '../../base/domain/actions/action-traits.ts';
+import type { FieldDifference, ObjectDifference } from '../../base/domain/actions/revert.ts';
+import { isFieldOfReason } from '../../base/domain/diagnosis/changes/outage-fit.ts';
+import { MASK } from '../../base/domain/text/redaction/rule.ts';
 import { logLineOf } from '../../control/incidents/text/log-line.ts';
 import { isMinorField, replacedImages, shortField } from '../../control/incidents/text/release.ts';
 import { rollbackEdits } from '../../control/incidents/text/request.ts';

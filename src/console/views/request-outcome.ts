@@ -7,8 +7,8 @@ import type { HealingAction, Phase } from '../../api/healing-action.ts';
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
 import { ACTION_PHASES } from '../../base/domain/reasons/status.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { sentence, sentences } from '../../control/incidents/text/words.ts';
 import {
   type ApprovalRequest,

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Picks the part of the service graph that is worth drawing. */
-import type { GraphEdge, GraphNode, ServiceWorkload } from '../../base/domain/service-graph.ts';
+import type {
+  GraphEdge,
+  GraphNode,
+  ServiceWorkload,
+} from '../../base/domain/telemetry/service-graph.ts';
 import type { Health, WorkloadId } from '../model/parts.ts';
 import type { MapEdge, MapNode, ServiceMap, Traffic } from '../model/service-map.ts';
 import type { GraphAnswer } from '../reader.ts';

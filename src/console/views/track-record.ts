@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds up the stored totals and the present objects, for `report` and the Policies screen. */
 import { type Row, TRACK_RECORD_NAME, type TrackRecord } from '../../api/track-record.ts';
-import { timeText, type UnixMs } from '../../base/domain/clock.ts';
-import { counted } from '../../base/domain/format.ts';
-import { isWaivable } from '../../base/domain/reasons/approval.ts';
 import {
   type Counts,
   type IncidentCounter,
@@ -11,7 +8,10 @@ import {
   REMEDY_COUNTERS,
   type RemedyCounter,
   sumOf,
-} from '../../base/domain/track-record.ts';
+} from '../../base/domain/actions/track-record.ts';
+import { isWaivable } from '../../base/domain/reasons/approval.ts';
+import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import { isFailure } from '../../control/incidents/text/facts.ts';
 import {
   type History,

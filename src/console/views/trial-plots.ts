@@ -2,8 +2,8 @@
 /** The trial pod beside the others. The HealingAction has the counts, so the plot outlasts the pods. */
 
 import type { HealingAction } from '../../api/healing-action.ts';
-import { gridOver, timesOf } from '../../base/domain/series.ts';
-import type { Outcomes } from '../../base/domain/trial.ts';
+import type { Outcomes } from '../../base/domain/actions/trial.ts';
+import { gridOver, timesOf } from '../../base/domain/messages/series.ts';
 import { sentences } from '../../control/incidents/text/words.ts';
 import type { Plot } from '../model/plot.ts';
 import { annotationsOf, knownValues, rangeText } from './plots.ts';

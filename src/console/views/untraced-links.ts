@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds to the service map the dependencies that open Incidents have found without traces. */
-import { workloadKey } from '../../base/domain/entity.ts';
+import { workloadKey } from '../../base/domain/cluster/entity.ts';
 import { sourcesText } from '../../control/incidents/text/investigation.ts';
 import type { Health } from '../model/parts.ts';
 import type { MapEdge, MapNode } from '../model/service-map.ts';

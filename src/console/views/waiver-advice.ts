@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Judges waivers by the requests that they would have let run alone. */
 import type { Row } from '../../api/track-record.ts';
-import { counted, wholePercent } from '../../base/domain/format.ts';
+import { type RemedyCounter, sumOf } from '../../base/domain/actions/track-record.ts';
 import { WAIVABLE_REASONS } from '../../base/domain/reasons/approval.ts';
-import { type RemedyCounter, sumOf } from '../../base/domain/track-record.ts';
+import { counted, wholePercent } from '../../base/domain/text/format.ts';
 import type { WaiverAdvice } from '../model/track-record.ts';
 
 export type Rows = readonly Row<RemedyCounter>[];

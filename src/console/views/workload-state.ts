@@ -6,12 +6,12 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { TriggerFinding, WatchedCoverage } from '../../base/domain/coverage.ts';
-import { EXHAUSTION } from '../../base/domain/exhaustion.ts';
-import { isAtLeast } from '../../base/domain/impact-level.ts';
-import { isTotal, UNAVAILABLE } from '../../base/domain/outage.ts';
-import { isBatch } from '../../base/domain/workloads/batch.ts';
+import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
+import { isAtLeast } from '../../base/domain/diagnosis/impact-level.ts';
+import { EXHAUSTION } from '../../base/domain/evidence/exhaustion.ts';
+import { isTotal, UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { TriggerFinding, WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
 import { isEstimateVoid } from '../../control/incidents/text/problem.ts';

@@ -6,7 +6,7 @@ import {
   type LineQuantity,
   type Series,
   timesOf,
-} from '../../base/domain/series.ts';
+} from '../../base/domain/messages/series.ts';
 import { withClockTimes } from '../../control/incidents/text/time.ts';
 import type { Plot, PlotSeries, PlotUnit } from '../model/plot.ts';
 import type { TimelineEntry, WorkloadView } from '../model/workload.ts';

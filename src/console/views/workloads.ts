@@ -2,7 +2,7 @@
 /** Sorts objects and telemetry by workload, and lists each workload with its state. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import type { WatchedCoverage } from '../../base/domain/coverage.ts';
+import type { WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { WorkloadRow } from '../model/overview.ts';

@@ -5,9 +5,9 @@
  * come from. No limit reaches further than its namespace.
  */
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import type { Fact } from '../../base/domain/fact.ts';
-import type { Charge } from '../../base/domain/scaling.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type { Charge } from '../../base/domain/actions/scaling.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 import type { ReadPorts } from '../gather/reads.ts';
 import { gatherRecords } from '../gather/records.ts';
 

@@ -2,7 +2,7 @@
 /** Live reads of the objects with which users pause Homeostat: the policy, its namespace and the operator's. */
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { GROUP, VERSION } from '../../api/scalars.ts';
-import { type Fact, unknown } from '../../base/domain/fact.ts';
+import { type Fact, unknown } from '../../base/domain/actions/fact.ts';
 import { parseHealingPolicy } from '../../kubernetes/objects/parse-kinds.ts';
 import { textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { gatherClusterPolicies } from '../gather/cluster-policies.ts';

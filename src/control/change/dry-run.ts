@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The server-side dry run: admission, permissions and disruption budgets are checked before anything is recorded. */
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import { refusalCause, refusalText } from '../../base/domain/refusal-cause.ts';
+
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import { refusalCause, refusalText } from '../../base/domain/cluster/refusal-cause.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { DryRunResult } from '../safety/change-facts.ts';
 
 /** The wait after a 429 that names none, in ms: what a lagging PDB controller is given. */

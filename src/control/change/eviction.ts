@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ApiRequest } from '../../base/domain/cluster.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
+
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import type { ApiRequest } from '../../base/domain/cluster/cluster.ts';
 
 interface EvictionOptions {
   readonly preconditions: { readonly uid?: string; readonly resourceVersion?: string };

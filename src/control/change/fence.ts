@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ApiReply, ApiRequest, ClusterPort, Leadership } from '../../base/domain/cluster.ts';
+
+import type {
+  ApiReply,
+  ApiRequest,
+  ClusterPort,
+  Leadership,
+} from '../../base/domain/cluster/cluster.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 
 /** What a fence needs. */
 export interface FenceOptions {

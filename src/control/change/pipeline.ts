@@ -9,10 +9,10 @@
  * HealingAction, a ReplicaHold or a QuorumGroup. Undoing a change of ours does not pass here, so no pause holds it back.
  */
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ClusterPort } from '../../base/domain/cluster.ts';
-import type { Fact } from '../../base/domain/fact.ts';
-import type { Charge } from '../../base/domain/scaling.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type { Charge } from '../../base/domain/actions/scaling.ts';
+import type { ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { summarise } from '../../kubernetes/objects/healing-action.ts';
 import { mapFact } from '../gather/reads.ts';
 import type { ChangeFacts, DryRunResult } from '../safety/change-facts.ts';

@@ -2,12 +2,12 @@
 /** The facts for the guards, from the watch cache: for controllers that decide every few seconds. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import { type HealingPolicy, isActingMode, type Mode } from '../../api/healing-policy.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import type { Leadership } from '../../base/domain/cluster.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import type { NamespaceSettings } from '../../base/domain/marks.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { Leadership } from '../../base/domain/cluster/cluster.ts';
+import type { NamespaceSettings } from '../../base/domain/cluster/marks.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { summarise } from '../../kubernetes/objects/healing-action.ts';
 import type { WorkloadSnapshot } from '../safety/change-facts.ts';

@@ -19,8 +19,8 @@ import {
   plan,
 } from '@bufbuild/cel';
 import { strings } from '@bufbuild/cel/ext';
-import { parseQuantity } from '../../base/domain/quantity-text.ts';
-import { zoneOffsetMs } from '../../base/domain/time-zone.ts';
+import { zoneOffsetMs } from '../../base/domain/runtime/time-zone.ts';
+import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { FailureError, fault, type Outcome } from './outcome.ts';
 import { matchesPattern } from './pattern.ts';
 

@@ -6,7 +6,7 @@
  * and is slow while it builds them; the one here keeps nothing.
  */
 import { RE2JS } from '@bufbuild/re2';
-import { BoundedCache } from '../../base/domain/bounded-cache.ts';
+import { BoundedCache } from '../../base/domain/runtime/bounded-cache.ts';
 
 type Automaton = ReturnType<RE2JS['re2']>['prog'];
 

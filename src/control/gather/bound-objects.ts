@@ -7,8 +7,8 @@ import {
   bindingKey,
   isTelemetry,
 } from '../../api/binding.ts';
-import type { Fact } from '../../base/domain/fact.ts';
-import { selectorMatches } from '../../base/domain/label-selector.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import { selectorMatches } from '../../base/domain/cluster/label-selector.ts';
 import { textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { mapFact, type ReadPorts, readList, readObject } from './reads.ts';
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 import { type Binding, type BoundTelemetry, bindingKey, isTelemetry } from '../../api/binding.ts';
-import type { Analysis, PodsRange } from '../../base/domain/analysis.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { Analysis, PodsRange } from '../../base/domain/messages/analysis.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import {
   type Figures,
   type Measured,
   requestFigures,
   SERVED_MS,
-} from '../../base/domain/measured.ts';
+} from '../../base/domain/telemetry/measured.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 
 /** The workload that rules are about. */
 export interface QueriedWorkload {

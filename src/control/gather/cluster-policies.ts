@@ -2,7 +2,7 @@
 /** What ClusterHealingPolicies mean for one namespace now, by live reads. */
 import { policyIn, selectsNamespace } from '../../api/cluster-healing-policy.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
-import { type Fact, unknown } from '../../base/domain/fact.ts';
+import { type Fact, unknown } from '../../base/domain/actions/fact.ts';
 import { RECORDS } from '../../kubernetes/objects/healing-action.ts';
 import {
   faultyPolicy,

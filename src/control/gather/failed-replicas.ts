@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says since when the unhealthy replicas of a workload have been so, from what their pods show. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { MAX_PODS_TO_COME, type WorkloadFacts } from '../../base/domain/healing.ts';
+
+import { MAX_PODS_TO_COME, type WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { countsUntilMs, type FailedReplica } from '../safety/storm-state.ts';
 

@@ -2,16 +2,16 @@
 /** Live reads of the invariants that an action may not make worse, and of only the facts that they need. */
 
 import { exceptionFor, type InvariantSpec, isAbout } from '../../api/invariant-spec.ts';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
 import type {
   NodeFacts,
   PodFacts,
   RequestFacts,
   WorkloadFacts,
-} from '../../base/domain/healing.ts';
-import { type RequestMinute, SERVED_MS } from '../../base/domain/measured.ts';
+} from '../../base/domain/actions/healing.ts';
+import type { GroupLookup } from '../../base/domain/cluster/group-standing.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import { type RequestMinute, SERVED_MS } from '../../base/domain/telemetry/measured.ts';
 import { RECORDS } from '../../kubernetes/objects/healing-action.ts';
 import { parseInvariantSpec } from '../../kubernetes/objects/parse-kinds.ts';
 import { nodeFacts } from '../../kubernetes/objects/placement.ts';

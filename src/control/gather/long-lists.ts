@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import type { Fact } from '../../base/domain/fact.ts';
+
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 import { type Place, type ReadPorts, readList } from './reads.ts';
 
 /** Neighbours of a target may have been asked for this long ago, in ms. */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PodTrouble } from '../../base/domain/entity.ts';
-import type { PodFacts, WorkloadFacts } from '../../base/domain/healing.ts';
-import { RELEASED } from '../../base/domain/marks.ts';
+import type { PodFacts, WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { PodTrouble } from '../../base/domain/cluster/entity.ts';
+import { RELEASED } from '../../base/domain/cluster/marks.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isStopgapRecord, phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import type { FailedReplica, Population } from '../safety/storm-state.ts';
 import { failedReplicas } from './failed-replicas.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Live reads as facts: whatever cannot be read is unknown, with the reason. */
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { listAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** What a read needs. */

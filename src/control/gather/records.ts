@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../../api/healing-action.ts';
-import { type Fact, unknown } from '../../base/domain/fact.ts';
+import { type Fact, unknown } from '../../base/domain/actions/fact.ts';
 import { RECORDS, summarise } from '../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../kubernetes/objects/parse-kinds.ts';
 import { textAt } from '../../kubernetes/objects/raw-json.ts';

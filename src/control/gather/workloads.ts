@@ -3,16 +3,16 @@
 
 import type { HealingPolicy, PolicyTarget } from '../../api/healing-policy.ts';
 import { selectingTarget } from '../../api/policy-target.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { type Fact, known } from '../../base/domain/fact.ts';
-import type { PodFacts, WorkloadFacts } from '../../base/domain/healing.ts';
+import { type Fact, known } from '../../base/domain/actions/fact.ts';
+import type { PodFacts, WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import {
   collectionOf,
   isHealable,
   isOptionalKind,
   typeOf,
-} from '../../base/domain/workload-kinds.ts';
-import { CRON_JOBS, JOBS } from '../../base/domain/workloads/batch.ts';
+} from '../../base/domain/cluster/workload-kinds.ts';
+import { CRON_JOBS, JOBS } from '../../base/domain/cluster/workloads/batch.ts';
 import { hasWatchOnlyOwner, inferredWorkloads } from '../../kubernetes/objects/other-owners.ts';
 import {
   observedPods,

@@ -5,7 +5,7 @@
  */
 import type { ApplicationRef } from '../../api/incident-source.ts';
 import { objectNameSchema } from '../../api/scalars.ts';
-import { type Fact, known } from '../../base/domain/fact.ts';
+import { type Fact, known } from '../../base/domain/actions/fact.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { type Place, type ReadPorts, readIfPermitted } from '../gather/reads.ts';
 

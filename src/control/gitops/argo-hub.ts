@@ -3,7 +3,7 @@
  * Argo CD outside this cluster. Its Applications for this cluster read as local ones, and all its others as absent: what
  * a hub deploys `in-cluster`, or to another cluster, may have the same names as our workloads.
  */
-import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
+import type { ApiReply, ClusterPort } from '../../base/domain/cluster/cluster.ts';
 import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { GITOPS_KINDS, IN_CLUSTER } from './application.ts';
 

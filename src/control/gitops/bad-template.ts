@@ -2,9 +2,9 @@
 /** Answers whether an application would still give a workload what its bad release gave it. */
 import type { GitRelease } from '../../api/incident-source.ts';
 import type { GitBaseline } from '../../api/suspension.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { collectionOf } from '../../base/domain/workload-kinds.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { collectionOf } from '../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import { readObject } from '../gather/reads.ts';
 import { nameOf } from './application.ts';

@@ -5,8 +5,8 @@
  */
 import type { GitRelease } from '../../api/incident-source.ts';
 import type { GitBaseline } from '../../api/suspension.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ReadPorts } from '../gather/reads.ts';
 import { readRange } from './commit-range.ts';

@@ -3,7 +3,7 @@
  * Finds the commits of a release in an application's history. Neither tool notes the commit on the workload, so the
  * history is matched with the times at which the pod templates were created. Pure.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** When a release created its first and its last pod template; usually there is only one. */

@@ -5,7 +5,7 @@
  */
 
 import type { GitRelease } from '../../api/incident-source.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ReadPorts } from '../gather/reads.ts';
 import { resourceEntry } from './application.ts';

@@ -4,8 +4,8 @@
  * workload is still skipped, its predecessor is the first bad release, and a returning release has no new entry.
  */
 import type { GitRelease } from '../../api/incident-source.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { ReadPorts } from '../gather/reads.ts';
 import { readDesiredState } from './desired-state.ts';
 import type { Origin } from './read-release.ts';

@@ -5,7 +5,7 @@
  */
 import type { Incident } from '../../api/incident.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import type { Naming } from './git-host.ts';
 import { asSynced } from './hydrator.ts';
 import { shortCommit } from './source-text.ts';

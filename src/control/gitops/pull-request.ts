@@ -5,8 +5,8 @@
  */
 import type { Incident } from '../../api/incident.ts';
 import type { IncidentSource, PullRequestStatus } from '../../api/incident-source.ts';
-import { backoffMs } from '../../base/domain/backoff.ts';
-import { timeText, type UnixMs } from '../../base/domain/clock.ts';
+import { backoffMs } from '../../base/domain/runtime/backoff.ts';
+import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { BadTemplateAnswer } from './bad-template.ts';
 import type { KnownRelease } from './commit-range.ts';
 import { isSameCommit } from './deploys.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The source of a release as text, the same in the Incident, the plugin, the console and notifications. */
 import type { GitRelease, IncidentSource, PullRequestStatus } from '../../api/incident-source.ts';
-import { shellQuoted } from '../../base/domain/shell-quote.ts';
+import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import type { Suspect } from './scope/release-scope.ts';
 
 const MAX_COMMAND = 4096;

@@ -12,11 +12,11 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { GitDeploy } from '../../api/incident-source.ts';
 import type { Suspension } from '../../api/suspension.ts';
-import type { ObjectName } from '../../base/domain/change.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
-import { parseJson } from '../../base/domain/json.ts';
-import { SUSPENDED_BY, SUSPENDED_PREFIX } from '../../base/domain/marks.ts';
-import { collectionOf, workloadKind } from '../../base/domain/workload-kinds.ts';
+import { SUSPENDED_BY, SUSPENDED_PREFIX } from '../../base/domain/cluster/marks.ts';
+import { collectionOf, workloadKind } from '../../base/domain/cluster/workload-kinds.ts';
+import type { ObjectName } from '../../base/domain/diagnosis/change.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
+import { parseJson } from '../../base/domain/runtime/json.ts';
 import { type PreviousManager, previousManagers } from '../../kubernetes/objects/field-managers.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../gather/reads.ts';

@@ -10,13 +10,12 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
 import { stepMode } from '../../api/step-mode.ts';
-import { isStopgap } from '../../base/domain/action-traits.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import { type Diagnosis, diagnosisOf, type Plan } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { stackOf } from '../../base/domain/tasks.ts';
-import { WorkerPool } from '../../base/domain/worker-pool.ts';
-import { isOnlyWatched } from '../../base/domain/workload-kinds.ts';
+import { isStopgap } from '../../base/domain/actions/action-traits.ts';
+import { type Diagnosis, diagnosisOf, type Plan } from '../../base/domain/actions/healing.ts';
+import { isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
+import { stackOf } from '../../base/domain/runtime/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import {
   isAwaitingApproval,
@@ -46,6 +45,7 @@ import { plansFor } from './plan/planner.ts';
 import { type Refusals, refusalKey, ruleKey, runKey, stopgapKey } from './plan/refusals.ts';
 import type { Pace } from './plan/remedy.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
+import { WorkerPool } from './worker-pool.ts';
 
 /** Refusals that do not apply to the other pods of the workload. */
 const ABOUT_ONE_TARGET: ReadonlySet<string> = new Set([

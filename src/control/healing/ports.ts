@@ -2,12 +2,12 @@
 
 import type { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { LogRequest } from '../../base/domain/clue.ts';
-import type { Leadership } from '../../base/domain/cluster.ts';
-import type { GroupLookup } from '../../base/domain/group-standing.ts';
-import type { Plan } from '../../base/domain/healing.ts';
-import type { LogPlace } from '../../base/domain/log-text.ts';
+import type { Plan } from '../../base/domain/actions/healing.ts';
+import type { Leadership } from '../../base/domain/cluster/cluster.ts';
+import type { GroupLookup } from '../../base/domain/cluster/group-standing.ts';
+import type { LogRequest } from '../../base/domain/diagnosis/clue.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import type { LogPlace } from '../../base/domain/telemetry/log-text.ts';
 import type { DecisionTracer } from '../../base/instrumentation/trace.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';

@@ -8,10 +8,10 @@
 import type { ContainerDecision } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
-import { namespaceQueue, serveTasks, type Task } from '../../base/domain/tasks.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import type { NamespaceQueue } from '../../base/domain/runtime/namespace-queue.ts';
+import { namespaceQueue, serveTasks, type Task } from '../../base/domain/runtime/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { mergedInto } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';

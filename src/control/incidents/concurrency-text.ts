@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A concurrency finding in words, the same in the CLI, in notifications and in the console. */
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
-import { CONCURRENCY_KINDS } from '../../base/domain/concurrency.ts';
+import { CONCURRENCY_KINDS } from '../../base/domain/evidence/concurrency.ts';
 
 /** A wait-for graph as an Incident stores it. */
 export type StoredGraph = NonNullable<StoredFinding['waitFor']>;

@@ -6,7 +6,7 @@ import type {
   Interleaving,
   WaitForGraph,
   WaitNode,
-} from '../../base/domain/concurrency.ts';
+} from '../../base/domain/evidence/concurrency.ts';
 
 /** Blockers, then the nodes nearest to them, so that a graph that is cut short stays connected. */
 const byRelevance = ({ nodes, edges }: WaitForGraph): readonly WaitNode[] => {

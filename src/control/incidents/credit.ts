@@ -6,17 +6,17 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentProblem } from '../../api/incident-problems.ts';
-import { isUncredited } from '../../base/domain/action-result.ts';
+import { isUncredited } from '../../base/domain/actions/action-result.ts';
 import {
   changeText,
   isOwnChange,
   MOUNT_DELAY_MS,
   type ObservedChange,
-} from '../../base/domain/change.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs, humanDuration } from '../../base/domain/duration.ts';
-import { UNAVAILABLE } from '../../base/domain/outage.ts';
-import { WARM_UP } from '../../base/domain/warm-up.ts';
+} from '../../base/domain/diagnosis/change.ts';
+import { UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
+import { WARM_UP } from '../../base/domain/evidence/warm-up.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs, humanDuration } from '../../base/domain/text/duration.ts';
 import { restoredConfigMaps } from '../../kubernetes/objects/healing-action.ts';
 
 /** Requests in flight still time out after a fix, and old pods drain. */

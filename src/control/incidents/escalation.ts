@@ -6,10 +6,10 @@
 import type { Refusal } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { beganAtMs, type Evidence } from '../../base/domain/evidence.ts';
-import { isAtLeast } from '../../base/domain/impact-level.ts';
-import { isRefusalReason } from '../../base/domain/verdict.ts';
+import { isRefusalReason } from '../../base/domain/actions/verdict.ts';
+import { isAtLeast } from '../../base/domain/diagnosis/impact-level.ts';
+import { beganAtMs, type Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isAwaitingApproval, isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import { DELAY_DETECTORS } from './credit.ts';
 import { impactLevelOf } from './impact-level.ts';

@@ -6,7 +6,7 @@ import {
   type Violation,
 } from '../../api/incident.ts';
 import { API_VERSION } from '../../api/scalars.ts';
-import type { EventSink } from '../../base/domain/cluster.ts';
+import type { EventSink } from '../../base/domain/cluster/cluster.ts';
 import type { EventReason } from '../../base/domain/reasons/events.ts';
 import { isOpenedByTrigger } from './text/facts.ts';
 

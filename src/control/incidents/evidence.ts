@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { DIAGNOSIS_LIMITS } from '../../api/incident-diagnosis.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
-import type { Observation } from '../../base/domain/observation.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { Observation } from '../../base/domain/evidence/observation.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 
 /** Formats measured values as decimal text, which is how an Incident stores them. */
 export const measuresText = (measures: Readonly<Record<string, number>>): Record<string, string> =>

@@ -3,10 +3,10 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import { CLUSTER_POLICY, type PolicyRef } from '../../api/policy-ref.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import type { ApiRequest } from '../../base/domain/cluster.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import type { Task } from '../../base/domain/tasks.ts';
+import type { ApiRequest } from '../../base/domain/cluster/cluster.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
+import type { Task } from '../../base/domain/runtime/tasks.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import { isStopgapRecord } from '../../kubernetes/objects/healing-action.ts';
 import { deletion, expire, expiredViolations } from './retention.ts';

@@ -3,11 +3,15 @@
 
 import type { Incident, IncidentStatus, Violation } from '../../api/incident.ts';
 import { COURSE_LIMITS } from '../../api/incident-course.ts';
-import { timeText, type UnixMs } from '../../base/domain/clock.ts';
-import { type ImpactLevel, outageLevel, worstLevel } from '../../base/domain/impact-level.ts';
-import { UNAVAILABLE } from '../../base/domain/outage.ts';
-import { PLATFORM } from '../../base/domain/platform.ts';
+import {
+  type ImpactLevel,
+  outageLevel,
+  worstLevel,
+} from '../../base/domain/diagnosis/impact-level.ts';
+import { UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
+import { PLATFORM } from '../../base/domain/evidence/platform.ts';
 import type { QuorumVerdict } from '../../base/domain/reasons/controllers.ts';
+import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 import { notServingIn } from './not-serving.ts';
 import { detectorOf } from './text/facts.ts';
 

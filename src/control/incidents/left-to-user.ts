@@ -2,8 +2,8 @@
 /** When a refused fix escalates its Incident. Pure. */
 
 import type { Incident } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ImpactLevel } from '../../base/domain/impact-level.ts';
+import type { ImpactLevel } from '../../base/domain/diagnosis/impact-level.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { impactLevelOf } from './impact-level.ts';
 import { occurredAtMs } from './occurrences.ts';
 

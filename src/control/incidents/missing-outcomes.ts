@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Task } from '../../base/domain/tasks.ts';
+import type { Task } from '../../base/domain/runtime/tasks.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import { outcomeOf } from './outcome.ts';
 import { recordOutcome } from './writer.ts';

@@ -10,13 +10,13 @@ import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import { policyRefOf } from '../../api/policy-ref.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import { API_VERSION } from '../../api/scalars.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { beganAtMs, subjectKey } from '../../base/domain/evidence.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
-import type { Diagnosis, PodFacts } from '../../base/domain/healing.ts';
-import { PLATFORM } from '../../base/domain/platform.ts';
-import { SHARD_LABEL } from '../../base/domain/shards.ts';
+import type { Diagnosis, PodFacts } from '../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { SHARD_LABEL } from '../../base/domain/cluster/shards.ts';
+import { beganAtMs, subjectKey } from '../../base/domain/evidence/evidence.ts';
+import { PLATFORM } from '../../base/domain/evidence/platform.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 
 /** A trigger fires for one run of a container, or for a whole workload. */
 interface TriggerFired {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** It takes minutes to verify that a recovery lasts, and much less to see that there is none. Pure. */
 import type { HealingAction } from '../../api/healing-action.ts';
-import { MOUNT_DELAY_MS } from '../../base/domain/change.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../base/domain/evidence.ts';
-import { WARM_UP } from '../../base/domain/warm-up.ts';
+import { MOUNT_DELAY_MS } from '../../base/domain/diagnosis/change.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../base/domain/evidence/evidence.ts';
+import { WARM_UP } from '../../base/domain/evidence/warm-up.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import {
   BACK_OFF_MS,
   DELAY_DETECTORS,

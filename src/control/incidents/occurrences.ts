@@ -13,10 +13,10 @@ import {
   OCCURRENCE_LIMITS as MAX,
   type Occurrences,
 } from '../../api/incident-occurrences.ts';
-import { restoresTemplate, traitsOf } from '../../base/domain/action-traits.ts';
-import { timeText, type UnixMs } from '../../base/domain/clock.ts';
-import { containerKey } from '../../base/domain/entity.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
+import { restoresTemplate, traitsOf } from '../../base/domain/actions/action-traits.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import { containerKey } from '../../base/domain/cluster/entity.ts';
+import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Incident } from '../../api/incident.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import type { OpenFault } from '../../base/domain/open-fault.ts';
+import type { OpenFault } from '../../base/domain/diagnosis/open-fault.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { workloadOfEvidence } from '../../kubernetes/objects/released-text.ts';
 import { measuresOf } from './evidence.ts';
 import { symptomUidOf } from './new-incident.ts';

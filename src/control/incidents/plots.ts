@@ -5,10 +5,10 @@
  */
 import type { Incident } from '../../api/incident.ts';
 import { decodePlot, encodePlot } from '../../api/incident-plot.ts';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { endOf, fillFrom, type Series } from '../../base/domain/series.ts';
-import type { Task } from '../../base/domain/tasks.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import { endOf, fillFrom, type Series } from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { Task } from '../../base/domain/runtime/tasks.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { linesAbout, PLOT_TAIL_MS, plotQuery } from '../../kubernetes/objects/plot-query.ts';
 import type { IncidentPorts } from './ports.ts';

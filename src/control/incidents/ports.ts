@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { IncidentState } from '../../api/incident.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ClusterPort, EventSink } from '../../base/domain/cluster.ts';
+import type { ClusterPort, EventSink } from '../../base/domain/cluster/cluster.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 

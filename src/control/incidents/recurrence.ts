@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether something that shows again is the same problem, and so belongs to the same Incident. Pure. */
 import { type Incident, type IncidentStatus, NOT_WATCHED } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** A problem that stays away for this long, and for this many of its periods, is history. */
 const QUIET = { leastMs: 6 * 3_600_000, periods: 3 } as const;

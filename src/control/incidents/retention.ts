@@ -13,9 +13,9 @@ import type { Incident, Violation } from '../../api/incident.ts';
 import { lookBackMs } from '../../api/limits.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ApiRequest } from '../../base/domain/cluster.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import type { ApiRequest } from '../../base/domain/cluster/cluster.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { isOpen, isSuspending, phaseOf } from '../../kubernetes/objects/healing-action.ts';
 
 /** An object that may be deleted, in exactly the version that was evaluated. */

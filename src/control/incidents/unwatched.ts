@@ -7,7 +7,7 @@
 import { type Incident, NOT_WATCHED } from '../../api/incident.ts';
 import { CLUSTER_POLICY, policyUidOf } from '../../api/policy-ref.ts';
 import { GROUP, VERSION } from '../../api/scalars.ts';
-import type { Task } from '../../base/domain/tasks.ts';
+import type { Task } from '../../base/domain/runtime/tasks.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import { isOpen, isSuspending } from '../../kubernetes/objects/healing-action.ts';

@@ -4,8 +4,8 @@
  * so none is resolved because another begins. Only one that is recorded as firing is ever resolved. Pure.
  */
 import { ALERTS, type AlertKind, type News, type Told, type Update } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
 import { expectsKill, isEscalated } from './escalations.ts';
 import {
   type Audience,

@@ -4,7 +4,7 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ordinaryNoun, remedyOf } from '../../kubernetes/objects/approval-request.ts';
 import { isAwaitingApproval } from '../../kubernetes/objects/healing-action.ts';
 import { publicChangeText } from '../gitops/source-text.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { MonoMs } from '../../base/domain/clock.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
 import { REPEAT_RESOLVED_MS } from './alerts.ts';
 import { decidedRequests } from './decisions.ts';
 import { Delivery } from './delivery.ts';

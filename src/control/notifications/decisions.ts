@@ -6,7 +6,7 @@ import type { DecisionResult, Incident, Violation } from '../../api/incident.ts'
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import { actionText, appliedText } from '../incidents/text/action.ts';

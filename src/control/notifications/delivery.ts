@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { API_VERSION } from '../../api/scalars.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import { worstImpactFirst } from '../../base/domain/impact-level.ts';
-import { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
+import { worstImpactFirst } from '../../base/domain/diagnosis/impact-level.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import { NamespaceQueue } from '../../base/domain/runtime/namespace-queue.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import { notificationOf, type Route, subjectOf } from './content.ts';
 import {

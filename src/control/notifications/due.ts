@@ -9,8 +9,8 @@ import {
   type Told,
   type Update,
 } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import { affectedIn } from './affected.ts';
 import { type Alerts, alertsOf, nextAlerts } from './alerts.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How much a problem harms users, and whether that can be left to Homeostat. Pure. */
 import type { Incident, Violation } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ImpactLevel, worstLevel } from '../../base/domain/impact-level.ts';
+import { type ImpactLevel, worstLevel } from '../../base/domain/diagnosis/impact-level.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { impactLevelOf, triggeredLevelOf } from '../incidents/impact-level.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
 import { expectsKill, isEscalated } from './escalations.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Incident, Violation } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import { SHARD_LABEL } from '../../base/domain/shards.ts';
+import { SHARD_LABEL } from '../../base/domain/cluster/shards.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
 import { policyUidsOf } from '../incidents/unwatched.ts';
 import type { NotificationPorts } from './ports.ts';
 import { closedMs, type TrackedIncident } from './problems.ts';

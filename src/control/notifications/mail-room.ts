@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { LookupAddress } from 'node:dns';
 import { readFile } from 'node:fs/promises';
-import { decodeText } from '../../base/domain/decode-text.ts';
-import { redact, secretsOfHeader } from '../../base/domain/redact.ts';
+import { decodeText } from '../../base/domain/text/decode-text.ts';
+import { redact, secretsOfHeader } from '../../base/domain/text/redact.ts';
 import type { NotificationFormat, Post, PostReply } from './notification.ts';
 import { NO_RECEIVERS, parseReceivers, type Receivers } from './receivers.ts';
 import { addressesOf, postTo } from './replicas.ts';

@@ -4,7 +4,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
 import { isAwaitingDecision } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import {
   type ApprovalRequest,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Leadership } from '../../base/domain/cluster.ts';
+import type { Leadership } from '../../base/domain/cluster/cluster.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import type { FormatName } from './formats/index.ts';
 import type { Notifier } from './mail-room.ts';

@@ -31,9 +31,9 @@ import {
   type Update,
   type Violation,
 } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
-import type { ImpactLevel } from '../../base/domain/impact-level.ts';
+import type { ImpactLevel } from '../../base/domain/diagnosis/impact-level.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
 import { certainOutcome } from '../incidents/outcome.ts';
 import { isOpenedByTrigger } from '../incidents/text/facts.ts';

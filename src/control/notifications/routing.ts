@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How severe a problem is, and which receivers hear of it. Pure. */
 import { type AlertKind, REQUEST_CAUSES, SEVERITIES } from '../../api/incident.ts';
-import { type ImpactLevel, isAtLeast } from '../../base/domain/impact-level.ts';
+import { type ImpactLevel, isAtLeast } from '../../base/domain/diagnosis/impact-level.ts';
 import type { Escalation } from './escalations.ts';
 import type { Harm } from './harm.ts';
 

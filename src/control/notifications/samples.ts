@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Sends a sample to each receiver, for `kubectl homeostat notify --test`. */
 
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
-import { secretsOfHeader } from '../../base/domain/redact.ts';
-import type { SampleReport, SampleResult } from '../../base/domain/sample-report.ts';
+import type { SampleReport, SampleResult } from '../../base/domain/messages/sample-report.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
+import { secretsOfHeader } from '../../base/domain/text/redact.ts';
 import { formats } from './formats/index.ts';
 import { type Notifier, readReply } from './mail-room.ts';
 import type { Notification, PostReply } from './notification.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A receiver that is paged for a fault of the platform is not paged again for each of its victims. Pure. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { isAtLeast } from '../../base/domain/impact-level.ts';
-import { PLATFORM } from '../../base/domain/platform.ts';
+
+import { isAtLeast } from '../../base/domain/diagnosis/impact-level.ts';
+import { PLATFORM } from '../../base/domain/evidence/platform.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
 import { closedMs, type IncidentGroup, type TrackedIncident } from './problems.ts';
 import { isRouted, type Routing } from './routing.ts';

@@ -2,8 +2,8 @@
 
 import { REQUEST_CAUSES } from '../../api/incident.ts';
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
-import { asClause } from '../../base/domain/format.ts';
-import { PLATFORM } from '../../base/domain/platform.ts';
+import { PLATFORM } from '../../base/domain/evidence/platform.ts';
+import { asClause } from '../../base/domain/text/format.ts';
 import { cutToBytes, escapeText } from '../../kubernetes/client/events/event-text.ts';
 import {
   adviceOf,

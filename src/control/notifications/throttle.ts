@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { nextBackoffMs } from '../../base/domain/backoff.ts';
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
+import { nextBackoffMs } from '../../base/domain/runtime/backoff.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 import type { PostReply, RateLimit } from './notification.ts';
 
 const BACKOFF = { firstMs: 5_000, maxMs: 300_000 };

@@ -3,7 +3,7 @@
 import { type HealingPolicy, isActingMode, isGroupStep } from '../../api/healing-policy.ts';
 import { quorumTargetOf } from '../../api/policy-target.ts';
 import { type MovingStep, movingStepOf, type QuorumTarget } from '../../api/quorum.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';

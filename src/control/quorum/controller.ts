@@ -3,10 +3,10 @@
 import { isActingMode } from '../../api/healing-policy.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import { stepMode } from '../../api/step-mode.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import type { GroupLookup } from '../../base/domain/cluster/group-standing.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
-import type { Task } from '../../base/domain/tasks.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import type { Task } from '../../base/domain/runtime/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { claimsOf, type GroupClaim } from './claims.ts';
 import { quorumCondition } from './condition.ts';

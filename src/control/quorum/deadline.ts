@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
+
 import type { Why } from '../../base/domain/reasons/controllers.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 
 /** The time for all requests of one probe. */
 export const PROBE_MS = 1_500;

@@ -6,7 +6,7 @@
 import { selectsNamespace } from '../../api/cluster-healing-policy.ts';
 import { type HealingPolicy, storedPolicySpecSchema } from '../../api/healing-policy.ts';
 import { MAX_STORES, MAX_STORES_OF_NAMESPACE } from '../../api/quorum-group.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { type StoreWorkload, storesAmong } from '../../kubernetes/objects/stores/recognize.ts';
 import type { GroupClaim } from './claims.ts';

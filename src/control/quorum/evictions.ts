@@ -2,9 +2,9 @@
 
 import { groupCharge, maybeSent, type QuorumGroupStatus } from '../../api/quorum-group.ts';
 import type { MemberChangeRecord } from '../../api/replication.ts';
-import type { Fact } from '../../base/domain/fact.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
 import { requestApproval } from '../change/approval/request.ts';
 import { dryRun } from '../change/dry-run.ts';
 import { eviction } from '../change/eviction.ts';

@@ -6,7 +6,7 @@ import { policyUidOf } from '../../api/policy-ref.ts';
 import { SYSTEM_KINDS } from '../../api/quorum.ts';
 import type { QuorumGroup, QuorumGroupStatus } from '../../api/quorum-group.ts';
 import { stepMode } from '../../api/step-mode.ts';
-import { isReplacement } from '../../base/domain/action-traits.ts';
+import { isReplacement } from '../../base/domain/actions/action-traits.ts';
 import { UNKNOWN_ABILITIES } from '../../theory/replication/abilities.ts';
 import type { OperatorSettings } from '../change/watched-facts.ts';
 import { modeOf, watchedFacts } from '../change/watched-facts.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Kubernetes knows of a member that does not answer. A node that is not Ready proves no death: it may be cut off. */
 import type { Probe } from '../../analysis/quorum/observation.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { readObject } from '../gather/reads.ts';
 import type { QuorumPorts } from './ports.ts';

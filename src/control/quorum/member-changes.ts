@@ -2,7 +2,7 @@
 
 import { groupCharge, maybeSent, type QuorumGroupStatus } from '../../api/quorum-group.ts';
 import type { MemberChangeRecord } from '../../api/replication.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
 import { atStakeFor, disputeIn } from '../../theory/replication/at-stake.ts';
 import { requestApproval } from '../change/approval/request.ts';

@@ -9,13 +9,13 @@ import {
 import { type PeerReadings, samplesOf, withReading } from '../../analysis/quorum/peer-readings.ts';
 import { CLIENT_PORT, SYSTEM_KINDS } from '../../api/quorum.ts';
 import { type LeaderMove, MAX_MEMBERS } from '../../api/quorum-group.ts';
-import type { PeerSample } from '../../base/domain/group-standing.ts';
+import type { PeerSample } from '../../base/domain/cluster/group-standing.ts';
 import type {
   ChangeOutcome,
   MemberAddress,
   Membership,
   QuorumAdapter,
-} from '../../base/domain/quorum.ts';
+} from '../../base/domain/evidence/quorum.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
 import type { ReplicatedGroup, ReplicationAdapter } from './adapters/replication.ts';
 import type { GroupClaim } from './claims.ts';

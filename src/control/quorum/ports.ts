@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { MemberState, QuorumGroupStatus } from '../../api/quorum-group.ts';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { Leadership } from '../../base/domain/cluster.ts';
-import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import type { Leadership } from '../../base/domain/cluster/cluster.ts';
+import type { GroupLookup } from '../../base/domain/cluster/group-standing.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import type { PipelinePorts } from '../change/pipeline.ts';
 import type { ChangeObserver } from '../change/reporter.ts';

@@ -12,10 +12,10 @@ import {
 import { groupConditions } from '../../api/quorum-group-conditions.ts';
 import type { Repair } from '../../api/repair.ts';
 import type { MemberChangeRecord } from '../../api/replication.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+import { unfinishedText } from '../../base/domain/actions/unfinished.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
 import type { EventReason } from '../../base/domain/reasons/events.ts';
-import { unfinishedText } from '../../base/domain/unfinished.ts';
 import { QUORUM_GROUPS } from '../../kubernetes/cache/cluster-state.ts';
 import { openRecord } from '../../kubernetes/cache/open-record.ts';
 import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.ts';

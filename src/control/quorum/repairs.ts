@@ -3,11 +3,11 @@
 import { isActingMode } from '../../api/healing-policy.ts';
 import { groupCharge, MAX_MOVES, type QuorumGroupStatus } from '../../api/quorum-group.ts';
 import type { Repair } from '../../api/repair.ts';
-import type { ApiRequest } from '../../base/domain/cluster.ts';
-import { type Fact, unknown } from '../../base/domain/fact.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
+import { type Fact, unknown } from '../../base/domain/actions/fact.ts';
+import type { ApiRequest } from '../../base/domain/cluster/cluster.ts';
+import type { RepairSite } from '../../base/domain/cluster/repair-site.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
-import type { RepairSite } from '../../base/domain/repair-site.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
 import { dryRun } from '../change/dry-run.ts';
 import { admit, type Change, send } from '../change/pipeline.ts';
 import { ChangeReporter } from '../change/reporter.ts';

@@ -3,8 +3,8 @@ import { emptyObservation, type QuorumObservation } from '../../analysis/quorum/
 import { observeReplication } from '../../analysis/quorum/replication.ts';
 import { fence, type QuorumTarget, SYSTEM_KINDS, stepOf } from '../../api/quorum.ts';
 import { HEARTBEAT_MS } from '../../api/quorum-group.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { Fact } from '../../base/domain/fact.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import { classifyReplication } from '../../theory/replication/classify.ts';

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The label by which `steer` keeps clients off a pod. Its value alone says what to undo, so no record is needed for that. */
-import type { ApiRequest } from '../../base/domain/cluster.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { Fact } from '../../base/domain/fact.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
-import { SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
+
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import type { ApiRequest } from '../../base/domain/cluster/cluster.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { SERVING, WITHDRAWN } from '../../base/domain/cluster/marks.ts';
 import { observedPods } from '../../kubernetes/objects/ownership.ts';
 import { at, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readList, readObject } from '../gather/reads.ts';

@@ -6,11 +6,11 @@ import {
   type QuorumGroupStatus,
   type Withdrawal,
 } from '../../api/quorum-group.ts';
-import type { Fact } from '../../base/domain/fact.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
-import { SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import { SERVING, WITHDRAWN } from '../../base/domain/cluster/marks.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
 import { disputeIn } from '../../theory/replication/at-stake.ts';
 import { requestApproval } from '../change/approval/request.ts';
 import { dryRun } from '../change/dry-run.ts';

@@ -5,9 +5,9 @@
  * not be removed yet, or a repair is unfinished.
  */
 import { GROUPS, type QuorumGroup, type QuorumGroupStatus } from '../../api/quorum-group.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import { unfinishedText } from '../../base/domain/actions/unfinished.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
-import { unfinishedText } from '../../base/domain/unfinished.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { deletion } from '../incidents/retention.ts';
 import { isOpenFence } from './decide/member-changes.ts';

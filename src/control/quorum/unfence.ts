@@ -2,8 +2,8 @@
 /** Removes fences. It needs no policy and no watch, so it also works for a group that nobody claims, and in an uninstall. */
 import { GROUPS, type QuorumGroup } from '../../api/quorum-group.ts';
 import type { MemberChangeRecord } from '../../api/replication.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { writeStatus } from '../../kubernetes/client/write-status.ts';
 import { observedPods } from '../../kubernetes/objects/ownership.ts';
 import { parseQuorumGroup } from '../../kubernetes/objects/parse-kinds.ts';

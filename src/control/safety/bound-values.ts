@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The type and the value of each binding of a CEL rule. */
 import { type Binding, bindingKey, isTelemetry } from '../../api/binding.ts';
-import { boundsText } from '../../base/domain/bounds.ts';
-import { type Figures, requestFigures, SERVED_MS } from '../../base/domain/measured.ts';
-import { declaredTypeOf, isLogCount, LOG_COUNTS, SEVERITIES } from '../../base/domain/metrics.ts';
+import { boundsText } from '../../base/domain/telemetry/bounds.ts';
+import { type Figures, requestFigures, SERVED_MS } from '../../base/domain/telemetry/measured.ts';
+import {
+  declaredTypeOf,
+  isLogCount,
+  LOG_COUNTS,
+  SEVERITIES,
+} from '../../base/domain/telemetry/metrics.ts';
 import { metricName, QUANTITIES } from '../../ingestion/otlp/semantics/metrics/metric-names.ts';
 import { kubernetesKind } from '../expression/kubernetes-kinds.ts';
 import { remedyFor } from '../expression/nearest-name.ts';

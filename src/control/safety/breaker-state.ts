@@ -17,9 +17,9 @@
  *
  * Source: M. Nygard, Release It!, 2nd ed., section 5.2.
  */
-import { verifiedPhase } from '../../base/domain/action-result.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ActionSummary } from '../../base/domain/healing.ts';
+import { verifiedPhase } from '../../base/domain/actions/action-result.ts';
+import type { ActionSummary } from '../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** Limits of a breaker. */
 export interface BreakerLimits {

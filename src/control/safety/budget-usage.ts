@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Budget, Safety } from '../../api/safety.ts';
-import { endText, type UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import type { ActionSummary } from '../../base/domain/healing.ts';
-import type { Charge } from '../../base/domain/scaling.ts';
-import { PASS, type Verdict } from '../../base/domain/verdict.ts';
+import type { ActionSummary } from '../../base/domain/actions/healing.ts';
+import type { Charge } from '../../base/domain/actions/scaling.ts';
+import { PASS, type Verdict } from '../../base/domain/actions/verdict.ts';
+import { endText, type UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { chargedAtMs, isPending } from './counted-records.ts';
 
 /** How far a budget is used. */

@@ -2,8 +2,8 @@
 /** What all rules with CEL share: compiling an expression, describing its faults and values, and the limits of tests. */
 import { type Binding, isTelemetry } from '../../api/binding.ts';
 import { MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
-import { BoundedCache } from '../../base/domain/bounded-cache.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import { BoundedCache } from '../../base/domain/runtime/bounded-cache.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { explain } from '../expression/explain.ts';
 import { type CompileError, compile, type Verdict } from '../expression/expression.ts';
 import type { Spend } from '../expression/meter.ts';

@@ -2,7 +2,7 @@
 /** The variables that CEL can read in an InvariantSpec: their types, and their values in a state. */
 import { type Binding, bindingSchema } from '../../api/binding.ts';
 import { listBy } from '../../api/rule.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
 import { Missing } from '../expression/outcome.ts';
 import type { Values } from '../expression/program.ts';
 import type { Schema, Variables } from '../expression/schema.ts';

@@ -2,17 +2,17 @@
 
 import { type HealingPolicy, isActingMode, type Mode } from '../../api/healing-policy.ts';
 import { stepMode } from '../../api/step-mode.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { Fact } from '../../base/domain/fact.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
 import type {
   ActionSummary,
   PodFacts,
   RivalPolicy,
   WorkloadFacts,
-} from '../../base/domain/healing.ts';
-import type { Marks } from '../../base/domain/marks.ts';
-import type { Charge } from '../../base/domain/scaling.ts';
+} from '../../base/domain/actions/healing.ts';
+import type { Charge } from '../../base/domain/actions/scaling.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { Marks } from '../../base/domain/cluster/marks.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** What every action says about a change that it proposes. */
 export interface ProposedChange {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { isStopgap, isUndo, runsJob } from '../../base/domain/action-traits.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ActionSummary, isLeakPlan, type Plan } from '../../base/domain/healing.ts';
+import { isStopgap, isUndo, runsJob } from '../../base/domain/actions/action-traits.ts';
+import { type ActionSummary, isLeakPlan, type Plan } from '../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { GatheredFacts } from './gathered-facts.ts';
 
 /** A restart of a call cycle counts once for each of its workloads and policies. */

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which action can cure which fault. No action fixes a query, a network or an external service. */
-import { isReplacement, restoresTemplate } from '../../base/domain/action-traits.ts';
-import type { Cause } from '../../base/domain/cause.ts';
-import { isBlocker } from '../../base/domain/deadlock.ts';
-import type { FaultKind } from '../../base/domain/fault.ts';
+import { isReplacement, restoresTemplate } from '../../base/domain/actions/action-traits.ts';
 import {
   type Diagnosis,
   isNotReadyYet,
   type Plan,
   type PodFacts,
-} from '../../base/domain/healing.ts';
+} from '../../base/domain/actions/healing.ts';
+import type { Cause } from '../../base/domain/diagnosis/cause.ts';
+import type { FaultKind } from '../../base/domain/diagnosis/fault.ts';
+import { isBlocker } from '../../base/domain/evidence/deadlock.ts';
 
 type DiagnosedFault = NonNullable<Diagnosis['fault']>;
 

@@ -2,7 +2,7 @@
 
 import { MODES, type Mode } from '../../api/healing-policy.ts';
 import { lowerMode } from '../../api/step-mode.ts';
-import { MAX_MODE, type Marks } from '../../base/domain/marks.ts';
+import { MAX_MODE, type Marks } from '../../base/domain/cluster/marks.ts';
 import type { ChangeFacts } from './change-facts.ts';
 
 /** Reads the cap that a namespace sets; a value that is no mode caps to Observe, the weakest. */

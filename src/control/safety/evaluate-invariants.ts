@@ -3,7 +3,7 @@
 import type { Binding } from '../../api/binding.ts';
 import { fieldOf } from '../../api/choice.ts';
 import { type InvariantSpec, invariantOf } from '../../api/invariant-spec.ts';
-import type { PredictedState } from '../../base/domain/healing.ts';
+import type { PredictedState } from '../../base/domain/actions/healing.ts';
 import type { InvariantFacts, InvariantInputs, InvariantNeed } from './gathered-facts.ts';
 import type { Invariant, InvariantResult, InvariantState, Tracker } from './invariant.ts';
 import { invariants } from './invariants/index.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Evidence } from '../../base/domain/evidence.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 
 const MIN_STALENESS_MS = 60_000;
 const INTERVALS = 3;

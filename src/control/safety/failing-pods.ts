@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { DEFAULT_MIN_HEALTHY } from '../../api/safety.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
-import { hasLostPages } from '../../base/domain/outage.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { hasLostPages } from '../../base/domain/evidence/outage.ts';
 
 /** The share of failing requests from which an undo may interrupt the others: by default, and if the policy accepts interruptions. */
 export const WORTH_A_GAP = { usual: 0.5, accepted: 0.1 } as const;

@@ -6,11 +6,8 @@
 
 import type { BoundObjects, BoundTelemetry } from '../../api/binding.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
-import type { ApprovalCase } from '../../base/domain/approval-case.ts';
-import type { Cause } from '../../base/domain/cause.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { Fact } from '../../base/domain/fact.ts';
-import type { GroupStanding } from '../../base/domain/group-standing.ts';
+import type { ApprovalCase } from '../../base/domain/actions/approval-case.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
 import type {
   CorroborationSeries,
   NodeFacts,
@@ -19,10 +16,13 @@ import type {
   PredictedState,
   RequestFacts,
   WorkloadFacts,
-} from '../../base/domain/healing.ts';
-import type { Livelock } from '../../base/domain/livelock.ts';
-import type { RequestMinute } from '../../base/domain/measured.ts';
-import type { BlockReason, ManualRemedy } from '../../base/domain/verdict.ts';
+} from '../../base/domain/actions/healing.ts';
+import type { BlockReason, ManualRemedy } from '../../base/domain/actions/verdict.ts';
+import type { GroupStanding } from '../../base/domain/cluster/group-standing.ts';
+import type { Cause } from '../../base/domain/diagnosis/cause.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { Livelock } from '../../base/domain/evidence/livelock.ts';
+import type { RequestMinute } from '../../base/domain/telemetry/measured.ts';
 import type { ChangeFacts } from './change-facts.ts';
 import type { Population } from './storm-state.ts';
 

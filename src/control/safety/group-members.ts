@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the rules and invariants about quorum groups share. */
-import type { GroupStanding } from '../../base/domain/group-standing.ts';
-import type { PredictedState } from '../../base/domain/healing.ts';
-import type { ManualRemedy } from '../../base/domain/verdict.ts';
+
+import type { PredictedState } from '../../base/domain/actions/healing.ts';
+import type { ManualRemedy } from '../../base/domain/actions/verdict.ts';
+import type { GroupStanding } from '../../base/domain/cluster/group-standing.ts';
 import { quorumOf } from '../../theory/quorum/classify.ts';
 
 /** How many members of a group must be left: a majority, unless it has a primary. */

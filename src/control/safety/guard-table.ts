@@ -3,7 +3,7 @@
  * How an action answers the guards. The table has a key for every registered guard, so a new guard does not compile
  * until every action has answered it. It also generates docs/reference/guards.md and drives test/contract/change.
  */
-import type { BlockReason, Verdict } from '../../base/domain/verdict.ts';
+import type { BlockReason, Verdict } from '../../base/domain/actions/verdict.ts';
 import type { ChangeFacts } from './change-facts.ts';
 import { type GuardId, guards } from './guards/index.ts';
 

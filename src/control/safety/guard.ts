@@ -6,7 +6,7 @@
  * the object and the limit, or names the fact that is missing. A missing fact does not pass.
  */
 
-import type { Verdict } from '../../base/domain/verdict.ts';
+import type { Verdict } from '../../base/domain/actions/verdict.ts';
 import type { ChangeFacts } from './change-facts.ts';
 import type { GatheredFacts } from './gathered-facts.ts';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isDisruptive, isLeakPlan } from '../../base/domain/healing.ts';
+import { isDisruptive, isLeakPlan } from '../../base/domain/actions/healing.ts';
 import type { GatheredFacts } from './gathered-facts.ts';
 
 /**

@@ -11,8 +11,8 @@ import type { z } from 'zod';
 import type { Binding } from '../../api/binding.ts';
 import type { Choosable } from '../../api/choice.ts';
 import type { TimelineEntry } from '../../api/incident-timeline.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PredictedState } from '../../base/domain/healing.ts';
+import type { PredictedState } from '../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { InvariantFacts, InvariantNeed } from './gathered-facts.ts';
 import type { StepBudget } from './step-budget.ts';
 

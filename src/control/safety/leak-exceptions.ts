@@ -5,15 +5,15 @@
  */
 import { DEFAULT_BUDGET, type Limits, limitsFor } from '../../api/limits.ts';
 import type { Safety } from '../../api/safety.ts';
-import { isReplacement } from '../../base/domain/action-traits.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import { isReplacement } from '../../base/domain/actions/action-traits.ts';
 import {
   type ActionSummary,
   isLeakPlan,
   type Plan,
   type RestartException,
-} from '../../base/domain/healing.ts';
+} from '../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { budgetUsage } from './budget-usage.ts';
 import { chargedAtMs, countedRecords } from './counted-records.ts';
 import type { GuardInput } from './guard.ts';

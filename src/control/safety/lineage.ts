@@ -11,10 +11,10 @@
  */
 
 import type { HealingPolicy } from '../../api/healing-policy.ts';
-import { isStopgap } from '../../base/domain/action-traits.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import type { ActionSummary, PodFacts } from '../../base/domain/healing.ts';
+import { isStopgap } from '../../base/domain/actions/action-traits.ts';
+import type { ActionSummary, PodFacts } from '../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { countedRecords } from './counted-records.ts';
 import type { GatheredFacts } from './gathered-facts.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isReplacement, restoresTemplate } from '../../base/domain/action-traits.ts';
-import type { Plan } from '../../base/domain/healing.ts';
-import { isOverTemplate, type Livelock } from '../../base/domain/livelock.ts';
+import { isReplacement, restoresTemplate } from '../../base/domain/actions/action-traits.ts';
+import type { Plan } from '../../base/domain/actions/healing.ts';
+import { isOverTemplate, type Livelock } from '../../base/domain/evidence/livelock.ts';
 import { workloadText } from './object-names.ts';
 
 /**

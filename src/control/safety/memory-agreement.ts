@@ -6,10 +6,11 @@
  * Single samples are never compared: the sources sample at different instants, and a garbage-collected heap differs
  * widely between two instants. Every allowance for noise comes from metrics.k8s.io, so a sender cannot widen it.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { humanDuration } from '../../base/domain/duration.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { CorroborationSeries } from '../../base/domain/healing.ts';
+
+import type { CorroborationSeries } from '../../base/domain/actions/healing.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../base/domain/text/duration.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import { median } from '../../theory/series/quantile.ts';

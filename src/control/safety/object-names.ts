@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingPolicy } from '../../api/healing-policy.ts';
-import type { PodRef, WorkloadRef } from '../../base/domain/entity.ts';
+import type { PodRef, WorkloadRef } from '../../base/domain/cluster/entity.ts';
 
 /** Names a pod in a message, as `kubectl` does: `pod shop/web-1`. */
 export const podText = ({ namespace, name }: Omit<PodRef, 'uid'>): string =>

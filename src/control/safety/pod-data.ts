@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which pods may hold data, and when stopping one may corrupt it. Pure. */
-import { timeText, type UnixMs } from '../../base/domain/clock.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
-import { hasOrdinals } from '../../base/domain/workload-kinds.ts';
+
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import { hasOrdinals } from '../../base/domain/cluster/workload-kinds.ts';
+import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** Says why a pod may hold state, as a clause; `null`: nothing suggests it. */
 export const whyStateful = ({ controller, writableVolume }: PodFacts): string | null => {

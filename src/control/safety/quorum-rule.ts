@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { GroupStanding } from '../../base/domain/group-standing.ts';
-import type { PredictedState } from '../../base/domain/healing.ts';
+
+import type { PredictedState } from '../../base/domain/actions/healing.ts';
+import type { GroupStanding } from '../../base/domain/cluster/group-standing.ts';
 import { quorumOf } from '../../theory/quorum/classify.ts';
 import { type GroupRefusal, readyAmong } from './group-members.ts';
 import { replicationRefusal } from './replication-rule.ts';

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which pods of a Healthy primary and its replicas may be stopped: one replica at a time, and never the primary. */
-import type { GroupStanding, ReplicationStanding } from '../../base/domain/group-standing.ts';
-import type { PodFacts, PredictedState } from '../../base/domain/healing.ts';
-import type { ManualRemedy } from '../../base/domain/verdict.ts';
+
+import type { PodFacts, PredictedState } from '../../base/domain/actions/healing.ts';
+import type { ManualRemedy } from '../../base/domain/actions/verdict.ts';
+import type {
+  GroupStanding,
+  ReplicationStanding,
+} from '../../base/domain/cluster/group-standing.ts';
 import { type GroupRefusal, readyAmong } from './group-members.ts';
 
 type Group = GroupStanding & { readonly replication: ReplicationStanding };

@@ -5,8 +5,8 @@
  * trouble already. Unless the problem is that of the very pod which the action replaces: without it all is well.
  */
 
-import { readyReplicasIn } from '../../base/domain/healing.ts';
-import type { ServedRequests } from '../../base/domain/measured.ts';
+import { readyReplicasIn } from '../../base/domain/actions/healing.ts';
+import type { ServedRequests } from '../../base/domain/telemetry/measured.ts';
 import type { InvariantFacts } from './gathered-facts.ts';
 import type { InvariantResult, InvariantState } from './invariant.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Fact, Known } from '../../base/domain/fact.ts';
-import type { Verdict } from '../../base/domain/verdict.ts';
+import type { Fact, Known } from '../../base/domain/actions/fact.ts';
+import type { Verdict } from '../../base/domain/actions/verdict.ts';
 
 type Facts = Readonly<Record<string, Fact<unknown>>>;
 type Values<F extends Facts> = { readonly [K in keyof F]: Extract<F[K], Known<unknown>>['value'] };

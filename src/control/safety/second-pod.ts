@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What keeps a second pod from running beside a first. Each check returns a clause, or `null`. Pure. */
-import type { PodFacts, PodSurroundings, WorkloadFacts } from '../../base/domain/healing.ts';
+import type {
+  PodFacts,
+  PodSurroundings,
+  WorkloadFacts,
+} from '../../base/domain/actions/healing.ts';
 
 /** Access modes that let several nodes mount a volume. */
 const SHARED: ReadonlySet<string> = new Set(['ReadWriteMany', 'ReadOnlyMany']);

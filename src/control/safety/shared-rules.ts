@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Rules that the actions without a HealingAction have in common. */
 
-import type { Fact } from '../../base/domain/fact.ts';
-import type { PredictedState } from '../../base/domain/healing.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type { PredictedState } from '../../base/domain/actions/healing.ts';
 import { exhaustedBudget } from './budget-usage.ts';
 import type { ChangeFacts } from './change-facts.ts';
 import { isDisturbing } from './counted-records.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a rule may act on its trigger without approval depends on where the signal comes from. Pure. */
 
-import { ALERT } from '../../base/domain/alert.ts';
-import { because, type Clause, present } from '../../base/domain/approval-case.ts';
-import { ADVISORY_TEXT, type Evidence, LOG_TEXT } from '../../base/domain/evidence.ts';
-import { RESPONSES_STOPPED, UNAVAILABLE } from '../../base/domain/outage.ts';
+import { because, type Clause, present } from '../../base/domain/actions/approval-case.ts';
+import { ALERT } from '../../base/domain/evidence/alert.ts';
+import { ADVISORY_TEXT, type Evidence, LOG_TEXT } from '../../base/domain/evidence/evidence.ts';
+import { RESPONSES_STOPPED, UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
 
 /** These detectors read the API server. */
 export const API_SERVER_DETECTORS = [UNAVAILABLE, 'CrashLoop'];

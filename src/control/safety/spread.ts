@@ -3,10 +3,15 @@
  * Whether the replicas that serve are spread over several nodes, or zones. A replica to come has no node yet: the
  * spread is lost only where no node that fits it could keep it. How much room a node has is for the scheduler.
  */
-import type { Fact } from '../../base/domain/fact.ts';
-import { counted } from '../../base/domain/format.ts';
-import type { NodeFacts, NodeTerm, PodFacts, Toleration } from '../../base/domain/healing.ts';
-import { selectorMatches } from '../../base/domain/label-selector.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type {
+  NodeFacts,
+  NodeTerm,
+  PodFacts,
+  Toleration,
+} from '../../base/domain/actions/healing.ts';
+import { selectorMatches } from '../../base/domain/cluster/label-selector.ts';
+import { counted } from '../../base/domain/text/format.ts';
 import type { InvariantResult, InvariantState } from './invariant.ts';
 import type { StepBudget } from './step-budget.ts';
 

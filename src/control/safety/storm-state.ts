@@ -5,8 +5,8 @@
  */
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { CountOrPercent } from '../../api/scalars.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { isAbove } from './healthy-floor.ts';
 import { nameList } from './object-names.ts';
 

@@ -6,9 +6,9 @@
  * Times are minutes since 1970 unless their name says otherwise.
  */
 import { type Direction, nearestMinute, type Schedule } from '../../api/schedule.ts';
-import { BoundedCache } from '../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { zoneOffsetMs } from '../../base/domain/time-zone.ts';
+import { BoundedCache } from '../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { zoneOffsetMs } from '../../base/domain/runtime/time-zone.ts';
 
 const MINUTE_MS = 60_000;
 const DAY = 1_440;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { MaintenanceWindow } from '../../api/maintenance-window.ts';
 import { scheduleOf } from '../../api/schedule.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { nearestStartMs } from './window-starts.ts';
 
 /** Why an action is blocked now: a window denies it, or no window allows it. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The workloads that have an open Incident, as each namespace may see them. */
 
-import type { ConcurrencyKind } from '../../base/domain/concurrency.ts';
-import type { TroubledWorkload } from '../../base/domain/scaling.ts';
+import type { TroubledWorkload } from '../../base/domain/actions/scaling.ts';
+import type { ConcurrencyKind } from '../../base/domain/evidence/concurrency.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { workloadText } from '../safety/object-names.ts';
 

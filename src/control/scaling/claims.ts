@@ -4,10 +4,10 @@
 import { type ScalingStep, scalingStepOf } from '../../api/autoscale.ts';
 import { type HealingPolicy, isActingMode } from '../../api/healing-policy.ts';
 import { stepMode } from '../../api/step-mode.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { isOnlyWatched } from '../../base/domain/workload-kinds.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import { isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { replicaRuleOf } from './decide/add-replicas.ts';
 import type { NamedWorkload } from './owner/read.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { ReplicaHoldStatus } from '../../api/replica-hold.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import { NamespaceQueue } from '../../base/domain/runtime/namespace-queue.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import { affectedWorkloadsIn } from './affected-workloads.ts';

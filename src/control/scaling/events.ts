@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { changeText, type ReplicaHoldStatus } from '../../api/replica-hold.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import type { EventReason } from '../../base/domain/reasons/events.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import { HELM_CONFLICT } from '../../kubernetes/objects/helm-fields.ts';

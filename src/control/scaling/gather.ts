@@ -1,12 +1,12 @@
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import { isActingMode } from '../../api/healing-policy.ts';
 import { stepMode } from '../../api/step-mode.ts';
-import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import type { Livelock } from '../../base/domain/livelock.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import type { DemandFigure, ReplicaOwner } from '../../base/domain/scaling.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { DemandFigure, ReplicaOwner } from '../../base/domain/actions/scaling.ts';
+import { type Evidence, subjectKey } from '../../base/domain/evidence/evidence.ts';
+import type { Livelock } from '../../base/domain/evidence/livelock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { ownersByTarget, targetKey } from '../../kubernetes/objects/replica-owner.ts';
 import { sampleSecondsFor } from '../../theory/control/queue-sample.ts';

@@ -8,7 +8,7 @@
 import { REQUEST_CAUSES, type Violation } from '../../api/incident.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import { isAwaitingDecision } from '../../api/replica-hold.ts';
-import type { Task } from '../../base/domain/tasks.ts';
+import type { Task } from '../../base/domain/runtime/tasks.ts';
 import type { IncidentReport } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
 import type { ScalingPorts } from './ports.ts';

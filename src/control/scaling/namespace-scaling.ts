@@ -2,7 +2,7 @@
 import type { ReplicaHoldStatus } from '../../api/replica-hold.ts';
 import { HOLDS, type ReplicaHold } from '../../api/replica-hold.ts';
 import { holdConditions } from '../../api/replica-hold-conditions.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
 import { writeStatus } from '../../kubernetes/client/write-status.ts';
 import type { AffectedWorkloadsIn } from './affected-workloads.ts';
 import type { ScalingClaim, ScalingClaims } from './claims.ts';

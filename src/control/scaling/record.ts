@@ -3,9 +3,9 @@
 import { policyRefOf } from '../../api/policy-ref.ts';
 import { HOLDS, type ReplicaHold, type ReplicaHoldStatus } from '../../api/replica-hold.ts';
 import { holdConditions } from '../../api/replica-hold-conditions.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
 import { REPLICA_HOLDS } from '../../kubernetes/cache/cluster-state.ts';
 import { openRecord } from '../../kubernetes/cache/open-record.ts';
 import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.ts';

@@ -2,12 +2,16 @@
 
 import type { ReplicaChange, ReplicaHold, ReplicaHoldStatus } from '../../api/replica-hold.ts';
 import { holdChargeId } from '../../api/replica-hold.ts';
-import { nextBackoffMs } from '../../base/domain/backoff.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import type { ApiReply } from '../../base/domain/cluster.ts';
-import type { Fact } from '../../base/domain/fact.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import {
+  DEMAND_STEP_MS,
+  type ReplicaOwner,
+  undoCommand,
+} from '../../base/domain/actions/scaling.ts';
+import type { ApiReply } from '../../base/domain/cluster/cluster.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
-import { DEMAND_STEP_MS, type ReplicaOwner, undoCommand } from '../../base/domain/scaling.ts';
+import { nextBackoffMs } from '../../base/domain/runtime/backoff.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
 import { dueSurge, NEW_QUEUE } from '../../theory/control/surge.ts';
 import { EMPTY_MODEL } from '../../theory/control/workload-model.ts';
 import { requestApproval } from '../change/approval/request.ts';

@@ -9,10 +9,10 @@ import {
 import { withStalled } from '../../api/conditions.ts';
 import type { HealingPolicyStatus, Mode } from '../../api/healing-policy.ts';
 import type { Condition } from '../../api/scalars.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import { TELEMETRY_IGNORED } from '../../base/domain/cluster-labels.ts';
-import { durationMs } from '../../base/domain/duration.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
+import { TELEMETRY_IGNORED } from '../../base/domain/telemetry/cluster-labels.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { VERIFIED } from '../verify/condition.ts';
 import { SPAN_RATE_EXCEEDED } from './span-rate.ts';
 import { withinLimit } from './state-protected.ts';

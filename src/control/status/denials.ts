@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { setNewest } from '../../base/domain/bounded-cache.ts';
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import { refusalCause } from '../../base/domain/refusal-cause.ts';
+
+import { refusalCause } from '../../base/domain/cluster/refusal-cause.ts';
+import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 
 /** A denied call is retried within this time. Without another denial, the permission is assumed to be granted. */
 const TTL_MS = 120_000;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Brings the comparison of a release in line with the verdict on whether it is the cause. Pure. */
-import type { CauseVerdict, ComparedRelease } from '../../base/domain/release.ts';
+import type { CauseVerdict, ComparedRelease } from '../../base/domain/diagnosis/release.ts';
 
 const REASONS = {
   errors: 'Errors',

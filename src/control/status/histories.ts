@@ -2,10 +2,10 @@
 /** The histories of temporal rules: one for each InvariantSpec and workload, within a memory limit for each namespace. */
 import type { Violation } from '../../api/incident.ts';
 import { type InvariantSpec, invariantOf } from '../../api/invariant-spec.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { faultOf, isTemporal, trackerOf } from '../safety/evaluate-invariants.ts';
 import type { InvariantResult, Sample, Tracker } from '../safety/invariant.ts';
 import type { StepBudget } from '../safety/step-budget.ts';

@@ -8,10 +8,10 @@ import {
   type InvariantSpec,
   type InvariantStatus,
 } from '../../api/invariant-spec.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
 import type { ConditionReason } from '../../base/domain/reasons/status.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
 import { MAX_VIOLATIONS } from '../incidents/retention.ts';
 import type { InvariantResult } from '../safety/invariant.ts';
 

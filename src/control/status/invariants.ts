@@ -6,13 +6,13 @@ import {
   type InvariantStatus,
   isAbout,
 } from '../../api/invariant-spec.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import { type Fact, known } from '../../base/domain/fact.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { Pacer } from '../../base/domain/namespace-queue.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
-import type { Task } from '../../base/domain/tasks.ts';
+import { type Fact, known } from '../../base/domain/actions/fact.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import { Pacer } from '../../base/domain/runtime/namespace-queue.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
+import type { Task } from '../../base/domain/runtime/tasks.ts';
 import { isSameStatus, withoutNumbers, writeStatus } from '../../kubernetes/client/write-status.ts';
 import { readBound } from '../gather/bound-objects.ts';
 import { readTelemetry } from '../gather/bound-telemetry.ts';

@@ -2,7 +2,7 @@
 import type { ClusterPolicyStatus } from '../../api/cluster-healing-policy.ts';
 import type { HealingPolicyStatus } from '../../api/healing-policy.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
 import {
   isSameStatus,
   policyResource,

@@ -15,19 +15,22 @@ import {
 } from '../../api/healing-policy.ts';
 import { limitsFor } from '../../api/limits.ts';
 import { CONCERNS } from '../../api/policy-target.ts';
-import { isStopgap } from '../../base/domain/action-traits.ts';
-import { timeText, type UnixMs } from '../../base/domain/clock.ts';
+import { isStopgap } from '../../base/domain/actions/action-traits.ts';
+import type { ActionSummary } from '../../base/domain/actions/healing.ts';
+import type { Charge } from '../../base/domain/actions/scaling.ts';
+import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 import {
   type OtherCluster,
   otherClusterText,
   TELEMETRY_IGNORED,
-} from '../../base/domain/cluster-labels.ts';
-import { type SpanLimit, whyInapplicable } from '../../base/domain/coverage.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import type { ActionSummary } from '../../base/domain/healing.ts';
-import { type IgnoredCounters, ignoredCountersText } from '../../base/domain/ignored-counters.ts';
-import type { Charge } from '../../base/domain/scaling.ts';
-import { type ExceededShare, exceededShareTexts } from '../../base/domain/shares.ts';
+} from '../../base/domain/telemetry/cluster-labels.ts';
+import { type SpanLimit, whyInapplicable } from '../../base/domain/telemetry/coverage.ts';
+import {
+  type IgnoredCounters,
+  ignoredCountersText,
+} from '../../base/domain/telemetry/ignored-counters.ts';
+import { type ExceededShare, exceededShareTexts } from '../../base/domain/telemetry/shares.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { TOO_MANY_POLICIES } from '../../kubernetes/cache/policy-limits.ts';
 import { unknownStep } from '../healing/execute/unknown-step.ts';
 import type { triggerRows } from '../quorum/triggers.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Mode } from '../../api/healing-policy.ts';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { CoverageSignal, CoverageState } from '../../base/domain/coverage.ts';
-import type { TriggerRef } from '../../base/domain/evidence.ts';
-import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import type { GroupLookup } from '../../base/domain/cluster/group-standing.ts';
+import type { TriggerRef } from '../../base/domain/evidence/evidence.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import type { CoverageSignal, CoverageState } from '../../base/domain/telemetry/coverage.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import type { UnlistedSourcePorts } from '../healing/suspension/unlisted-sources.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';

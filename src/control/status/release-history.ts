@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Merges the newest comparison into the stored releases of a workload. Pure. */
 import { HEARTBEAT_MS, MAX_RELEASES, type Release } from '../../api/release-verdict.ts';
-import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import {
   type ComparedRelease,
   isSameRelease,
   mayReplace,
   releaseName,
-} from '../../base/domain/release.ts';
+} from '../../base/domain/diagnosis/release.ts';
+import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 
 /** Progress is written at most this often. */

@@ -13,18 +13,18 @@ import {
   verdictName,
 } from '../../api/release-verdict.ts';
 import { API_VERSION } from '../../api/scalars.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import type { ApiReply } from '../../base/domain/cluster.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { ApiReply } from '../../base/domain/cluster/cluster.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import {
   type ComparedRelease,
   isSameRelease,
   releaseText,
   type WatchedRelease,
-} from '../../base/domain/release.ts';
-import type { Task } from '../../base/domain/tasks.ts';
+} from '../../base/domain/diagnosis/release.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
+import type { Task } from '../../base/domain/runtime/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { healableIn } from '../../kubernetes/cache/targets.ts';
 import { writeStatus } from '../../kubernetes/client/write-status.ts';

@@ -2,15 +2,15 @@
 
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { isActingMode } from '../../api/healing-policy.ts';
-import { restoresTemplate } from '../../base/domain/action-traits.ts';
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import type { ClusterPort } from '../../base/domain/cluster.ts';
+import { restoresTemplate } from '../../base/domain/actions/action-traits.ts';
+import type { ClusterPort } from '../../base/domain/cluster/cluster.ts';
 import {
   collectionOf,
   isHealable,
   isOptionalKind,
   isUndoneByAbort,
-} from '../../base/domain/workload-kinds.ts';
+} from '../../base/domain/cluster/workload-kinds.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 

@@ -4,9 +4,9 @@
  * incident. Discovery decides, not the version number: distributions turn feature gates on and off.
  */
 import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import type { ClusterPort } from '../../base/domain/cluster.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import type { ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { actions } from '../healing/actions/index.ts';
 import type { Action } from '../healing/execute/action.ts';

@@ -12,9 +12,9 @@ import {
 } from '../../api/cluster-healing-policy.ts';
 import { withStalled } from '../../api/conditions.ts';
 import type { Condition } from '../../api/scalars.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import type { ShardIdentity } from '../../base/domain/shards.ts';
+import type { ShardIdentity } from '../../base/domain/cluster/shards.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { type ClusterStatusInput, clusterPolicyStatus } from './cluster-policy-status.ts';
 import { withinLimit } from './state-protected.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ConditionResult } from '../../api/conditions.ts';
 import type { HealingPolicyStatus } from '../../api/healing-policy.ts';
-import type { SpanLimit } from '../../base/domain/coverage.ts';
+import type { SpanLimit } from '../../base/domain/telemetry/coverage.ts';
 
 /** The type of the condition. */
 export const SPAN_RATE_EXCEEDED = 'SpanRateExceeded';

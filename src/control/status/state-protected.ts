@@ -4,8 +4,8 @@
 import type { ConditionResult } from '../../api/conditions.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { type Condition, MAX_CONDITIONS } from '../../api/scalars.ts';
-import type { GroupLookup } from '../../base/domain/group-standing.ts';
-import { protectingMark } from '../../base/domain/marks.ts';
+import type { GroupLookup } from '../../base/domain/cluster/group-standing.ts';
+import { protectingMark } from '../../base/domain/cluster/marks.ts';
 import type { OwnedPod } from '../../kubernetes/cache/targets.ts';
 import { stepWithoutStateRule } from '../healing/execute/shared/state-at-risk.ts';
 import { nameList } from '../safety/object-names.ts';

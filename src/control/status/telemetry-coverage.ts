@@ -2,8 +2,9 @@
 /** Polls the analysis worker for the signals that each workload sends, and summarizes them for policy statuses. */
 import { isDeepStrictEqual } from 'node:util';
 import type { HealingPolicyStatus } from '../../api/healing-policy.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import type { OtherCluster } from '../../base/domain/telemetry/cluster-labels.ts';
 import {
   COVERAGE_SIGNALS,
   COVERAGE_STATES,
@@ -12,10 +13,9 @@ import {
   SEND_MEMORY,
   type SpanLimit,
   type WorkloadCoverage,
-} from '../../base/domain/coverage.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { IgnoredCounters } from '../../base/domain/ignored-counters.ts';
-import type { ExceededShare } from '../../base/domain/shares.ts';
+} from '../../base/domain/telemetry/coverage.ts';
+import type { IgnoredCounters } from '../../base/domain/telemetry/ignored-counters.ts';
+import type { ExceededShare } from '../../base/domain/telemetry/shares.ts';
 import type { StatusPorts } from './ports.ts';
 
 /** Time between two queries to the analysis worker. */

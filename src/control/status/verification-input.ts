@@ -3,8 +3,8 @@
 
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { API_VERSION } from '../../api/scalars.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import { WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
+import { WORKLOAD_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../kubernetes/objects/replica-owner.ts';

@@ -7,10 +7,10 @@
  */
 import type { ConditionResult } from '../../api/conditions.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
-import type { NamespaceSettings } from '../../base/domain/marks.ts';
-import { stackOf } from '../../base/domain/tasks.ts';
+import type { NamespaceSettings } from '../../base/domain/cluster/marks.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
+import { stackOf } from '../../base/domain/runtime/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { healableIn } from '../../kubernetes/cache/targets.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';

@@ -10,8 +10,8 @@
 import type { Violation } from '../../api/incident.ts';
 import { MAX_TIMELINE, timelineEntry } from '../../api/incident-timeline.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { MAX_VIOLATIONS } from '../incidents/retention.ts';
 import type { IncidentReport } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the input says about the deployer of a workload. */
 
-import { parseJson } from '../../base/domain/json.ts';
+import { parseJson } from '../../base/domain/runtime/json.ts';
 import { at, countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../kubernetes/objects/replica-owner.ts';
 import { isLive, type Manifest } from './manifest.ts';

@@ -3,11 +3,11 @@
 import type { HealingPolicy, PolicyTarget } from '../../api/healing-policy.ts';
 import { exceptionFor, type InvariantSpec, isAbout } from '../../api/invariant-spec.ts';
 import { selectingTarget, type Targetable } from '../../api/policy-target.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { selectorMatches } from '../../base/domain/label-selector.ts';
-import { isNeverHealed, type NamespaceSettings } from '../../base/domain/marks.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { hasReplicas } from '../../base/domain/workload-kinds.ts';
+import { selectorMatches } from '../../base/domain/cluster/label-selector.ts';
+import { isNeverHealed, type NamespaceSettings } from '../../base/domain/cluster/marks.ts';
+import { hasReplicas } from '../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { isKedasOwn } from '../../kubernetes/objects/replica-owner.ts';
 import { selectingBudget, selectorAt } from '../../kubernetes/objects/selecting-facts.ts';

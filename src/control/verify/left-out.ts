@@ -3,7 +3,7 @@
 
 import { actionOf, detectorOf } from '../../api/healing-policy.ts';
 import { stepsInUse } from '../../api/step-mode.ts';
-import { UNAVAILABLE } from '../../base/domain/outage.ts';
+import { UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
 import { MAX_PODS } from '../safety/cel-variables.ts';
 import { objectText } from './finding.ts';
 import type { Invariants } from './model/invariants.ts';

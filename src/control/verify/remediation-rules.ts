@@ -3,8 +3,8 @@
 
 import { detectorOf, type HealingPolicy, type PolicyActionStep } from '../../api/healing-policy.ts';
 import { invariantTrigger, isRule } from '../../api/remediation-rule.ts';
-import { isHealable } from '../../base/domain/workload-kinds.ts';
-import { isBatch } from '../../base/domain/workloads/batch.ts';
+import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
+import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
 import { at, countAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { whyNoRunbook } from '../healing/actions/runbook/cron-job.ts';
 import { healthyFloor } from '../safety/healthy-floor.ts';

@@ -7,7 +7,7 @@ import {
 } from '../../api/cluster-healing-policy.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import {
   parseClusterHealingPolicy,
   parseHealingPolicy,

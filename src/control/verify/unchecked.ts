@@ -4,8 +4,8 @@
 import { isAbout } from '../../api/invariant-spec.ts';
 import { selectingTarget } from '../../api/policy-target.ts';
 import { isSelected, type WorkloadSelection } from '../../api/workload-selection.ts';
-import { isNeverHealed } from '../../base/domain/marks.ts';
-import { hasReplicas, isHealable } from '../../base/domain/workload-kinds.ts';
+import { isNeverHealed } from '../../base/domain/cluster/marks.ts';
+import { hasReplicas, isHealable } from '../../base/domain/cluster/workload-kinds.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import { objectText, type Unchecked } from './finding.ts';
 import { type Circumstances, type Inventory, isUsable, targetableOf } from './inventory.ts';

@@ -3,8 +3,9 @@
  * Finds values that the model needs and cannot read, such as a placeholder that was not substituted. The operator's
  * readers trust the API server and would take a default instead, so the result would be about another workload.
  */
-import { parseQuantity } from '../../base/domain/quantity-text.ts';
-import { hasReplicas } from '../../base/domain/workload-kinds.ts';
+
+import { hasReplicas } from '../../base/domain/cluster/workload-kinds.ts';
+import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { at, countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../kubernetes/objects/replica-owner.ts';
 import { type Field, pathText, type Unchecked } from './finding.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The metrics that need no declaration in the chart. A new one is a row here, and one in docs/reference/declarations.md. */
-import { ENTRY_POINTS } from '../../base/domain/proxy-exporters.ts';
+import { ENTRY_POINTS } from '../../base/domain/telemetry/proxy-exporters.ts';
 import { type Declaration, exportedOr, type Matcher, namesOf } from './declaration.ts';
 
 export const STATUS_LABELS = [

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Sink, SinkAnswer } from '../../base/domain/telemetry.ts';
+import type { Sink, SinkAnswer } from '../../base/domain/telemetry/telemetry.ts';
 import { Columns } from './decode/columns.ts';
 import { decodeRequest } from './decode/decode.ts';
 import type { Normaliser } from './semantics/normalise.ts';

@@ -2,14 +2,14 @@
 /** Reads the alerts that fire, from Alertmanager. Polling survives a restart of the operator, and opens no port. */
 
 import { z } from 'zod';
-import type { Unevaluated } from '../../base/domain/alert.ts';
+import type { Unevaluated } from '../../base/domain/evidence/alert.ts';
 import {
   type Alert,
   backendLabelOf,
   MAX_RUNBOOK_URL,
   PROXY_ALERTS_NAMESPACE,
-} from '../../base/domain/polled.ts';
-import { beginningOf, hasCredential, redact } from '../../base/domain/redact.ts';
+} from '../../base/domain/telemetry/polled.ts';
+import { beginningOf, hasCredential, redact } from '../../base/domain/text/redact.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
 import { literally, quoted } from './promql.ts';
 import { TRUSTED_NAMESPACES } from './settings.ts';

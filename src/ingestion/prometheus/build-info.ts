@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which program answers the queries, as far as it says. */
 import { z } from 'zod';
-import type { StoreBuild } from '../../base/domain/polled.ts';
+import type { StoreBuild } from '../../base/domain/telemetry/polled.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
 
 /** VictoriaMetrics names no `goVersion`, and a version of Prometheus that is not its own. */

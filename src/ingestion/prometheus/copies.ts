@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Picks one of several targets that count the same things. Copies at one address and in one job are removed by the query. */
 import { isIP } from 'node:net';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ClusterLabels } from '../../base/domain/cluster-labels.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { ClusterLabels } from '../../base/domain/telemetry/cluster-labels.ts';
 import type { Counted, Counters, Snapshot } from './counters.ts';
 import { someCounter } from './growth.ts';
 import type { Labels, Named } from './source.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Follows the counters of one target from scrape to scrape, and decides which growth can be believed. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { CounterFault } from '../../base/domain/ignored-counters.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { CounterFault } from '../../base/domain/telemetry/ignored-counters.ts';
 import {
   growthOf,
   type ScrapedSeries,

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the past of one workload's requests. Its earlier pods are found by their names. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { CLUSTER_NAMES, differingLabel, ENVIRONMENTS } from '../../base/domain/cluster-labels.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { Course, HistoryRequest, WorkloadHistory } from '../../base/domain/polled.ts';
-import { NGINX_CANARIES } from '../../base/domain/proxy-exporters.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import {
+  CLUSTER_NAMES,
+  differingLabel,
+  ENVIRONMENTS,
+} from '../../base/domain/telemetry/cluster-labels.ts';
+import type {
+  Course,
+  HistoryRequest,
+  WorkloadHistory,
+} from '../../base/domain/telemetry/polled.ts';
+import { NGINX_CANARIES } from '../../base/domain/telemetry/proxy-exporters.ts';
 import type { JsonApi } from './http-api.ts';
 import {
   APART,

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { createSecureContext, getCACertificates } from 'node:tls';
 import { Agent, fetch } from 'undici';
 import { readOptionalCredential } from '../../base/credential-file.ts';
-import { redact, secretsOfHeader } from '../../base/domain/redact.ts';
-import { trustOf } from '../../base/domain/tls-trust.ts';
+import { trustOf } from '../../base/domain/runtime/tls-trust.ts';
+import { redact, secretsOfHeader } from '../../base/domain/text/redact.ts';
 
 /** Longest wait for a whole response. */
 const TIMEOUT_MS = 10_000;

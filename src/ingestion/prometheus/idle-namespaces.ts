@@ -3,7 +3,7 @@
  * Some stores charge for each row. CPU time and throttling are most rows of a cluster, and say nothing new while a
  * namespace is idle. So one row for each namespace decides whether they are read at every poll.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
 import { equalTo, select } from './promql.ts';
 import { queryAt } from './query-api.ts';

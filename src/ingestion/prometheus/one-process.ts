@@ -6,7 +6,7 @@
  * A fall alone is a restart or an expired series, and a leap alone is a surge. But a surge lasts, and only another
  * worker brings back at once what the totals had lost.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { type Part, type Series, someCounter, type Totals } from './growth.ts';
 
 /** Leaps are suspect for this many scrapes after a fall, or after the first scrape of a process that is not new. */

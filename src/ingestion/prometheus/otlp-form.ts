@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Writes scrapes as OTLP requests, so that they pass the same checks as what is sent. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import {
   LABEL_ATTRIBUTE,
   POLLED_ATTRIBUTE,
   REPORTER_ATTRIBUTE,
-} from '../../base/domain/identity-claim.ts';
-import { IGNORED_METRIC } from '../../base/domain/ignored-counters.ts';
-import { CALL_METRIC } from '../../base/domain/metrics.ts';
+} from '../../base/domain/telemetry/identity-claim.ts';
+import { IGNORED_METRIC } from '../../base/domain/telemetry/ignored-counters.ts';
+import { CALL_METRIC } from '../../base/domain/telemetry/metrics.ts';
 import { histogramOf } from '../declared/declaration.ts';
 import { declaredAttributes, statusOf } from '../declared/labels.ts';
 import type { ExportJob } from '../otlp/server/port-messages.ts';

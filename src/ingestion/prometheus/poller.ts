@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Polls all sources, each at its own pace, so that a slow query of histograms delays no memory sample. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PrometheusStatus, SourceReading } from '../../base/domain/polled.ts';
-import { proxyExporter } from '../../base/domain/proxy-exporters.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { PrometheusStatus, SourceReading } from '../../base/domain/telemetry/polled.ts';
+import { proxyExporter } from '../../base/domain/telemetry/proxy-exporters.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
 import { bucketsPart, PART, surveysOf } from './promql.ts';
 import { queryAt, type Row } from './query-api.ts';

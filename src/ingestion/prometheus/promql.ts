@@ -9,7 +9,7 @@ import {
   ENVIRONMENTS,
   LOCATIONS,
   SCRAPER,
-} from '../../base/domain/cluster-labels.ts';
+} from '../../base/domain/telemetry/cluster-labels.ts';
 import type { Matcher } from '../declared/declaration.ts';
 import { backendLabels } from '../declared/labels.ts';
 import {

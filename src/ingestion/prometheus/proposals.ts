@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Looks for request metrics that are not read, so that `doctor` can propose their declarations. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ProposedMetric } from '../../base/domain/polled.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { ProposedMetric } from '../../base/domain/telemetry/polled.ts';
 import { NO_CALLEE, NOT_OUTGOING, STATUS_LABELS, withBuiltIn } from '../declared/built-in.ts';
 import { namesOf } from '../declared/declaration.ts';
 import { readDeclarations, unitInName } from '../declared/setting.ts';

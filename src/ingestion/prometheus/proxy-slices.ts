@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Each pod of a proxy has series for every route of the cluster. If they are too many for one query, it is split by pod. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
 import { literally, MAX_QUERY_BYTES, PART, proxyPodsQuery, queryOf } from './promql.ts';
 import { queryAt } from './query-api.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Prometheus' query API. A response that may be incomplete is a failure: a missing series would look like no load. */
 import { z } from 'zod';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ApiFailure, type JsonApi, REMARK } from './http-api.ts';
 import { MAX_ROWS } from './promql.ts';
 import type { Labels } from './source.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Packs namespaces into queries that will probably succeed, by what earlier ones have shown. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { MAX_ROWS, roomForNames } from './promql.ts';
 import type { SeriesFilter, Source } from './source.ts';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { JsonApi } from './http-api.ts';
 
 const [WINDOW_MS, HOUR_MS] = [600_000, 3_600_000];

@@ -3,10 +3,14 @@
 
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { ADDRESS, type ClusterLabels, SCRAPER } from '../../base/domain/cluster-labels.ts';
-import type { CounterFault } from '../../base/domain/ignored-counters.ts';
-import { isKnownProxy } from '../../base/domain/proxy-exporters.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import {
+  ADDRESS,
+  type ClusterLabels,
+  SCRAPER,
+} from '../../base/domain/telemetry/cluster-labels.ts';
+import type { CounterFault } from '../../base/domain/telemetry/ignored-counters.ts';
+import { isKnownProxy } from '../../base/domain/telemetry/proxy-exporters.ts';
 import { backendOf } from '../declared/labels.ts';
 import { Copies, hostOf, jobOf, type Tracked } from './copies.ts';
 import { type Counted, Counters } from './counters.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Polls one source. A namespace with too many series loses its buckets, or else becomes unknown, and costs the others nothing. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { SourceReading } from '../../base/domain/polled.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { SourceReading } from '../../base/domain/telemetry/polled.ts';
 import { ApiFailure, halvesOf, type JsonApi } from './http-api.ts';
 import { IdleNamespaces } from './idle-namespaces.ts';
 import { joined } from './join.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is read from Prometheus. The rows here need more than a declaration can say; see ../declared/built-in.ts for the others. */
-import { NGINX_CANARIES } from '../../base/domain/proxy-exporters.ts';
+import { NGINX_CANARIES } from '../../base/domain/telemetry/proxy-exporters.ts';
 import { withBuiltIn } from '../declared/built-in.ts';
 import { type Declaration, histogramOf } from '../declared/declaration.ts';
 import { usedLabels } from '../declared/labels.ts';

@@ -10,12 +10,12 @@ import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReleaseVerdict } from '../../api/release-verdict.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import type { ServiceFacts, WorkloadRef } from '../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import type { ReleaseId } from '../../base/domain/release.ts';
-import { hasOrdinals, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
-import { CRON_JOBS, JOBS, type Run } from '../../base/domain/workloads/batch.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { ServiceFacts, WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { hasOrdinals, WORKLOAD_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
+import { CRON_JOBS, JOBS, type Run } from '../../base/domain/cluster/workloads/batch.ts';
+import type { ReleaseId } from '../../base/domain/diagnosis/release.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
 import {
   type FaultyPolicy,

@@ -4,8 +4,9 @@
  * autoscaler that changes its mind every minute pushes out its own past and nobody else's, and when all is full the
  * namespace with the most Events loses its oldest.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ToldEvent } from '../../base/domain/told-event.ts';
+
+import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** Events of one object: two days of one that scales every hour. */
 const MAX_PER_OBJECT = 50;

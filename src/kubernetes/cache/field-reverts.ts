@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { FieldRevert } from '../../base/domain/livelock.ts';
+import type { FieldRevert } from '../../base/domain/evidence/livelock.ts';
 import { writesIn, writtenFieldsOf } from '../objects/written-fields.ts';
 
 interface Followed {

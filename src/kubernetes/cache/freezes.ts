@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { freezeWords } from '../../base/domain/marks.ts';
+import { freezeWords } from '../../base/domain/cluster/marks.ts';
 import type { ClusterState } from './cluster-state.ts';
 
 /** Describes the freezes that apply to a namespace, one sentence each. */

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { CRON_JOBS, JOBS, type Run } from '../../base/domain/workloads/batch.ts';
+
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { CRON_JOBS, JOBS, type Run } from '../../base/domain/cluster/workloads/batch.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { controllerOf, workloadFacts } from '../objects/pod-facts.ts';
 import { cronFacts, runOf } from '../objects/run-facts.ts';
 import { ObjectStore } from './object-store.ts';

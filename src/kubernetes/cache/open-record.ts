@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { API_VERSION } from '../../api/scalars.ts';
-import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
 import type { QUORUM_GROUPS, REPLICA_HOLDS } from './cluster-state.ts';
 import type { ControllerPorts } from './ports.ts';
 

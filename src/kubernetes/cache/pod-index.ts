@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { Controller, WorkloadFacts } from '../../base/domain/healing.ts';
-import { RELEASED, SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
-import { FORCE } from '../../base/domain/repair-site.ts';
-import { sharingParts } from '../../base/domain/shared-parts.ts';
+
+import type { Controller, WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { RELEASED, SERVING, WITHDRAWN } from '../../base/domain/cluster/marks.ts';
+import { FORCE } from '../../base/domain/cluster/repair-site.ts';
+import { sharingParts } from '../../base/domain/runtime/shared-parts.ts';
 import { hasWatchOnlyOwner, inferredWorkloads, type OtherPod } from '../objects/other-owners.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import { ObjectStore } from './object-store.ts';

@@ -5,7 +5,7 @@
  * new one never stops one that works.
  */
 import type { HealingPolicy } from '../../api/healing-policy.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 
 /** HealingPolicies of one namespace. */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ClusterPort, EventSink } from '../../base/domain/cluster.ts';
-import type { Shard } from '../../base/domain/shards.ts';
+
+import type { ClusterPort, EventSink } from '../../base/domain/cluster/cluster.ts';
+import type { Shard } from '../../base/domain/cluster/shards.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import type { ClusterState } from './cluster-state.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the backends of routes that do not exist, and remembers where their requests went before. */
-import type { RouteRule, ServiceDelta } from '../../base/domain/entity.ts';
+import type { RouteRule, ServiceDelta } from '../../base/domain/cluster/entity.ts';
 import { at, listAt, textAt, textsAt } from '../objects/raw-json.ts';
 import { type Backend, backendKey, backendsOf } from '../objects/route-backends.ts';
 import { rulesOf } from '../objects/route-rules.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
+import type { ApiReply, ClusterPort } from '../../base/domain/cluster/cluster.ts';
 import { PLATFORM_KINDS } from '../objects/platform/kinds.ts';
 import { listAt } from '../objects/raw-json.ts';
 

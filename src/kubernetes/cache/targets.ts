@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingPolicy, PolicyTarget } from '../../api/healing-policy.ts';
 import { selectingTarget } from '../../api/policy-target.ts';
-import { containerKey } from '../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { isOnlyWatched } from '../../base/domain/workload-kinds.ts';
-import { isBatch } from '../../base/domain/workloads/batch.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import { containerKey } from '../../base/domain/cluster/entity.ts';
+import { isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
+import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { ClusterState, StateChanges } from './cluster-state.ts';
 import {

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { isRecord } from '../../base/domain/json.ts';
-import { beginningOf, redact, redactFields, secretsOfHeader } from '../../base/domain/redact.ts';
+import { isRecord } from '../../base/domain/runtime/json.ts';
+import {
+  beginningOf,
+  redact,
+  redactFields,
+  secretsOfHeader,
+} from '../../base/domain/text/redact.ts';
 
 /** One entry of `status.details.causes`: which field, and why. */
 export interface ApiErrorCause {

@@ -3,10 +3,10 @@ import type {
   ApiReply,
   ClusterPort,
   ApiRequest as PortRequest,
-} from '../../base/domain/cluster.ts';
-import { FIELD_MANAGER } from '../../base/domain/cluster.ts';
-import { refusalCause, withoutQuotedValues } from '../../base/domain/refusal-cause.ts';
-import type { Unread } from '../../base/domain/unread.ts';
+} from '../../base/domain/cluster/cluster.ts';
+import { FIELD_MANAGER } from '../../base/domain/cluster/cluster.ts';
+import { refusalCause, withoutQuotedValues } from '../../base/domain/cluster/refusal-cause.ts';
+import type { Unread } from '../../base/domain/runtime/unread.ts';
 import { ApiError, apiErrorFromStatus } from './api-error.ts';
 import {
   collectionPath,

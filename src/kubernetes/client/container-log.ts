@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { LOG_PART, type LogRequest } from '../../base/domain/clue.ts';
-import { type LogPlace, maskedLines } from '../../base/domain/log-text.ts';
+import { LOG_PART, type LogRequest } from '../../base/domain/diagnosis/clue.ts';
+import { type LogPlace, maskedLines } from '../../base/domain/telemetry/log-text.ts';
 import { BUILT_IN, objectPath } from './resource.ts';
 import type { ApiRequest } from './transport/transport.ts';
 

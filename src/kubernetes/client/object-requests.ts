@@ -2,7 +2,7 @@
 //
 // Requests about one object that no fence holds back: the Lease is read and written with them. Whatever is done
 // as the leader goes through `cluster-port.ts`.
-import { FIELD_MANAGER } from '../../base/domain/cluster.ts';
+import { FIELD_MANAGER } from '../../base/domain/cluster/cluster.ts';
 import { ApiError } from './api-error.ts';
 import {
   apiVersionOf,

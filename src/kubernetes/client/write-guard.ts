@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ApiRequest } from '../../base/domain/cluster.ts';
+import type { ApiRequest } from '../../base/domain/cluster/cluster.ts';
 
 /** What must hold for a write to leave: the lease gives one. */
 export interface Guard {

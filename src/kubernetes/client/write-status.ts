@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ObjectMeta } from '../../api/scalars.ts';
-import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
-import type { Fields } from '../../base/domain/json.ts';
+import type { ApiReply, ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import type { Fields } from '../../base/domain/runtime/json.ts';
 
 /** Where an object of ours lives that has a status. */
 type WithStatus =

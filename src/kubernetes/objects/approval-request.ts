@@ -9,8 +9,12 @@
 
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import { revertedText, revertSchema, type WrittenObject } from '../../api/revert.ts';
-import { changesWorkload, isReplacement, traitsOf } from '../../base/domain/action-traits.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
+import {
+  changesWorkload,
+  isReplacement,
+  traitsOf,
+} from '../../base/domain/actions/action-traits.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 /** The kinds that ask for approvals, as kubectl spells them. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads an Argo Rollout, and what its controller adds to other objects. */
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { parseJson } from '../../base/domain/json.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import { parseJson } from '../../base/domain/runtime/json.ts';
 import { at, countAt, listAt, textAt, textsAt } from './raw-json.ts';
 
 /** Label of its pods. The controller also writes it into the selectors of the Rollout's Services. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The environment and command line of a container, as far as its manifest shows them. Nothing here may be stored: values can be secrets. */
-import { parseQuantity } from '../../base/domain/quantity-text.ts';
+import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 /** What a process is started with. */

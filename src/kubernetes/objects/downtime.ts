@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Recognizes tools that lower replicas for the night, and restore in the morning what they found. */
-import { DOWNSCALER_SAVED } from '../../base/domain/marks.ts';
+import { DOWNSCALER_SAVED } from '../../base/domain/cluster/marks.ts';
 import { textAt } from './raw-json.ts';
 
 const countIn = (raw: unknown, annotation: string): number | undefined => {

@@ -7,7 +7,7 @@
  * server transfers the fields after it has read the `managedFields` of a patch, which is why handing back takes a
  * second patch. Subresources ignore `managedFields`: a field written through `/scale` alone cannot be handed back.
  */
-import { FIELD_MANAGER } from '../../base/domain/cluster.ts';
+import { FIELD_MANAGER } from '../../base/domain/cluster/cluster.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 /** An entry of `metadata.managedFields`, small enough to be recorded before our write. */

@@ -8,8 +8,8 @@ import {
   isStopgap,
   restoresObjects,
   traitsOf,
-} from '../../base/domain/action-traits.ts';
-import type { ActionSummary } from '../../base/domain/healing.ts';
+} from '../../base/domain/actions/action-traits.ts';
+import type { ActionSummary } from '../../base/domain/actions/healing.ts';
 
 /** Where records live in the API. */
 export const RECORDS = {

@@ -5,9 +5,9 @@ import {
   type HeapCeiling,
   type HeapRuntime,
   type StoreSetting,
-} from '../../base/domain/heap-ceiling.ts';
-import { EXPECTED_MEMORY } from '../../base/domain/marks.ts';
-import { parseQuantity } from '../../base/domain/quantity-text.ts';
+} from '../../base/domain/cluster/heap-ceiling.ts';
+import { EXPECTED_MEMORY } from '../../base/domain/cluster/marks.ts';
+import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { type ContainerSettings, containerSettings, wordsOf } from './container-settings.ts';
 import { at, textAt } from './raw-json.ts';
 

@@ -3,7 +3,7 @@
  * An edit with kubectl makes kubectl the manager of the field. Helm 4 applies server-side, so its next upgrade or rollback
  * that changes the field fails. Advice therefore goes through Helm where it can, and otherwise names the way out.
  */
-import type { Origin } from '../../base/domain/change.ts';
+import type { Origin } from '../../base/domain/diagnosis/change.ts';
 import { originOf } from './origin.ts';
 import { textAt } from './raw-json.ts';
 import { managersOf } from './replica-owner.ts';

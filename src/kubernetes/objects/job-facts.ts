@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads a Job: when it ran, and what ties it to a release. Runs of a CronJob belong to none. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { SeenJob } from '../../base/domain/migration.ts';
+import type { SeenJob } from '../../base/domain/diagnosis/migration.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { controllerOf } from './pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
 import { referencesOf } from './template-references.ts';

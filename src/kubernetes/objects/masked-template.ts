@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Hides the values of variables and arguments, and annotations with a credential, in a pod template, for readers who may not get its workload. */
 
-import { isRecord } from '../../base/domain/json.ts';
-import { hasCredential, redact } from '../../base/domain/redact.ts';
-import { MASK } from '../../base/domain/redaction/rule.ts';
+import { isRecord } from '../../base/domain/runtime/json.ts';
+import { hasCredential, redact } from '../../base/domain/text/redact.ts';
+import { MASK } from '../../base/domain/text/redaction/rule.ts';
 import { textAt } from './raw-json.ts';
 
 const PROGRAM = /^[\w./-]+$/;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { hasOrdinals } from '../../base/domain/workload-kinds.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import { hasOrdinals } from '../../base/domain/cluster/workload-kinds.ts';
 import { at } from './raw-json.ts';
 
 const podsIn = (text: string, whole: number): number =>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { beginningOf, redact } from '../../base/domain/redact.ts';
+import { beginningOf, redact } from '../../base/domain/text/redact.ts';
 import { textAt } from './raw-json.ts';
 
 /**

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what deploys an object. Whoever may edit the object can forge that, so it only groups and names changes. */
-import type { Origin } from '../../base/domain/change.ts';
+import type { Origin } from '../../base/domain/diagnosis/change.ts';
 import { listAt, textAt, textsAt } from './raw-json.ts';
 import { GIT_MANAGERS } from './replica-owner.ts';
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Makes a workload of each owner of pods whose kind is not watched. Its object is never read, so it needs no permission. */
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { isOnlyWatched } from '../../base/domain/workload-kinds.ts';
-import { isBatch } from '../../base/domain/workloads/batch.ts';
+
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
+import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { type ObservedPod, workloadFacts } from './pod-facts.ts';
 
 export interface OtherPod {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Who owns a pod in the end: a StatefulSet directly, a Deployment through a ReplicaSet. */
-import type { Controller } from '../../base/domain/healing.ts';
+import type { Controller } from '../../base/domain/actions/healing.ts';
 import { controllerOf, type ObservedPod, observedPod } from './pod-facts.ts';
 import { textAt } from './raw-json.ts';
 

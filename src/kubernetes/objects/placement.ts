@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Where a pod may go, and what a node says to that. */
-import type { NodeFacts, NodeTerm, PodFacts, Toleration } from '../../base/domain/healing.ts';
+import type {
+  NodeFacts,
+  NodeTerm,
+  PodFacts,
+  Toleration,
+} from '../../base/domain/actions/healing.ts';
 import { at, listAt, textAt, textsAt } from './raw-json.ts';
 
 /** Taints that every pod tolerates for a while: the API server writes that into each. */

@@ -3,7 +3,6 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident } from '../../api/incident.ts';
 import { PLOT_LIMITS } from '../../api/incident-plot.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
 import {
   DETECTOR_LINES,
   gridOver,
@@ -11,7 +10,8 @@ import {
   REQUEST_STEP_MS,
   type Series,
   type SeriesQuery,
-} from '../../base/domain/series.ts';
+} from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** A plot goes on for this long after its Incident has closed, since requests are reported late. */
 export const PLOT_TAIL_MS = 30_000;

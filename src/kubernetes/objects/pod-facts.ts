@@ -1,21 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Raw objects of the API server, reduced to what decisions look at. Tolerant: nothing here throws. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PodTrouble } from '../../base/domain/entity.ts';
 import type {
   Controller,
   PodFacts,
   RolloutFacts,
   UpdateFacts,
   WorkloadFacts,
-} from '../../base/domain/healing.ts';
-import { isNotReadyYet } from '../../base/domain/healing.ts';
-import type { HeapCeiling } from '../../base/domain/heap-ceiling.ts';
-import { DO_NOT_DISRUPT } from '../../base/domain/marks.ts';
-import { parseQuantity } from '../../base/domain/quantity-text.ts';
-import { isOnEachNode, isUndoneByAbort, workloadKind } from '../../base/domain/workload-kinds.ts';
-import { REPLICAS } from '../../base/domain/workloads/workload-kind.ts';
+} from '../../base/domain/actions/healing.ts';
+import { isNotReadyYet } from '../../base/domain/actions/healing.ts';
+import type { PodTrouble } from '../../base/domain/cluster/entity.ts';
+import type { HeapCeiling } from '../../base/domain/cluster/heap-ceiling.ts';
+import { DO_NOT_DISRUPT } from '../../base/domain/cluster/marks.ts';
+import {
+  isOnEachNode,
+  isUndoneByAbort,
+  workloadKind,
+} from '../../base/domain/cluster/workload-kinds.ts';
+import { REPLICAS } from '../../base/domain/cluster/workloads/workload-kind.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { ARGO_HASH, argoFacts } from './argo-rollout.ts';
 import { configurationOf } from './configuration.ts';
 import { annotatedCeiling, heapCeilingOf } from './heap-ceiling.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which images a pod really runs. They are kept as one short text, because every watched pod has them. */
-import type { PodFacts } from '../../base/domain/healing.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 export interface RunningImage {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How the containers of a pod fare with their limits. Most pods have neither field. */
-import { parseQuantity } from '../../base/domain/quantity-text.ts';
+import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { at, textAt, timeAt } from './raw-json.ts';
 
 type Containers = readonly { readonly spec: unknown; readonly status: unknown }[];

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How long the manifest of a pod lets it take to start, and what else it waits for. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
-import { PROGRESS_DEADLINE_MS } from '../../base/domain/workload-kinds.ts';
+
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import { PROGRESS_DEADLINE_MS } from '../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isStuck, podCondition, startupMsOf } from './pod-trouble.ts';
 import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';
 

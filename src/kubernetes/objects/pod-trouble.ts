@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads from a raw Pod why it is not Ready, in the words of Kubernetes. */
 
-import type { PodTrouble } from '../../base/domain/entity.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import type { PodTrouble } from '../../base/domain/cluster/entity.ts';
 import { isImageMissing, isPullError } from './image-pull.ts';
 import { messageOf } from './message.ts';
 import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Who owns the replicas of a workload, and what we have left on that object. */
-import { FIELD_MANAGER } from '../../base/domain/cluster.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { parseJson } from '../../base/domain/json.ts';
-import { FLOOR, protectingMark } from '../../base/domain/marks.ts';
+
 import type {
   FieldManager,
   Floor,
   GitClaim,
   ReplicaOwner,
   ScalerPauses,
-} from '../../base/domain/scaling.ts';
+} from '../../base/domain/actions/scaling.ts';
+import { FIELD_MANAGER } from '../../base/domain/cluster/cluster.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { FLOOR, protectingMark } from '../../base/domain/cluster/marks.ts';
+import { parseJson } from '../../base/domain/runtime/json.ts';
 import { downtimeOf, isSleepEntry, savedByDownscaler } from './downtime.ts';
 import { previousManagers } from './field-managers.ts';
 import { controllerOf } from './pod-facts.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which requests an Ingress, HTTPRoute or IngressRoute takes. No rule is left out, since its requests would count for another. */
-import type { RouteRule } from '../../base/domain/entity.ts';
-import { sha256Hex } from '../../base/domain/hash-name.ts';
+import type { RouteRule } from '../../base/domain/cluster/entity.ts';
+import { sha256Hex } from '../../base/domain/runtime/hash-name.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { isOwnService } from './route-backends.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads CronJobs and their runs, from whole objects or from what the watches keep of them. */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { CronFacts, Run } from '../../base/domain/workloads/batch.ts';
+import type { CronFacts, Run } from '../../base/domain/cluster/workloads/batch.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { messageOf } from './message.ts';
 import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Objects that select pods by their labels, reduced to that. */
-import type { PodSurroundings } from '../../base/domain/healing.ts';
-import type { Selector } from '../../base/domain/label-selector.ts';
+import type { PodSurroundings } from '../../base/domain/actions/healing.ts';
+import type { Selector } from '../../base/domain/cluster/label-selector.ts';
 import { at, countAt, listAt, textAt, textsAt } from './raw-json.ts';
 
 type Selecting = PodSurroundings['selecting'][number];

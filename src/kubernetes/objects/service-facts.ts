@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ServiceFacts } from '../../base/domain/entity.ts';
+import type { ServiceFacts } from '../../base/domain/cluster/entity.ts';
 import { isPort, isTcp } from './pod-ports.ts';
 import { at, listAt, textAt, textsAt } from './raw-json.ts';
 

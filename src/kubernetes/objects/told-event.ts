@@ -5,7 +5,7 @@
  * KEDA pkg/eventreason, autoscaler vertical-pod-autoscaler/pkg/updater.
  */
 
-import type { ToldEvent } from '../../base/domain/told-event.ts';
+import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
 import { messageOf } from './message.ts';
 import { at, countAt, textAt, timeAt } from './raw-json.ts';
 

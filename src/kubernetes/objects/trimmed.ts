@@ -6,9 +6,13 @@
  */
 
 import { areTooLong, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
-import { type Fields, isRecord } from '../../base/domain/json.ts';
-import type { Unread } from '../../base/domain/unread.ts';
-import { hasReplicas, WATCHED_KINDS, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
+import {
+  hasReplicas,
+  WATCHED_KINDS,
+  WORKLOAD_KINDS,
+} from '../../base/domain/cluster/workload-kinds.ts';
+import { type Fields, isRecord } from '../../base/domain/runtime/json.ts';
+import type { Unread } from '../../base/domain/runtime/unread.ts';
 import { ADAPTERS } from './changes/adapters.ts';
 import { SNAPSHOT, snapshotOf } from './changes/snapshot.ts';
 import { configurationOf } from './configuration.ts';

@@ -3,7 +3,7 @@
  * The fields of a workload that controllers fight over, each with its value and its last writer. The watch keeps this
  * summary of a few hundred bytes in place of the pod template and `managedFields`.
  */
-import { type FieldWrite, REPLICAS_FIELD } from '../../base/domain/livelock.ts';
+import { type FieldWrite, REPLICAS_FIELD } from '../../base/domain/evidence/livelock.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 const MAX_CONTAINERS = 8;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Stands in for the objects of a recording that has none: each service of its telemetry is taken to be a Deployment. */
-import { timeText } from '../../base/domain/clock.ts';
-import { hashName } from '../../base/domain/hash-name.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import type { ModelObject } from '../simulate/api-server.ts';
 import type { Life } from './lives.ts';
 import { rebuiltPod } from './past-pods.ts';

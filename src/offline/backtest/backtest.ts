@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Plays a recording to versions of a policy, side by side, and compares what they would have done. */
-import { timeText } from '../../base/domain/clock.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
 import type { DeclaredOptions } from '../../ingestion/declared/declaration.ts';
 import type { History } from './history.ts';
 import type { Planned } from './journal.ts';

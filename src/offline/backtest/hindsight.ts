@@ -4,7 +4,7 @@
  * and hide what the guards after it say: so it is named as not judged, and the next one is asked.
  */
 
-import { restoresTemplate } from '../../base/domain/action-traits.ts';
+import { restoresTemplate } from '../../base/domain/actions/action-traits.ts';
 import { NOT_ASKED } from '../../control/gather/invariants.ts';
 import type { Action } from '../../control/healing/execute/action.ts';
 import type { GuardInput } from '../../control/safety/guard.ts';

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { isHealable } from '../../base/domain/workload-kinds.ts';
+
+import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import type { ModelObject } from '../simulate/api-server.ts';
 import type { Life } from './lives.ts';

@@ -2,9 +2,9 @@
 /** What a policy would have done, written down as it happens: incidents and records expire within a long recording. */
 import type { Incident } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
-import { isStopgap, restoresTemplate } from '../../base/domain/action-traits.ts';
-import { type Clock, timeText } from '../../base/domain/clock.ts';
-import type { Plan } from '../../base/domain/healing.ts';
+import { isStopgap, restoresTemplate } from '../../base/domain/actions/action-traits.ts';
+import type { Plan } from '../../base/domain/actions/healing.ts';
+import { type Clock, timeText } from '../../base/domain/runtime/clock.ts';
 import type { Submission } from '../../control/healing/execute/executor-ports.ts';
 import { refusalOf } from '../../control/healing/execute/submissions.ts';
 import { refusalKey } from '../../control/healing/plan/refusals.ts';

@@ -3,7 +3,7 @@
  * What the output of `kubectl get` tells of each object over time: one list, several, or a watch. Output does not say
  * when it was taken, so a version counts from the newest moment that it, or any version before it, names.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ModelObject } from '../simulate/api-server.ts';

@@ -9,7 +9,7 @@ import {
   NAMING_LABELS,
   type OtherCluster,
   otherClusterText,
-} from '../../base/domain/cluster-labels.ts';
+} from '../../base/domain/telemetry/cluster-labels.ts';
 import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import { countAt } from '../../kubernetes/objects/raw-json.ts';
 import { POD_SUFFIX } from './assumed-objects.ts';

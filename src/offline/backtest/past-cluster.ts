@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
-import { WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
+import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import { WORKLOAD_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { raiseLimit } from '../../control/healing/actions/raise-limit/action.ts';
 import type { Action } from '../../control/healing/execute/action.ts';
 import { WATCHED } from '../../kubernetes/cache/cluster-state.ts';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Pods as they were before anybody listed them, and pods that were gone by then. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import { REVISION_LABEL } from '../../base/domain/healing.ts';
-import { isHealable } from '../../base/domain/workload-kinds.ts';
+
+import { REVISION_LABEL } from '../../base/domain/actions/healing.ts';
+import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
 import { controllerOf, observedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { at, countAt, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ModelObject } from '../simulate/api-server.ts';

@@ -3,10 +3,11 @@
  * A workload as it was before anybody listed it. Its ReplicaSets or ControllerRevisions tell which template it had since
  * when, and its pods how many replicas.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { REVISION_LABEL } from '../../base/domain/healing.ts';
-import { workloadKind } from '../../base/domain/workload-kinds.ts';
-import { REPLICAS } from '../../base/domain/workloads/workload-kind.ts';
+
+import { REVISION_LABEL } from '../../base/domain/actions/healing.ts';
+import { workloadKind } from '../../base/domain/cluster/workload-kinds.ts';
+import { REPLICAS } from '../../base/domain/cluster/workloads/workload-kind.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ARGO_HASH } from '../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import { at, countAt, textAt } from '../../kubernetes/objects/raw-json.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks an operator in the past for the requests of a workload, as `analyze` asks a live one. */
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { RecentRequests } from '../../base/domain/traced-requests.ts';
+
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { RecentRequests } from '../../base/domain/messages/traced-requests.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { History } from './history.ts';
 import { type Recording, requestsOf } from './recording.ts';
 import { Replay } from './replay.ts';

@@ -6,14 +6,14 @@
  * A file does not say when a request came. It is taken to have come with its newest item.
  */
 
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import {
   CLUSTER_LABELS,
   type ClusterLabels,
   differingLabel,
-} from '../../base/domain/cluster-labels.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import type { SignalKind } from '../../base/domain/telemetry.ts';
+} from '../../base/domain/telemetry/cluster-labels.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import type { SignalKind } from '../../base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../ingestion/otlp/decode/decode.ts';
 import { decompress } from '../../ingestion/otlp/decode/decompress.ts';

@@ -11,9 +11,9 @@ import { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { Incident } from '../../api/incident.ts';
 import { asksFirst } from '../../api/step-mode.ts';
-import { isReplacement } from '../../base/domain/action-traits.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { Plan } from '../../base/domain/healing.ts';
+import { isReplacement } from '../../base/domain/actions/action-traits.ts';
+import type { Plan } from '../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';

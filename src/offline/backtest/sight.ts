@@ -5,12 +5,15 @@ import { scalingStepOf } from '../../api/autoscale.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { actionOf, detectorOf } from '../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
-import { restoresObjects } from '../../base/domain/action-traits.ts';
-import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
-import { type WorkloadCoverage, whyInapplicable } from '../../base/domain/coverage.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import { type IgnoredCounters, ignoredCountersText } from '../../base/domain/ignored-counters.ts';
-import { UNAVAILABLE } from '../../base/domain/outage.ts';
+import { restoresObjects } from '../../base/domain/actions/action-traits.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
+import type { OtherCluster } from '../../base/domain/telemetry/cluster-labels.ts';
+import { type WorkloadCoverage, whyInapplicable } from '../../base/domain/telemetry/coverage.ts';
+import {
+  type IgnoredCounters,
+  ignoredCountersText,
+} from '../../base/domain/telemetry/ignored-counters.ts';
 import { ADAPTERS } from '../../control/healing/actions/revert/adapters.ts';
 import { isTemporal } from '../../control/safety/evaluate-invariants.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';

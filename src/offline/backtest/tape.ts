@@ -2,9 +2,8 @@
 /** Keeps what a replay's objects and telemetry were at every time, so that the console can go back to any. */
 
 import type { AnalysisEngine } from '../../analysis/engine.ts';
-import type { AnalysisAnswer } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { workloadKey } from '../../base/domain/entity.ts';
+import { workloadKey } from '../../base/domain/cluster/entity.ts';
+import type { AnalysisAnswer } from '../../base/domain/messages/analysis.ts';
 import {
   type Grid,
   gridOver,
@@ -17,7 +16,8 @@ import {
   rolloutsIn,
   type Series,
   type SeriesQuery,
-} from '../../base/domain/series.ts';
+} from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import type { ModelApiServer, ModelChange } from '../simulate/api-server.ts';
 

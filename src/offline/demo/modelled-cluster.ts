@@ -3,7 +3,7 @@
 import { createEngine, engineSink } from '../../analysis/engine.ts';
 import { DETECTORS } from '../../analysis/registry.ts';
 import { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';

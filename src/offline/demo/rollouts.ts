@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** As much of the Deployment controller and the kubelet as the demo needs: new pods are Ready at once, and replace all old ones. */
-import { hashName } from '../../base/domain/hash-name.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import { type ModelApiServer, type ModelObject, PODS } from '../simulate/api-server.ts';
 import { DEPLOYMENTS, SHOP } from './shop.ts';
 

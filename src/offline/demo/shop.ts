@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The objects of the demo: a Helm release of three services, and what the chart of Homeostat installs. */
-import { hashName } from '../../base/domain/hash-name.ts';
+import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import {
   admissionPlace,
   admissionSpecs,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The traces of the demo, as an OpenTelemetry SDK would export them. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Random } from '../../theory/series/random.ts';
 import type { ModelObject } from '../simulate/api-server.ts';
 import { hasBug, SHOP } from './shop.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Follows the connections and row locks of one request through its uses of databases. */
-import type { DatabaseUse } from '../../base/domain/traced-requests.ts';
+import type { DatabaseUse } from '../../base/domain/messages/traced-requests.ts';
 import type { Evidence, Resource, Wait } from './resource.ts';
 
 /** Which bounds of transactions a workload's driver sends spans for. */

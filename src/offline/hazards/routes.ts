@@ -5,7 +5,11 @@
  * Connections and locks are those of one workload. Workers are followed along synchronous calls through all
  * workloads, since a cycle of calls can only be seen as a whole.
  */
-import type { DatabaseUse, TracedCall, TracedRequest } from '../../base/domain/traced-requests.ts';
+import type {
+  DatabaseUse,
+  TracedCall,
+  TracedRequest,
+} from '../../base/domain/messages/traced-requests.ts';
 import { type Bounds, DatabaseWaits, secondConnections } from './database-waits.ts';
 import { type Resource, type Route, type Wait, without } from './resource.ts';
 import type { RequestSample } from './sample.ts';

@@ -4,7 +4,7 @@ import {
   type RecentRequests,
   shapeOf,
   type TracedRequest,
-} from '../../base/domain/traced-requests.ts';
+} from '../../base/domain/messages/traced-requests.ts';
 
 /** More traces of one path through a route show nothing new. */
 const LIMITS = { tracesOfPath: 200, rows: 500_000 } as const;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists the signs of a fault that cannot be evaluated. With one, finding nothing is inconclusive. */
-import { redact } from '../../base/domain/redact.ts';
-import { isOnEachNode, WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+
+import { isOnEachNode, WATCHED_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import { quoted } from '../../control/healing/detect/availability/finding.ts';
 import { eventOf } from '../../control/healing/detect/availability/lookups.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';

@@ -3,11 +3,11 @@
 
 import { CRASHES, crashesAtOneSight, crashText } from '../../analysis/symptoms/crashes.ts';
 import { UNAVAILABLE_DEFAULTS } from '../../api/unavailable.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import { getsTraffic, type PodFacts } from '../../base/domain/healing.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { isBatch } from '../../base/domain/workloads/batch.ts';
+import { getsTraffic, type PodFacts } from '../../base/domain/actions/healing.ts';
+import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { hasEnded } from '../../control/healing/detect/availability/evictions.ts';
 import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
 import { CONTAINER_FIX } from '../../control/healing/detect/availability/pod-findings.ts';

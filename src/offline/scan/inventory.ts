@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists the objects into the operator's cache, and keeps beside it the times that the operator would have observed. */
 
-import type { ObjectName } from '../../base/domain/change.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { NodeFacts } from '../../base/domain/healing.ts';
-import { isHealable, WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import type { NodeFacts } from '../../base/domain/actions/healing.ts';
+import { isHealable, WATCHED_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
+import type { ObjectName } from '../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { ObjectEvent } from '../../control/healing/detect/availability/finding.ts';
 import { eventOf } from '../../control/healing/detect/availability/lookups.ts';
 import { DNS_LISTS } from '../../control/healing/detect/platform/dns.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs the operator's investigation of one workload to its end, with the user's permissions. */
 import type { IncidentInvestigation } from '../../api/incident-investigation.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { LogRequest } from '../../base/domain/clue.ts';
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { LogRequest } from '../../base/domain/diagnosis/clue.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { investigate } from '../../control/healing/detect/investigate/investigate.ts';
 import { type LogSample, sampleOf } from '../../control/healing/detect/investigate/log-sample.ts';
 import { Peers } from '../../control/healing/detect/investigate/peers.ts';

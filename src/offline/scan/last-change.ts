@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the changes that the objects still show, and weighs them as the operator does. */
 
-import { isRestartOnly, type WorkloadChange } from '../../base/domain/change.ts';
-import type { FaultFacts } from '../../base/domain/changes/facts.ts';
-import { suspectsAmong, verdictsOn } from '../../base/domain/changes/verdict.ts';
-import { DEPLOY_MS, isSameDeploy } from '../../base/domain/deploy.ts';
-import { isProgramFailure } from '../../base/domain/outage.ts';
-import { sharedWaitOf } from '../../base/domain/pod-wait.ts';
-import { isHealable } from '../../base/domain/workload-kinds.ts';
+import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
+import { isRestartOnly, type WorkloadChange } from '../../base/domain/diagnosis/change.ts';
+import type { FaultFacts } from '../../base/domain/diagnosis/changes/facts.ts';
+import { suspectsAmong, verdictsOn } from '../../base/domain/diagnosis/changes/verdict.ts';
+import { DEPLOY_MS, isSameDeploy } from '../../base/domain/diagnosis/deploy.ts';
+import { sharedWaitOf } from '../../base/domain/diagnosis/pod-wait.ts';
+import { isProgramFailure } from '../../base/domain/evidence/outage.ts';
 import {
   changedChecksum,
   lastManagerOf,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The fix for OOM kills, with the checks that the operator makes before it raises a limit. */
-import { isHealable } from '../../base/domain/workload-kinds.ts';
+import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
 import { kubectl } from '../../control/healing/detect/platform/finding.ts';
 import { limitAdvice } from '../../control/healing/diagnose/limits/advice.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists what the operator reports only when callers or pods fail, because it may be intended. Pure. */
-import { selectorMatches } from '../../base/domain/label-selector.ts';
-import { redact } from '../../base/domain/redact.ts';
-import { hasReplicas, PROGRESS_DEADLINE_MS } from '../../base/domain/workload-kinds.ts';
-import { isBatch } from '../../base/domain/workloads/batch.ts';
+import { selectorMatches } from '../../base/domain/cluster/label-selector.ts';
+import { hasReplicas, PROGRESS_DEADLINE_MS } from '../../base/domain/cluster/workload-kinds.ts';
+import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import type { Evaluated } from './evaluate.ts';
 import { type Inventory, keyOf } from './inventory.ts';
 import type { ScanReport } from './report.ts';

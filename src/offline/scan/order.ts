@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { worstImpactFirst, worstLevel } from '../../base/domain/impact-level.ts';
+import { worstImpactFirst, worstLevel } from '../../base/domain/diagnosis/impact-level.ts';
 import { keyOf } from './inventory.ts';
 import type { ScanProblem } from './report.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs the rules of the platform once, and describes what they find. Pure. */
 
-import { objectText, PLATFORM_TITLES } from '../../base/domain/platform.ts';
-import { isHealable } from '../../base/domain/workload-kinds.ts';
+import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
+import { objectText, PLATFORM_TITLES } from '../../base/domain/evidence/platform.ts';
 import {
   describe,
   type PlatformFinding,

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes a finding, with what the operator does not read: the log, and the Events of volume claims. */
-import { changeText } from '../../base/domain/change.ts';
-import { counted, wholeMib } from '../../base/domain/format.ts';
-import { outageLevel } from '../../base/domain/impact-level.ts';
-import { classOfLine, endingLine, maskedLines, tellingLines } from '../../base/domain/log-text.ts';
-import { isProgramFailure, OUTAGE_TITLES } from '../../base/domain/outage.ts';
-import { isBatch, JOBS } from '../../base/domain/workloads/batch.ts';
+
+import { isBatch, JOBS } from '../../base/domain/cluster/workloads/batch.ts';
+import { changeText } from '../../base/domain/diagnosis/change.ts';
+import { outageLevel } from '../../base/domain/diagnosis/impact-level.ts';
+import { isProgramFailure, OUTAGE_TITLES } from '../../base/domain/evidence/outage.ts';
+import {
+  classOfLine,
+  endingLine,
+  maskedLines,
+  tellingLines,
+} from '../../base/domain/telemetry/log-text.ts';
+import { counted, wholeMib } from '../../base/domain/text/format.ts';
 import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
 import type { Evaluated } from './evaluate.ts';
 import { type Inventory, keyOf, nameIn } from './inventory.ts';

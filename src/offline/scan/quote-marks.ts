@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the workloads of which a scan shows only the classes of errors, and says so in the report. */
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { type Marks, NO_LOG_QUOTES } from '../../base/domain/marks.ts';
+import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import { type Marks, NO_LOG_QUOTES } from '../../base/domain/cluster/marks.ts';
 import { type Withholds, withholdsIn } from '../../control/healing/detect/investigate/withheld.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';

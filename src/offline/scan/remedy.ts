@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The commands that fix a problem, where the objects show what to write, and what the operator would do. Pure. */
 
-import { isOnlyUnready } from '../../base/domain/healing.ts';
-import { isNeverHealed, isSystemNamespace } from '../../base/domain/marks.ts';
-import type { OutageReason } from '../../base/domain/outage.ts';
-import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts';
+import { isOnlyUnready } from '../../base/domain/actions/healing.ts';
+import { isNeverHealed, isSystemNamespace } from '../../base/domain/cluster/marks.ts';
+import { hasOrdinals, isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
+import type { OutageReason } from '../../base/domain/evidence/outage.ts';
 import { helmRollback } from '../../control/healing/actions/rollback/by-hand.ts';
 import { lastManagerOf } from '../../control/healing/actions/rollback/other-half.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';

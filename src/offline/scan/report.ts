@@ -2,10 +2,10 @@
 /** The result of a scan, as `-o json` prints it. */
 
 import type { IncidentInvestigation } from '../../api/incident-investigation.ts';
-import type { ObjectName } from '../../base/domain/change.ts';
-import type { ImpactLevel } from '../../base/domain/impact-level.ts';
-import type { OutageReason } from '../../base/domain/outage.ts';
-import type { PlatformReason } from '../../base/domain/platform.ts';
+import type { ObjectName } from '../../base/domain/diagnosis/change.ts';
+import type { ImpactLevel } from '../../base/domain/diagnosis/impact-level.ts';
+import type { OutageReason } from '../../base/domain/evidence/outage.ts';
+import type { PlatformReason } from '../../base/domain/evidence/platform.ts';
 
 export interface ScanProblem {
   /** The object, which may be of any kind. The namespace is empty if it has none. */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what is broken in a set of objects: reads them, evaluates each workload, then reads more about the broken ones. */
 
-import type { ObjectName } from '../../base/domain/change.ts';
-import { worstImpactFirst } from '../../base/domain/impact-level.ts';
-import { isProgramFailure } from '../../base/domain/outage.ts';
-import { objectText } from '../../base/domain/platform.ts';
-import { redact } from '../../base/domain/redact.ts';
+import type { ObjectName } from '../../base/domain/diagnosis/change.ts';
+import { worstImpactFirst } from '../../base/domain/diagnosis/impact-level.ts';
+import { isProgramFailure } from '../../base/domain/evidence/outage.ts';
+import { objectText } from '../../base/domain/evidence/platform.ts';
+import { redact } from '../../base/domain/text/redact.ts';
 import { foldAlikeJobs } from '../../control/healing/detect/availability/alike-jobs.ts';
 import { isPartOf } from '../../control/healing/detect/availability/services.ts';
 import { SETTLE_MS } from '../../control/healing/detect/platform/finding.ts';

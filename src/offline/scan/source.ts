@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { LogRequest } from '../../base/domain/clue.ts';
+import type { LogRequest } from '../../base/domain/diagnosis/clue.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';
 import type { ListQuery } from '../../kubernetes/client/watch/list.ts';
 

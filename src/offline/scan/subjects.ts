@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Gives every pod a workload, also where its owners were not read or it has none. */
-import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { PodFacts, WorkloadFacts } from '../../base/domain/healing.ts';
-import { typeOf } from '../../base/domain/workload-kinds.ts';
-import { isBatch } from '../../base/domain/workloads/batch.ts';
+
+import type { PodFacts, WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { typeOf } from '../../base/domain/cluster/workload-kinds.ts';
+import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
 import { hasEnded } from '../../control/healing/detect/availability/evictions.ts';
 import {
   controllerOf,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads from an object when it last changed. */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at, countAt, listAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** Only fields that record what has happened. Others, such as an expiry, lie in the future. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the model API server answers. */
-import type { ApiReply, ApiRequest } from '../../base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../base/domain/cluster/cluster.ts';
 
 /** An answer: the model is never silent. */
 export type Answer = Extract<ApiReply, { kind: 'ok' }> | Refusal;

@@ -10,8 +10,8 @@
 
 import { healingActionSpecSchema, healingActionStatusSchema } from '../../api/healing-action.ts';
 import { incidentStatusSchema } from '../../api/incident.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
+import type { ApiRequest, ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { type Answer, clone, notFound, ok, refuse } from './answers.ts';
 import { type Budget, judgeEviction, markAsTarget } from './evictions.ts';
 import { appliedPatch } from './patches.ts';

@@ -3,7 +3,7 @@
  * What would the autoscalers have made of this demand? Reads a recorded demand and plays it against Homeostat,
  * a plain HorizontalPodAutoscaler and Knative's autoscaler, on the same simulated pods.
  */
-import { DEMAND_STEP_MS } from '../../base/domain/scaling.ts';
+import { DEMAND_STEP_MS } from '../../base/domain/actions/scaling.ts';
 import { settingsForStart } from '../../theory/control/demand.ts';
 import type { LatencyGoal } from '../../theory/control/queue.ts';
 import { type ScaleRules, USUAL_RULES } from '../../theory/control/scale.ts';

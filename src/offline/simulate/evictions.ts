@@ -6,7 +6,7 @@
  * Source: kubernetes, pkg/registry/core/pod/storage/eviction.go. Nobody recounts here: that is the work of the
  * disruption controller.
  */
-import { type Selector, selectorMatches } from '../../base/domain/label-selector.ts';
+import { type Selector, selectorMatches } from '../../base/domain/cluster/label-selector.ts';
 import { type Refusal, refuse } from './answers.ts';
 
 interface Pod {

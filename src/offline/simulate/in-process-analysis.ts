@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { AnalysisEngine } from '../../analysis/engine.ts';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 
 /** The engine as the main thread's {@link Analysis}, with the round in the caller's hand. */
 export interface InProcessAnalysis extends Analysis {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** JSON patches as the API server applies them. */
 
-import type { ApiRequest } from '../../base/domain/cluster.ts';
-import { isRecord } from '../../base/domain/json.ts';
+import type { ApiRequest } from '../../base/domain/cluster/cluster.ts';
+import { isRecord } from '../../base/domain/runtime/json.ts';
 import { type Answer, refuse } from './answers.ts';
 import { type Preconditions, preconditionsHold } from './preconditions.ts';
 

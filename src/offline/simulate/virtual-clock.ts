@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock, MonoMs, UnixMs } from '../../base/domain/clock.ts';
+import type { Clock, MonoMs, UnixMs } from '../../base/domain/runtime/clock.ts';
 
 interface Sleeper {
   readonly atMs: MonoMs;

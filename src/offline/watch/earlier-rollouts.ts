@@ -3,7 +3,7 @@
  * The rollouts of Deployments that `watch` has missed. Once the previous pods are gone, only the ReplicaSets show that
  * there was one, and what it changed.
  */
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { revisionsOf } from '../../control/healing/diagnose/release/revisions.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import { BUILT_IN, type KubeObject, objectPath } from '../../kubernetes/client/resource.ts';

@@ -7,9 +7,9 @@ import {
   restoresTemplate,
   runsJob,
   traitsOf,
-} from '../../base/domain/action-traits.ts';
-import type { ManualFix, ObjectDifference } from '../../base/domain/revert.ts';
-import { shellQuoted } from '../../base/domain/shell-quote.ts';
+} from '../../base/domain/actions/action-traits.ts';
+import type { ManualFix, ObjectDifference } from '../../base/domain/actions/revert.ts';
+import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import { changeIn } from '../../control/healing/actions/resize/size.ts';
 import { differencesOf } from '../../control/healing/actions/revert/difference.ts';
 import { isDeleted, type ObjectEdit, patchOf } from '../../control/healing/actions/revert/edits.ts';

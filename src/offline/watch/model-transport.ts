@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Serves a modelled API server as a transport, so that the operator's watches and the console read it like a cluster. */
-import type { ApiRequest as PortRequest } from '../../base/domain/cluster.ts';
+import type { ApiRequest as PortRequest } from '../../base/domain/cluster/cluster.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type {
   ApiRequest,

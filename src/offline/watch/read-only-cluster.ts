@@ -4,7 +4,7 @@
  * user's credentials allow. Homeostat's own objects are in memory instead, so it needs no CRD.
  */
 import { TRACK_RECORDS } from '../../api/track-record.ts';
-import type { Clock } from '../../base/domain/clock.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { OPTIONAL, WATCHED } from '../../kubernetes/cache/cluster-state.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { PortForwarding } from '../../kubernetes/client/transport/port-forward.ts';

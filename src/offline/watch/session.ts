@@ -2,7 +2,7 @@
 /** The operator's watches, analysis, loop and executor in one thread, in mode DryRun, for as long as the connection lasts. */
 
 import { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts';
-import type { Clock } from '../../base/domain/clock.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';

@@ -3,9 +3,9 @@
 import { PodDirectory } from '../../analysis/core/pod-directory.ts';
 import { createEngine, engineSink } from '../../analysis/engine.ts';
 import { DETECTORS } from '../../analysis/registry.ts';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { Clock, UnixMs } from '../../base/domain/clock.ts';
-import { problemOf } from '../../base/domain/polled.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import type { Clock, UnixMs } from '../../base/domain/runtime/clock.ts';
+import { problemOf } from '../../base/domain/telemetry/polled.ts';
 import { Ingest } from '../../ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../ingestion/otlp/semantics/normalise.ts';
 import { readAlerts } from '../../ingestion/prometheus/alerts.ts';

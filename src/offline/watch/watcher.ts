@@ -4,8 +4,8 @@
  * be dead, so it starts a new session, as a new leader would. The Incidents stay.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { setNewest } from '../../base/domain/bounded-cache.ts';
-import { NO_LOG_QUOTES } from '../../base/domain/marks.ts';
+import { NO_LOG_QUOTES } from '../../base/domain/cluster/marks.ts';
+import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import {
   BUILT_IN,

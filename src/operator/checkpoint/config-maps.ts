@@ -4,7 +4,7 @@
  * damages nothing. They are not part of the chart, so Helm, Argo CD and Flux neither reset them nor see drift. The
  * operator's Deployment owns them, so they are deleted with it.
  */
-import { FIELD_MANAGER } from '../../base/domain/cluster.ts';
+import { FIELD_MANAGER } from '../../base/domain/cluster/cluster.ts';
 import { isNotFound } from '../../kubernetes/client/api-error.ts';
 import type { LeaseOrigin } from '../../kubernetes/client/lease/lease-origin.ts';
 import { getObject } from '../../kubernetes/client/object-requests.ts';

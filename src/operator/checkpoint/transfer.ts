@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Moves what was learned out of the analysis and into it, one piece at a time. */
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { Clock } from '../../base/domain/clock.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { compress, expand, framedBytes } from './format.ts';
 
 /** What a transfer works with. */

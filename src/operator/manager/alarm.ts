@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock } from '../../base/domain/clock.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 
 /** Debounce time in ms, so that a burst of changes is handled in one round. */
 const BURST_MS = 100;

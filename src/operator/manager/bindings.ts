@@ -3,11 +3,15 @@
 import { detectorOf, isGroupTrigger } from '../../api/healing-policy.ts';
 import { namesOneTarget } from '../../api/policy-target.ts';
 import { invariantTrigger } from '../../api/remediation-rule.ts';
-import { ALERT } from '../../base/domain/alert.ts';
-import type { Analysis, Binding } from '../../base/domain/analysis.ts';
-import { type ServiceDelta, type ServiceFacts, serviceKey } from '../../base/domain/entity.ts';
-import type { OpenFault } from '../../base/domain/open-fault.ts';
-import { UNAVAILABLE } from '../../base/domain/outage.ts';
+import {
+  type ServiceDelta,
+  type ServiceFacts,
+  serviceKey,
+} from '../../base/domain/cluster/entity.ts';
+import type { OpenFault } from '../../base/domain/diagnosis/open-fault.ts';
+import { ALERT } from '../../base/domain/evidence/alert.ts';
+import { UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
+import type { Analysis, Binding } from '../../base/domain/messages/analysis.ts';
 import { openFaults } from '../../control/incidents/open-faults.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { Targets, type WatchedPolicy } from '../../kubernetes/cache/targets.ts';

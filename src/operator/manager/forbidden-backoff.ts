@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { nextBackoffMs } from '../../base/domain/backoff.ts';
-import type { Clock, MonoMs } from '../../base/domain/clock.ts';
-import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
+
+import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import { nextBackoffMs } from '../../base/domain/runtime/backoff.ts';
+import type { Clock, MonoMs } from '../../base/domain/runtime/clock.ts';
 
 const BACKOFF = { firstMs: 5_000, maxMs: 60_000 };
 

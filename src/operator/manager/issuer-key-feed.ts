@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the keys that check ServiceAccount tokens from the API server, and brings them to the receiver. */
-import { nextBackoffMs } from '../../base/domain/backoff.ts';
-import type { Clock } from '../../base/domain/clock.ts';
+import { nextBackoffMs } from '../../base/domain/runtime/backoff.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import {
   ISSUER_PATHS,

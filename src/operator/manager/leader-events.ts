@@ -8,10 +8,10 @@
 import type { ClusterHealingPolicy } from '../../api/cluster-healing-policy.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { Condition } from '../../api/scalars.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import type { ClusterPort, EventSink } from '../../base/domain/cluster.ts';
-import type { ShardIdentity } from '../../base/domain/shards.ts';
+import type { ClusterPort, EventSink } from '../../base/domain/cluster/cluster.ts';
+import type { ShardIdentity } from '../../base/domain/cluster/shards.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
+import { timeText } from '../../base/domain/runtime/clock.ts';
 import type { LeaseOrigin } from '../../kubernetes/client/lease/lease-origin.ts';
 import type { LongVacancy } from '../../kubernetes/client/lease/vacancy.ts';
 import { apiVersionOf, BUILT_IN } from '../../kubernetes/client/resource.ts';

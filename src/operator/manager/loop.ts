@@ -11,11 +11,11 @@
 
 import type { ContainerDecision, DecisionFilter } from '../../api/container-decision.ts';
 import { CONCERNS } from '../../api/policy-target.ts';
-import type { TriggerRef } from '../../base/domain/evidence.ts';
-import type { GroupLookup } from '../../base/domain/group-standing.ts';
-import type { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
-import { oncePer } from '../../base/domain/once-per.ts';
-import { namespaceQueue, serveTasks, stackOf, type Task } from '../../base/domain/tasks.ts';
+import type { GroupLookup } from '../../base/domain/cluster/group-standing.ts';
+import type { TriggerRef } from '../../base/domain/evidence/evidence.ts';
+import type { NamespaceQueue } from '../../base/domain/runtime/namespace-queue.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
+import { namespaceQueue, serveTasks, stackOf, type Task } from '../../base/domain/runtime/tasks.ts';
 import { approvalTasks } from '../../control/change/approval/status.ts';
 import { recordedHolds } from '../../control/gitops/suspension.ts';
 import { HealthyVersions } from '../../control/healing/actions/revert/healthy-versions.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ContainerFacts, ObjectDelta } from '../../base/domain/entity.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
-import { sharingParts } from '../../base/domain/shared-parts.ts';
+import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import type { ContainerFacts, ObjectDelta } from '../../base/domain/cluster/entity.ts';
+import { sharingParts } from '../../base/domain/runtime/shared-parts.ts';
 import type { KnownPod, PodChanges } from '../../kubernetes/cache/pod-index.ts';
 
 /** Phases of a pod whose containers will not run again: others have its addresses now. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Discovery between replicas, so that the receiver knows the leader and its peers. */
 
-import { nextBackoffMs } from '../../base/domain/backoff.ts';
-import type { Clock } from '../../base/domain/clock.ts';
+import { nextBackoffMs } from '../../base/domain/runtime/backoff.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { type PeerView, sharedMonoMs } from '../../ingestion/otlp/peers/peer-messages.ts';
 import { logWatchNote } from '../../kubernetes/cache/watches/watch-log.ts';

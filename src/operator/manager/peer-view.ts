@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The leader and the other replicas, from the Lease and the pods of the own namespace. */
-import type { MonoMs } from '../../base/domain/clock.ts';
-import { type Fields, parseJson } from '../../base/domain/json.ts';
+import type { MonoMs } from '../../base/domain/runtime/clock.ts';
+import { type Fields, parseJson } from '../../base/domain/runtime/json.ts';
 import type { PeerEndpoint, PeerRole, PeerView } from '../../ingestion/otlp/peers/peer-messages.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { listenHost } from '../../base/domain/listen-host.ts';
+import { listenHost } from '../../base/domain/runtime/listen-host.ts';
 import { type Page, text } from './page.ts';
 
 /** What the operator says about itself; each answer is computed at the time of the request. */

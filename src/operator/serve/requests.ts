@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `/requests`: the recent requests of one workload, from which `analyze` learns its routes. */
 import { z } from 'zod';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { json, type Page, text } from './page.ts';
 
 const name = z.string().min(1).max(253);

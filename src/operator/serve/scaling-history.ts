@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { workloadKey } from '../../base/domain/entity.ts';
-import { hasValues, type Line, type SeriesQuery, timesOf } from '../../base/domain/series.ts';
+import { workloadKey } from '../../base/domain/cluster/entity.ts';
+import {
+  hasValues,
+  type Line,
+  type SeriesQuery,
+  timesOf,
+} from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 const QUANTITIES = ['demand', 'forecast', 'replicas', 'wanted'] as const;
 const SAMPLE_MS = 10_000;

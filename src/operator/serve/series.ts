@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `/series`: memory, requests and scaling of one workload over time. */
 import { z } from 'zod';
-import type { Analysis } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { MAX_CONTAINERS, MAX_POINTS } from '../../base/domain/series.ts';
+import type { Analysis } from '../../base/domain/messages/analysis.ts';
+import { MAX_CONTAINERS, MAX_POINTS } from '../../base/domain/messages/series.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { json, type Page, text } from './page.ts';
 import type { ScalingHistory } from './scaling-history.ts';
 

@@ -4,10 +4,10 @@
  * `/telemetry/concurrency` and `/telemetry/proxies` as JSON, and `/telemetry/metrics` as Prometheus text. Every answer is bounded,
  * and says what it leaves out.
  */
-import type { Analysis, TraceRange } from '../../base/domain/analysis.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { durationMs } from '../../base/domain/duration.ts';
-import type { RedRow } from '../../base/domain/service-graph.ts';
+import type { Analysis, TraceRange } from '../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { RedRow } from '../../base/domain/telemetry/service-graph.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
 import { json, limitOf, type Page, text } from './page.ts';
 
 const DEFAULT_WINDOW_MS = 300_000;

@@ -9,9 +9,9 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { GROUP } from '../../api/scalars.ts';
-import { setNewest } from '../../base/domain/bounded-cache.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
+import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
 import type { Credentials } from '../../kubernetes/client/transport/credentials.ts';
 import type { DelegatedClient } from '../../kubernetes/client/transport/delegated-client.ts';
 import { RateLimiter } from '../../kubernetes/client/transport/rate-limit.ts';

@@ -5,7 +5,7 @@ import { once, setMaxListeners } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { listenHost } from '../../base/domain/listen-host.ts';
+import { listenHost } from '../../base/domain/runtime/listen-host.ts';
 import { HomeostatError } from '../../base/errors.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { TlsCredentials } from '../../ingestion/otlp/trust/tls-credentials.ts';

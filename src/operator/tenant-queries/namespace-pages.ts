@@ -4,11 +4,15 @@
  * nothing of the others: no name, no count, and not whether one exists.
  */
 
-import type { Analysis, AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import type { Fact } from '../../base/domain/fact.ts';
-import { ReadCache } from '../../base/domain/read-cache.ts';
-import { serviceIn } from '../../base/domain/service-graph.ts';
+import type { Fact } from '../../base/domain/actions/fact.ts';
+import type {
+  Analysis,
+  AnalysisAnswer,
+  AnalysisQuery,
+} from '../../base/domain/messages/analysis.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
+import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
+import { serviceIn } from '../../base/domain/telemetry/service-graph.ts';
 import { differencesOf } from '../../control/healing/actions/revert/difference.ts';
 import type { ValueStore } from '../../control/healing/actions/revert/value-store.ts';
 import type { EventMemory } from '../../kubernetes/cache/event-memory.ts';

@@ -7,18 +7,22 @@
  */
 import type { MessagePort, Worker } from 'node:worker_threads';
 import type { DetectorFailure } from '../../analysis/triggers/bound-trigger.ts';
+import {
+  type ObjectDelta,
+  type ServiceDelta,
+  serviceKey,
+} from '../../base/domain/cluster/entity.ts';
+import type { OpenFault } from '../../base/domain/diagnosis/open-fault.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import type {
   Analysis,
   AnalysisAnswer,
   AnalysisQuery,
   Binding,
   QueryKind,
-} from '../../base/domain/analysis.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import { type ObjectDelta, type ServiceDelta, serviceKey } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { OpenFault } from '../../base/domain/open-fault.ts';
-import type { ResourceReading } from '../../base/domain/telemetry.ts';
+} from '../../base/domain/messages/analysis.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
+import type { ResourceReading } from '../../base/domain/telemetry/telemetry.ts';
 import type {
   AnalysisCommand,
   AnalysisCounters,

@@ -9,11 +9,15 @@ import type { EngineCounters } from '../../analysis/engine.ts';
 import type { SourceOptions } from '../../analysis/proxies/module.ts';
 import type { DetectorFailure } from '../../analysis/triggers/bound-trigger.ts';
 import type { StoreLimits } from '../../analysis/windows/window-store.ts';
-import type { AnalysisAnswer, AnalysisQuery, Binding } from '../../base/domain/analysis.ts';
-import type { ObjectDelta, ServiceDelta } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
-import type { OpenFault } from '../../base/domain/open-fault.ts';
-import type { ResourceReading } from '../../base/domain/telemetry.ts';
+import type { ObjectDelta, ServiceDelta } from '../../base/domain/cluster/entity.ts';
+import type { OpenFault } from '../../base/domain/diagnosis/open-fault.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import type {
+  AnalysisAnswer,
+  AnalysisQuery,
+  Binding,
+} from '../../base/domain/messages/analysis.ts';
+import type { ResourceReading } from '../../base/domain/telemetry/telemetry.ts';
 import type { DeclaredOptions } from '../../ingestion/declared/declaration.ts';
 import type { IngestQueueLimits } from '../../ingestion/ingest-queue.ts';
 import type { NormaliserCounters } from '../../ingestion/otlp/semantics/normaliser-counters.ts';

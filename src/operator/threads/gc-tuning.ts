@@ -6,7 +6,7 @@
  * ten thousand pods about a tenth less memory for a sixth more CPU time. A small process would pay that for nothing.
  */
 import type { EventEmitter } from 'node:events';
-import type { Clock } from '../../base/domain/clock.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 
 const MIB = 2 ** 20;
 /** Apart by more than what is saved, or saving would end itself. */

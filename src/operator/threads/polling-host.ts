@@ -4,13 +4,13 @@
  * copied between replicas.
  */
 import { MessageChannel, Worker } from 'node:worker_threads';
-import type { Clock } from '../../base/domain/clock.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import {
   AFTER_DEPLOY_MS,
   type PollingStatus,
   pollsAfterDeploys,
   problemOf,
-} from '../../base/domain/polled.ts';
+} from '../../base/domain/telemetry/polled.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import type { Config } from '../config.ts';
 import type { AnalysisHost } from './analysis-host.ts';

@@ -6,7 +6,7 @@ import type {
   HistoryRequest,
   PollingStatus,
   WorkloadHistory,
-} from '../../base/domain/polled.ts';
+} from '../../base/domain/telemetry/polled.ts';
 import type { ApiAddress } from '../../ingestion/prometheus/http-api.ts';
 import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
 

@@ -10,7 +10,7 @@ import {
   type ProposedMetric,
   problemOf,
   type StoreBuild,
-} from '../../base/domain/polled.ts';
+} from '../../base/domain/telemetry/polled.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { AnalysisLink } from '../../ingestion/otlp/server/analysis-link.ts';
 import { readAlerts, withPendingAlerts } from '../../ingestion/prometheus/alerts.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Transferable, Worker } from 'node:worker_threads';
-import { backoffMs } from '../../base/domain/backoff.ts';
-import type { Clock } from '../../base/domain/clock.ts';
+import { backoffMs } from '../../base/domain/runtime/backoff.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 
 const BACKOFF = { firstMs: 50, maxMs: 10_000 };
 /** A thread that has lived this long has earned a prompt restart. */

@@ -8,10 +8,10 @@
  */
 
 import { HOLDS } from '../../api/replica-hold.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import type { ClusterPort } from '../../base/domain/cluster.ts';
-import { RELEASED } from '../../base/domain/marks.ts';
-import { installationName, shardObjectName } from '../../base/domain/shards.ts';
+import type { ClusterPort } from '../../base/domain/cluster/cluster.ts';
+import { RELEASED } from '../../base/domain/cluster/marks.ts';
+import { installationName, shardObjectName } from '../../base/domain/cluster/shards.ts';
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { VERSION } from '../../base/version.ts';

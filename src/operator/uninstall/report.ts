@@ -6,8 +6,8 @@
 
 import { GROUPS } from '../../api/quorum-group.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import { FORCE } from '../../base/domain/repair-site.ts';
-import { unfinishedText } from '../../base/domain/unfinished.ts';
+import { unfinishedText } from '../../base/domain/actions/unfinished.ts';
+import { FORCE } from '../../base/domain/cluster/repair-site.ts';
 import { type Place, type ReadPorts, readList } from '../../control/gather/reads.ts';
 import { unfinishedAction } from '../../control/healing/execute/unfinished-action.ts';
 import {

@@ -2,7 +2,12 @@
 /** Decodes, normalises and applies one input of a fuzz run, and says what is wrong with what came of it. */
 
 import { deepStrictEqual } from 'node:assert';
-import type { Batch, SignalKind, Sink, SinkAnswer } from '../../../src/base/domain/telemetry.ts';
+import type {
+  Batch,
+  SignalKind,
+  Sink,
+  SinkAnswer,
+} from '../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../src/ingestion/otlp/decode/columns.ts';
 import { type DecodeOutcome, decodeRequest } from '../../../src/ingestion/otlp/decode/decode.ts';
 import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';

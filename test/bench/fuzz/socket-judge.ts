@@ -3,7 +3,7 @@
 
 import { Agent } from 'node:http';
 import type { ClientHttp2Session } from 'node:http2';
-import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { call, frame, GRPC_PATHS, open } from '../../fixtures/otlp/grpc-client.ts';
 import { send, statusOf } from '../../fixtures/otlp/http-client.ts';
 import { type Input, LIMIT_BYTES } from '../../fixtures/otlp/mutations.ts';

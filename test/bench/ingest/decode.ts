@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
-import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../src/ingestion/otlp/decode/decode.ts';
 import { decompress } from '../../../src/ingestion/otlp/decode/decompress.ts';

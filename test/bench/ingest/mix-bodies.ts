@@ -4,7 +4,7 @@
  * server, client and internal spans, seven attributes in old and new names, 4 % errors, and a feature flag on every tenth
  * span. Half of the bodies are encoded as SDKs do it, and half as the Collector does.
  */
-import { SPAN_KIND, SPAN_STATUS } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND, SPAN_STATUS } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { encode, type Message, REQUEST_TYPES } from '../../fixtures/otlp/oracle.ts';
 import { inCollectorOrder } from '../../fixtures/otlp/rewrite-wire.ts';
 import { seededRandom } from '../../rig/seeded-random.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { detectorOf, storedPolicySpecSchema } from '../../../src/api/healing-policy.ts';
-import { UNAVAILABLE } from '../../../src/base/domain/outage.ts';
+import { UNAVAILABLE } from '../../../src/base/domain/evidence/outage.ts';
 import { RECOMMENDED_EXAMPLE } from '../../../src/cli/doctor/recommended-changes.ts';
 
 export type Trigger = ReturnType<typeof detectorOf>;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The workloads that the requests of the bench come from, and what the API server says of their pods. */
-import type { ContainerFacts, ObjectDelta } from '../../../src/base/domain/entity.ts';
+import type { ContainerFacts, ObjectDelta } from '../../../src/base/domain/cluster/entity.ts';
 
 /** Services, one Deployment each. */
 export const SERVICES = [

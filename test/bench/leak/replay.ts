@@ -3,7 +3,7 @@
 
 import type { BucketSeries } from '../../../src/analysis/core/gauge-view.ts';
 import { memoryLeak } from '../../../src/analysis/leaks/detector.ts';
-import type { Evidence } from '../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../src/base/domain/evidence/evidence.ts';
 import { bucketsOf, factsOf, sliceBuckets, viewOf } from '../../unit/analysis/view-of.ts';
 import type { Life, Trace } from './families.ts';
 

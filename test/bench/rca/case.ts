@@ -2,8 +2,12 @@
 // An incident that was replayed, and how answers to it are judged. The truth never reaches the engine.
 import type { Family } from '../../../src/analysis/diagnosis/finding.ts';
 import type { Situation } from '../../../src/analysis/diagnosis/situation.ts';
-import { type Disturbance, isSure, type Suspect } from '../../../src/base/domain/disturbance.ts';
-import type { FaultKind } from '../../../src/base/domain/fault.ts';
+import {
+  type Disturbance,
+  isSure,
+  type Suspect,
+} from '../../../src/base/domain/diagnosis/disturbance.ts';
+import type { FaultKind } from '../../../src/base/domain/diagnosis/fault.ts';
 import { ESTABLISHED } from '../../../src/theory/inference/shift.ts';
 
 /** What the engine knew at one time. */

@@ -9,7 +9,7 @@ import { DISCOUNTS } from '../../../src/analysis/diagnosis/explained.ts';
 import type { ByFeature, Feature } from '../../../src/analysis/diagnosis/features.ts';
 import type { Situation } from '../../../src/analysis/diagnosis/situation.ts';
 import { WEIGHTS } from '../../../src/analysis/diagnosis/weights.ts';
-import type { Disturbance } from '../../../src/base/domain/disturbance.ts';
+import type { Disturbance } from '../../../src/base/domain/diagnosis/disturbance.ts';
 import { alerted, type Case, isActedOn, isHarmful, namesOf } from './case.ts';
 import { type Example, examplesAt, fitWeights, lossOf } from './fit.ts';
 

@@ -4,8 +4,8 @@
 
 import { basename } from 'node:path';
 import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
-import type { FaultKind } from '../../../src/base/domain/fault.ts';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import type { FaultKind } from '../../../src/base/domain/diagnosis/fault.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { median } from '../ingest/rows.ts';
 import { type Case, cpuMs, type Moment } from './case.ts';
 import { foldersWith, inFolder, jsonOf, rowsOf } from './files.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The baseline to beat: the service whose CPU, memory or p90 rose by the largest factor. It is told when the fault began.
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { quantile } from '../../../src/theory/series/quantile.ts';
 import type { Item } from './stage.ts';
 

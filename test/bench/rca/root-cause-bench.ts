@@ -3,7 +3,7 @@
 // Its metrics have names of their own, which the product would pass over, and are not sent.
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { type Case, cpuMs } from './case.ts';
 import { foldersWith, jsonOf, linesOf } from './files.ts';
 import { flagChange, type Item, line, type Sender, Stage, span } from './stage.ts';

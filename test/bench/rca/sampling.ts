@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the diagnosis loses behind a Collector that counts every span and passes on few traces.
 import { crc32 } from 'node:zlib';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { tableLines } from '../ingest/rows.ts';
 import type { Answer } from './held-out.ts';
 import { type Item, requestMetric } from './stage.ts';

@@ -2,9 +2,9 @@
 // A shop made from a seed: services that call each other, with replicas, databases, timeouts and retries. While
 // healthy it has heavy tails, pauses, failures, error lines, skewed clocks and a daily rhythm.
 
-import type { PodTrouble } from '../../../src/base/domain/entity.ts';
-import type { FaultKind } from '../../../src/base/domain/fault.ts';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import type { PodTrouble } from '../../../src/base/domain/cluster/entity.ts';
+import type { FaultKind } from '../../../src/base/domain/diagnosis/fault.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { Random } from '../../../src/theory/series/random.ts';
 import {
   EXPORT_MS,

@@ -4,10 +4,10 @@
 import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
 import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import type { Disturbance } from '../../../src/base/domain/disturbance.ts';
-import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
-import { subjectKey } from '../../../src/base/domain/evidence.ts';
-import { type SignalKind, SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../src/base/domain/cluster/entity.ts';
+import type { Disturbance } from '../../../src/base/domain/diagnosis/disturbance.ts';
+import { subjectKey } from '../../../src/base/domain/evidence/evidence.ts';
+import { type SignalKind, SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { type Case, cpuMs } from './case.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the Collector of the chart needs to count, sample and route spans, with the routes of twenty shards. */
-import { SHARD_LABEL } from '../../../src/base/domain/shards.ts';
+import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
 import { ShardedInstallation } from '../../cluster/shards/sharded-installation.ts';
 import type { Collector } from '../../rig/collector/collector.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';

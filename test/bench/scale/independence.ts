@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SHARD_LABEL } from '../../../src/base/domain/shards.ts';
+import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
 import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';

@@ -4,7 +4,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
-import { FLOOR, HELD } from '../../../src/base/domain/marks.ts';
+import { FLOOR, HELD } from '../../../src/base/domain/cluster/marks.ts';
 import { at, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { managersOf } from '../../../src/kubernetes/objects/replica-owner.ts';
 import { PATIENCE_MS } from '../../patience.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
-import { DOWNSCALER_SAVED, FLOOR, HELD } from '../../../src/base/domain/marks.ts';
+import { DOWNSCALER_SAVED, FLOOR, HELD } from '../../../src/base/domain/cluster/marks.ts';
 import { CHART, mustHelm, NAMESPACE, template } from '../../chart/helm.ts';
 import { ROOT, textOf } from '../../docs/markdown.ts';
 import { PATIENCE_MS } from '../../patience.ts';

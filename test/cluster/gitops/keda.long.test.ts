@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
-import { FLOOR } from '../../../src/base/domain/marks.ts';
+import { FLOOR } from '../../../src/base/domain/cluster/marks.ts';
 import { at } from '../../../src/kubernetes/objects/raw-json.ts';
 import { PATIENCE_MS } from '../../patience.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';

@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
-import { FLOOR } from '../../../src/base/domain/marks.ts';
+import { FLOOR } from '../../../src/base/domain/cluster/marks.ts';
 import { at, listAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import {

@@ -4,8 +4,12 @@
  * they answer, what is left of the pod and what the PodDisruptionBudgets still allow must be the same.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest, ClusterPort } from '../../../src/base/domain/cluster.ts';
-import { refusalCause } from '../../../src/base/domain/refusal-cause.ts';
+import type {
+  ApiReply,
+  ApiRequest,
+  ClusterPort,
+} from '../../../src/base/domain/cluster/cluster.ts';
+import { refusalCause } from '../../../src/base/domain/cluster/refusal-cause.ts';
 import { createClusterPort } from '../../../src/kubernetes/client/cluster-port.ts';
 import { BUILT_IN, objectPath } from '../../../src/kubernetes/client/resource.ts';
 import type { Transport } from '../../../src/kubernetes/client/transport/transport.ts';

@@ -2,7 +2,7 @@
 // What the API server really answers to guarded writes.
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
 import { deletion } from '../../../src/control/incidents/retention.ts';

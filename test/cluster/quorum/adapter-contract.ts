@@ -8,7 +8,7 @@ import type {
   MemberChange,
   MemberId,
   QuorumAdapter,
-} from '../../../src/base/domain/quorum.ts';
+} from '../../../src/base/domain/evidence/quorum.ts';
 import { PATIENCE_MS } from '../../patience.ts';
 import { waitFor } from '../../rig/control-plane/wait-for.ts';
 

@@ -3,7 +3,11 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { GroupAccess, MemberChange, QuorumAdapter } from '../../../src/base/domain/quorum.ts';
+import type {
+  GroupAccess,
+  MemberChange,
+  QuorumAdapter,
+} from '../../../src/base/domain/evidence/quorum.ts';
 import { createEtcdAdapter } from '../../../src/control/quorum/adapters/etcd/adapter.ts';
 import { changeOfMembers } from '../../../src/control/quorum/adapters/etcd/calls.ts';
 import { ofLength } from '../../length.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
-import type { MemberAddress } from '../../../src/base/domain/quorum.ts';
+import type { MemberAddress } from '../../../src/base/domain/evidence/quorum.ts';
 import { waitFor } from '../../rig/control-plane/wait-for.ts';
 import type { LoopbackGroup, LoopbackMember } from '../../rig/etcd/loopback-group.ts';
 import type { Player, Stage } from './adapter-contract.ts';

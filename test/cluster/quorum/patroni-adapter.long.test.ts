@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The adapter against real Patroni. The tests share one group, and each leaves it whole.
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { known } from '../../../src/base/domain/fact.ts';
-import type { GroupAccess } from '../../../src/base/domain/quorum.ts';
+import { known } from '../../../src/base/domain/actions/fact.ts';
+import type { GroupAccess } from '../../../src/base/domain/evidence/quorum.ts';
 import { createPatroniAdapter } from '../../../src/control/quorum/adapters/patroni/adapter.ts';
 import type { ReplicatedGroup } from '../../../src/control/quorum/adapters/replication.ts';
 import type { MemberCondition, ReplicationProbe } from '../../../src/theory/replication/probe.ts';

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { SqlLogin } from '../../../src/base/domain/quorum.ts';
+import type { SqlLogin } from '../../../src/base/domain/evidence/quorum.ts';
 import { createPatroniAdapter } from '../../../src/control/quorum/adapters/patroni/adapter.ts';
 import { catalogOf, loginQuery } from '../../../src/control/quorum/adapters/patroni/login-query.ts';
 import { queryOnce } from '../../../src/control/quorum/adapters/patroni/postgres.ts';

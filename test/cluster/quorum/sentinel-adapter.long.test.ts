@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, type TestContext, test } from 'vitest';
-import type { GroupAccess } from '../../../src/base/domain/quorum.ts';
+import type { GroupAccess } from '../../../src/base/domain/evidence/quorum.ts';
 import type { Diagnosis } from '../../../src/control/quorum/adapters/replication.ts';
 import { createSentinelAdapter } from '../../../src/control/quorum/adapters/sentinel/adapter.ts';
 import { readAnswers } from '../../../src/control/quorum/adapters/sentinel/answers.ts';

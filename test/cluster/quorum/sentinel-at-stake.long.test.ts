@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, type TestContext, test } from 'vitest';
-import type { GroupAccess } from '../../../src/base/domain/quorum.ts';
+import type { GroupAccess } from '../../../src/base/domain/evidence/quorum.ts';
 import { createSentinelAdapter } from '../../../src/control/quorum/adapters/sentinel/adapter.ts';
 import { say } from '../../model/people.ts';
 import { type GroupOptions, LoopbackGroup, MONITORED } from '../../rig/sentinel/loopback-group.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The shared console's queries against real operators with the chart's flags and RBAC: two shards, one with a standby.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { SHARD_LABEL } from '../../../src/base/domain/shards.ts';
+import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
 import { NamespaceRoutes } from '../../../src/cli/ui/namespace-routes.ts';
 import { listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';

@@ -2,7 +2,7 @@
 // Three namespaces move to another shard: one with a pending approval, one with raised replicas, one with a slow service.
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SHARD_LABEL } from '../../../src/base/domain/shards.ts';
+import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
 import { at, countAt, listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { NAMESPACE } from '../../chart/helm.ts';
 import type { Collector } from '../../rig/collector/collector.ts';

@@ -2,7 +2,7 @@
 // Faults of the platform on a real control plane, with the chart's roles and version 3 of its policy. The teams belong
 // to the second shard, which watches neither the operator's namespace nor that of the webhook.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { SHARD_LABEL } from '../../../src/base/domain/shards.ts';
+import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
 import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import { customKind, webhook } from '../../model/platform-objects.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SHARD_LABEL } from '../../../src/base/domain/shards.ts';
+import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
 import { at, listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { NAMESPACE } from '../../chart/helm.ts';
 import { PATIENCE_MS } from '../../patience.ts';

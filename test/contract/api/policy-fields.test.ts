@@ -8,7 +8,7 @@ import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { fieldOf } from '../../../src/api/choice.ts';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
-import type { ActionSummary } from '../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../src/base/domain/actions/healing.ts';
 import { raiseLimit } from '../../../src/control/healing/actions/raise-limit/action.ts';
 import { resize } from '../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';

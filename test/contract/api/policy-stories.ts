@@ -6,7 +6,7 @@
 import { memoryLeak } from '../../../src/analysis/leaks/detector.ts';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
 import { detectorOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
-import { known } from '../../../src/base/domain/fact.ts';
+import { known } from '../../../src/base/domain/actions/fact.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
 import { begin, step } from '../../../src/control/healing/execute/protocol/protocol.ts';
 import { recordCreation } from '../../../src/control/healing/execute/protocol/record.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { createMetrics } from '../../../src/base/instrumentation/metrics.ts';
 import type { Notification } from '../../../src/control/notifications/notification.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { shellQuoted } from '../../../src/base/domain/shell-quote.ts';
+import { shellQuoted } from '../../../src/base/domain/text/shell-quote.ts';
 import { bundlePlugin } from '../../../tools/package/plugin.ts';
 import { ensureBinaries } from '../../rig/toolchain/ensure-binaries.ts';
 import { runCommand } from '../../rig/toolchain/run-command.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { ours, RevertStage } from './revert-stage.ts';
 

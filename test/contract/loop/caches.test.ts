@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Memory that levels off just below the limit, and leaks that look the same until then. */
 import { expect, it } from 'vitest';
-import { EXPECTED_MEMORY } from '../../../src/base/domain/marks.ts';
+import { EXPECTED_MEMORY } from '../../../src/base/domain/cluster/marks.ts';
 import { ofLength } from '../../length.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { Dice } from '../../soak/dice.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // `cart` and `stock` call each other and are both stuck. Each has its own policy.
 import { describe, expect, it } from 'vitest';
-import { PROTECTED } from '../../../src/base/domain/marks.ts';
+import { PROTECTED } from '../../../src/base/domain/cluster/marks.ts';
 import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { DeadlockWorld } from '../../model/deadlock-world.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // From symptoms to one Incident at their cause, and up the ladder there.
 import { describe, expect, it } from 'vitest';
-import type { Suspect } from '../../../src/base/domain/disturbance.ts';
-import { REFUSED } from '../../../src/base/domain/evidence.ts';
-import { stated } from '../../../src/base/domain/observation.ts';
+import type { Suspect } from '../../../src/base/domain/diagnosis/disturbance.ts';
+import { REFUSED } from '../../../src/base/domain/evidence/evidence.ts';
+import { stated } from '../../../src/base/domain/evidence/observation.ts';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
 import type { WhyFacts } from '../../../src/console/timeline/activity.ts';

@@ -3,7 +3,7 @@
 
 import { expect, it } from 'vitest';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';

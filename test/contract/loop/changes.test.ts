@@ -4,7 +4,7 @@
 import { describe, expect, it } from 'vitest';
 import { errorFieldsOf } from '../../../src/analysis/diagnosis/error-fields.ts';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
-import type { FaultKind } from '../../../src/base/domain/fault.ts';
+import type { FaultKind } from '../../../src/base/domain/diagnosis/fault.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 import { ACTIONS } from '../../model/shop.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cause checks and restart checks that no golden case reaches. Each test reads the Incident that the whole loop writes.
 import { expect, it, onTestFinished } from 'vitest';
-import type { Disturbance, Suspect } from '../../../src/base/domain/disturbance.ts';
-import { REFUSED } from '../../../src/base/domain/evidence.ts';
-import type { ErrorClass } from '../../../src/base/domain/fault.ts';
-import { NOT_BY_POD } from '../../../src/base/domain/trial.ts';
+import { NOT_BY_POD } from '../../../src/base/domain/actions/trial.ts';
+import type { Disturbance, Suspect } from '../../../src/base/domain/diagnosis/disturbance.ts';
+import type { ErrorClass } from '../../../src/base/domain/diagnosis/fault.ts';
+import { REFUSED } from '../../../src/base/domain/evidence/evidence.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';

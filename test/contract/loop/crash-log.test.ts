@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { NO_LOG_QUOTES } from '../../../src/base/domain/marks.ts';
+import { NO_LOG_QUOTES } from '../../../src/base/domain/cluster/marks.ts';
 import { withLog } from '../../../src/cli/summary.ts';
 import { factsOf } from '../../../src/control/incidents/text/facts.ts';
 import { shortFormOf } from '../../../src/control/incidents/text/short-form.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // From a deadlock to the restart of its blocker, and from the other concurrency findings to no restart.
 import { describe, expect, it } from 'vitest';
-import type { Evidence } from '../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../src/base/domain/evidence/evidence.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { DeadlockWorld } from '../../model/deadlock-world.ts';
 import { say } from '../../model/people.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A database fills its claim and crashes, and its client stops responding. There is no telemetry.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { NO_LOG_QUOTES } from '../../../src/base/domain/marks.ts';
+import { NO_LOG_QUOTES } from '../../../src/base/domain/cluster/marks.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { Call } from '../../../src/cli/mcp/call.ts';
 import { TOOLS } from '../../../src/cli/mcp/tools.ts';

@@ -3,7 +3,7 @@
 // Whatever was lost, the pod is evicted once, the record ends once, and the incident says so. The same on
 // a real API server, at the writes that matter most there: test/cluster/kill-sweep.
 import { afterEach, describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { INDISPENSABLE, keyOf } from '../../cluster/kill-sweep/writes.ts';
 import { type FaultPlan, isWrite } from '../../model/fault-port.ts';

@@ -2,7 +2,7 @@
 // A pod is out of its ReplicaSet, and whoever took it out is gone: the record was deleted, or the operator
 // uninstalled. The next one that leads finds the note on the pod.
 import { afterEach, describe, expect, it } from 'vitest';
-import { RELEASED } from '../../../src/base/domain/marks.ts';
+import { RELEASED } from '../../../src/base/domain/cluster/marks.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What Homeostat leaves undone while a livelock lasts.
 import { describe, expect, it } from 'vitest';
-import type { ConcurrencyKind } from '../../../src/base/domain/concurrency.ts';
-import type { Livelock } from '../../../src/base/domain/livelock.ts';
+import type { ConcurrencyKind } from '../../../src/base/domain/evidence/concurrency.ts';
+import type { Livelock } from '../../../src/base/domain/evidence/livelock.ts';
 import { affectedWorkloadsIn } from '../../../src/control/scaling/affected-workloads.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 import { DEPLOYMENTS, ScalingWorld, WEB } from '../../model/scaling-world.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whatever the analysis has on a release, the diagnosis, its advice, the rollback and the gate agree.
 import { expect, it } from 'vitest';
-import type { ReleaseEvidence } from '../../../src/base/domain/fault.ts';
-import { suspicionOf } from '../../../src/base/domain/release.ts';
+import type { ReleaseEvidence } from '../../../src/base/domain/diagnosis/fault.ts';
+import { suspicionOf } from '../../../src/base/domain/diagnosis/release.ts';
 import { REVERT } from '../../../src/control/healing/diagnose/assessment/advice.ts';
 import { ReleaseVerdicts } from '../../../src/control/status/release-verdicts.ts';
 import { Targets } from '../../../src/kubernetes/cache/targets.ts';

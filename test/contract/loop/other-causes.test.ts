@@ -2,7 +2,7 @@
 // Causes that traces alone do not tell of.
 import { describe, expect, it } from 'vitest';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
 import { factsOf } from '../../../src/control/incidents/text/facts.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Broken and ordinary states of a workload, with the messages of Kubernetes. */
-import type { OutageReason } from '../../../src/base/domain/outage.ts';
+import type { OutageReason } from '../../../src/base/domain/evidence/outage.ts';
 import { timestamp } from '../../soak/cluster/objects.ts';
 import { HTTP, type OutageStage, type PodState } from './outage-stage.ts';
 

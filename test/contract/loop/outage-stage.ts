@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import type { Incident } from '../../../src/api/incident.ts';
-import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { parseIncident } from '../../../src/kubernetes/objects/parse-incident.ts';

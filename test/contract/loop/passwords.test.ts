@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plants a password in every input that is quoted, and searches every output.
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { sourceView } from '../../../src/console/views/incident.ts';
 import { eventOf } from '../../../src/console/views/pods.ts';
 import { pullRequestTexts } from '../../../src/control/gitops/pull-request-text.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The undo of a deploy with more objects than the first admission policy checks, and with an operator that is killed.
 import { describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { IS_LONG } from '../../length.ts';
 import { PLACE, say } from '../../model/people.ts';
 import { DEPLOYMENTS } from '../../soak/cluster/objects.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The real operator without telemetry, and modelled controllers. A pod crashes if it was created with a bad setting. */
 import { createHash } from 'node:crypto';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';

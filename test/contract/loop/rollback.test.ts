@@ -2,7 +2,7 @@
 // What a rollback reads before it acts, and the writes that follow its first, also when the leader dies.
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
-import type { ApiRequest, ClusterPort } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest, ClusterPort } from '../../../src/base/domain/cluster/cluster.ts';
 import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
 import { driveRecord } from '../../../src/control/healing/execute/protocol/driver.ts';
 import { handBack } from '../../../src/control/healing/execute/shared/rollout/hand-back.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds rules, Alertmanager and a Job controller to a {@link RevertStage}. */
-import type { Alert } from '../../../src/base/domain/polled.ts';
+import type { Alert } from '../../../src/base/domain/telemetry/polled.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { cronJob } from '../../fixtures/runbook.ts';
 import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Text stays in its namespace: from OTLP through the real diagnosis to everything that the operator writes.
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';

@@ -2,8 +2,8 @@
 // When something other than the state of its pods explains why `cart` fails.
 
 import { expect, it, onTestFinished } from 'vitest';
-import type { Suspect } from '../../../src/base/domain/disturbance.ts';
-import type { ErrorClass } from '../../../src/base/domain/fault.ts';
+import type { Suspect } from '../../../src/base/domain/diagnosis/disturbance.ts';
+import type { ErrorClass } from '../../../src/base/domain/diagnosis/fault.ts';
 import { ofLength } from '../../length.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 import { ours } from './revert-stage.ts';

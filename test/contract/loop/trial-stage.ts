@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds a trial step, further workloads and traces to a {@link RevertStage}. */
-import { RELEASED } from '../../../src/base/domain/marks.ts';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { RELEASED } from '../../../src/base/domain/cluster/marks.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { bodyOf, span } from '../../bench/rca/stage.ts';
 import type { RunningPod } from '../../soak/cluster/kubelet.ts';

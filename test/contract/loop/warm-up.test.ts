@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The alarm fires early for a new release. That must not roll back one that only warms up. */
 import { expect, it } from 'vitest';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { bodyOf, span } from '../../bench/rca/stage.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { WEB } from './revert-stage.ts';

@@ -8,7 +8,7 @@ import { Ajv, type ValidateFunction } from 'ajv';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DECISION_RESULTS, INCIDENT_OUTCOMES, SEVERITIES } from '../../../src/api/incident.ts';
-import { IMPACT_LEVELS } from '../../../src/base/domain/impact-level.ts';
+import { IMPACT_LEVELS } from '../../../src/base/domain/diagnosis/impact-level.ts';
 import { formats } from '../../../src/control/notifications/formats/index.ts';
 import type { Notification } from '../../../src/control/notifications/notification.ts';
 import { LOST_UPDATE, POOL_DEADLOCK } from '../../fixtures/console/findings.ts';

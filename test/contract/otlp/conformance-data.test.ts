@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The points of OTLP that concern what is sent, over both transports. */
 import { describe, expect } from 'vitest';
-import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../src/ingestion/otlp/decode/decode.ts';
 import { conformance } from '../../fixtures/otlp/conformance.ts';

@@ -2,7 +2,7 @@
 /** The points of OTLP that concern gRPC, against a real server on a real socket. */
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { describe, expect } from 'vitest';
-import type { SinkAnswer } from '../../../src/base/domain/telemetry.ts';
+import type { SinkAnswer } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { startReceiver } from '../../../src/ingestion/otlp/server/receiver.ts';
 import {
   DEFAULT_LIMITS,

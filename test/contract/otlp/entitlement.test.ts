@@ -6,7 +6,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import type { ObjectDelta } from '../../../src/base/domain/entity.ts';
+import type { ObjectDelta } from '../../../src/base/domain/cluster/entity.ts';
 import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { startReceiver } from '../../../src/ingestion/otlp/server/receiver.ts';

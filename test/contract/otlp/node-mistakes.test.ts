@@ -5,7 +5,7 @@
  */
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { describe, expect } from 'vitest';
-import type { SinkAnswer } from '../../../src/base/domain/telemetry.ts';
+import type { SinkAnswer } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { mistake } from '../../fixtures/otlp/conformance.ts';
 import { GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';
 import { callByGrpcJs, type GrpcJsAnswer } from '../../fixtures/otlp/grpc-js-client.ts';

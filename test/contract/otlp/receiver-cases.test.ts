@@ -7,7 +7,7 @@
 import { Agent } from 'node:http';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import type { SignalKind, SinkAnswer } from '../../../src/base/domain/telemetry.ts';
+import type { SignalKind, SinkAnswer } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';
 import { GrpcJsClient } from '../../fixtures/otlp/grpc-js-client.ts';
 import { JSON_TYPE, PROTOBUF, send, statusOf } from '../../fixtures/otlp/http-client.ts';

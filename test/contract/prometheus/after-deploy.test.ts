@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The requests that are read between two polls. */
 import { expect, it } from 'vitest';
-import { pollsAfterDeploys } from '../../../src/base/domain/polled.ts';
+import { pollsAfterDeploys } from '../../../src/base/domain/telemetry/polled.ts';
 import type { JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { PrometheusPoller } from '../../../src/ingestion/prometheus/poller.ts';
 import { justDeployed } from '../../../src/kubernetes/cache/changes/just-deployed.ts';

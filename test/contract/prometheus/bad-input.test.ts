@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { problemOf } from '../../../src/base/domain/polled.ts';
+import { problemOf } from '../../../src/base/domain/telemetry/polled.ts';
 import { ApiFailure, HttpApi, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { MAX_ROWS, PART } from '../../../src/ingestion/prometheus/promql.ts';
 import { queryAt } from '../../../src/ingestion/prometheus/query-api.ts';

@@ -4,7 +4,7 @@
  * `HOMEOSTAT_PROMETHEUS` names one more program to try, such as a Prometheus 3.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { problemOf } from '../../../src/base/domain/polled.ts';
+import { problemOf } from '../../../src/base/domain/telemetry/polled.ts';
 import { readBuild } from '../../../src/ingestion/prometheus/build-info.ts';
 import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
 import { HttpApi, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';

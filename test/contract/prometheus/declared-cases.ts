@@ -2,7 +2,7 @@
 /** Series of declared metrics, and what must come of them whether they are polled or forwarded. */
 import { expect, it } from 'vitest';
 import { outcomeOf } from '../../../src/analysis/requests/definition.ts';
-import type { MetricPoint } from '../../../src/base/domain/metrics.ts';
+import type { MetricPoint } from '../../../src/base/domain/telemetry/metrics.ts';
 import { declaredMetrics } from '../../../src/ingestion/declared/setting.ts';
 
 type Labels = Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Declared metrics, polled from a real Prometheus. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { MetricPoint } from '../../../src/base/domain/metrics.ts';
+import type { MetricPoint } from '../../../src/base/domain/telemetry/metrics.ts';
 import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { HttpApi } from '../../../src/ingestion/prometheus/http-api.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Declared metrics as the Collector's Prometheus receiver forwards them: cumulative, and without a start time. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { MetricPoint } from '../../../src/base/domain/metrics.ts';
+import type { MetricPoint } from '../../../src/base/domain/telemetry/metrics.ts';
 import { boundType } from '../../../src/control/safety/bound-values.ts';
 import { declaredMetrics } from '../../../src/ingestion/declared/setting.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A new operator beside a real Prometheus that knows the last days, and one that is not given them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HistoryRequest } from '../../../src/base/domain/polled.ts';
+import type { HistoryRequest } from '../../../src/base/domain/telemetry/polled.ts';
 import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
 import { HttpApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { histogram, openMetrics, type Series } from '../../fixtures/prometheus/series.ts';

@@ -3,8 +3,8 @@
 
 import { type AnalysisEngine, createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
-import type { Evidence } from '../../../src/base/domain/evidence.ts';
+import type { ContainerFacts } from '../../../src/base/domain/cluster/entity.ts';
+import type { Evidence } from '../../../src/base/domain/evidence/evidence.ts';
 import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import type { JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';

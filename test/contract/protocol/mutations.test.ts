@@ -4,7 +4,7 @@
  * An oracle that does not notice any of them would prove nothing in the other suites.
  */
 import { describe, expect, it } from 'vitest';
-import type { ApiRequest, ClusterPort } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest, ClusterPort } from '../../../src/base/domain/cluster/cluster.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { mergePatch } from '../../../src/offline/simulate/patches.ts';
 import { acceptedAfter, atWrite, duel, runWithRestarts } from '../../model/history.ts';

@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Phase } from '../../../src/api/healing-action.ts';
-import { RELEASED } from '../../../src/base/domain/marks.ts';
+import { RELEASED } from '../../../src/base/domain/cluster/marks.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import type { FaultPlan } from '../../model/fault-port.ts';
 import { settle } from '../../model/history.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { GroupAccess } from '../../../src/base/domain/quorum.ts';
+import type { GroupAccess } from '../../../src/base/domain/evidence/quorum.ts';
 import { createEtcdAdapter } from '../../../src/control/quorum/adapters/etcd/adapter.ts';
 import { PATIENCE_MS } from '../../patience.ts';
 

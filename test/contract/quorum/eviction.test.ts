@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { PROTECTED, SERVING } from '../../../src/base/domain/marks.ts';
-import { FORCE } from '../../../src/base/domain/repair-site.ts';
+import { PROTECTED, SERVING } from '../../../src/base/domain/cluster/marks.ts';
+import { FORCE } from '../../../src/base/domain/cluster/repair-site.ts';
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../../length.ts';
 import { installAdmission, say } from '../../model/people.ts';

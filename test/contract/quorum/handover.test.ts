@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { REVISION_LABEL } from '../../../src/base/domain/healing.ts';
+import { REVISION_LABEL } from '../../../src/base/domain/actions/healing.ts';
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { APPROVALS, installAdmission, say } from '../../model/people.ts';
 import { calmWorld, ETCD, type QuorumWorld, TARGET } from '../../model/quorum-world.ts';

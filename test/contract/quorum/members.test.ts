@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Member lists and releases of etcd as they are found in clusters.
 import { expect, it } from 'vitest';
-import type { Membership } from '../../../src/base/domain/quorum.ts';
+import type { Membership } from '../../../src/base/domain/evidence/quorum.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { calmWorld, ETCD, type QuorumWorld } from '../../model/quorum-world.ts';
 import { afterLoss } from '../../model/repair-world.ts';

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { GROUPS } from '../../../src/api/quorum-group.ts';
-import { MAX_MODE } from '../../../src/base/domain/marks.ts';
+import { MAX_MODE } from '../../../src/base/domain/cluster/marks.ts';
 import type { Fault } from '../../model/fault-port.ts';
 import { APPROVALS, installAdmission, say } from '../../model/people.ts';
 import { afterCut, calmWorld, ETCD, type QuorumWorld } from '../../model/quorum-world.ts';

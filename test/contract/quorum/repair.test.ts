@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { GROUPS } from '../../../src/api/quorum-group.ts';
-import { PROTECTED } from '../../../src/base/domain/marks.ts';
+import { PROTECTED } from '../../../src/base/domain/cluster/marks.ts';
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../../length.ts';
 import { isWrite } from '../../model/fault-port.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plays what real etcd answered and counted to the whole loop, on a virtual clock.
-import type { MetricPoint } from '../../../src/base/domain/metrics.ts';
-import type { MemberAddress, QuorumAdapter } from '../../../src/base/domain/quorum.ts';
+
+import type { MemberAddress, QuorumAdapter } from '../../../src/base/domain/evidence/quorum.ts';
+import type { MetricPoint } from '../../../src/base/domain/telemetry/metrics.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { ETCD, type QuorumWorld } from '../../model/quorum-world.ts';
 import { CONTAINER } from '../../model/workload.ts';

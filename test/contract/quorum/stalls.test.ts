@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Members that do not serve although their links are up: recordings of real etcd, and the model for the variants.
 import { expect, it } from 'vitest';
-import { SERVING } from '../../../src/base/domain/marks.ts';
+import { SERVING } from '../../../src/base/domain/cluster/marks.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import type { EtcdGroup } from '../../model/etcd-group.ts';
 import { ETCD, QuorumWorld } from '../../model/quorum-world.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { GROUPS } from '../../../src/api/quorum-group.ts';
-import { PROTECTED, SERVING } from '../../../src/base/domain/marks.ts';
+import { PROTECTED, SERVING } from '../../../src/base/domain/cluster/marks.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { finish } from '../../../src/operator/uninstall/finish.ts';
 import { installAdmission, say } from '../../model/people.ts';

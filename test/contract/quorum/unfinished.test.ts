@@ -2,7 +2,7 @@
 // A repair is finished or reported, whichever of policy, QuorumGroup or operator goes away in the middle of it.
 import { describe, expect, it } from 'vitest';
 import { GROUPS } from '../../../src/api/quorum-group.ts';
-import { FORCE } from '../../../src/base/domain/repair-site.ts';
+import { FORCE } from '../../../src/base/domain/cluster/repair-site.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { finish } from '../../../src/operator/uninstall/finish.ts';
 import { ofLength } from '../../length.ts';

@@ -2,7 +2,7 @@
 // `--watch-stores`: recognized stores are reported without a policy or a Collector, and never acted on.
 import { expect, it } from 'vitest';
 import { GROUPS, MAX_STORES, MAX_STORES_OF_NAMESPACE } from '../../../src/api/quorum-group.ts';
-import { PROTECTED, SERVING } from '../../../src/base/domain/marks.ts';
+import { PROTECTED, SERVING } from '../../../src/base/domain/cluster/marks.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { databases } from '../../../src/cli/doctor/databases.ts';
 import { quorumSetup } from '../../../src/cli/doctor/quorum-setup.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Work that cabea28 was in the middle of, as a real API server stored it, is carried on by this version.
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { FLOOR } from '../../../src/base/domain/marks.ts';
+import { FLOOR } from '../../../src/base/domain/cluster/marks.ts';
 import { learnedFrom } from '../../../src/control/scaling/decide/learned.ts';
 import { say } from '../../model/people.ts';
 import { UpgradedWorld } from './upgraded-world.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A model of etcd that begins with the members of a snapshot, under their real identities. */
-import type { MetricPoint } from '../../../src/base/domain/metrics.ts';
-import type { MemberAddress, QuorumAdapter } from '../../../src/base/domain/quorum.ts';
+
+import type { MemberAddress, QuorumAdapter } from '../../../src/base/domain/evidence/quorum.ts';
+import type { MetricPoint } from '../../../src/base/domain/telemetry/metrics.ts';
 import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { type ModelApiServer, PODS } from '../../../src/offline/simulate/api-server.ts';
 import type { Snapshot } from '../../fixtures/released/read-released.ts';

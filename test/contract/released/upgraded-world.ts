@@ -3,7 +3,7 @@
  * Today's operator on a virtual clock, just after it has taken over a namespace that a release left in the middle of some
  * work. The objects are loaded unchanged, with their uids and times; simple controllers keep their pods.
  */
-import type { GaugePoint } from '../../../src/base/domain/telemetry.ts';
+import type { GaugePoint } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { noTracer } from '../../../src/base/instrumentation/trace.ts';
 import {
   ModelApiServer,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { SERVING } from '../../../src/base/domain/marks.ts';
+import { SERVING } from '../../../src/base/domain/cluster/marks.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { say } from '../../model/people.ts';
 import { type DatabaseWorld, healthyDatabase } from '../../model/replicated-database.ts';

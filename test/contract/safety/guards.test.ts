@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { unknown } from '../../../src/base/domain/fact.ts';
+import { unknown } from '../../../src/base/domain/actions/fact.ts';
 import type { GuardInput } from '../../../src/control/safety/guard.ts';
 import { guards } from '../../../src/control/safety/guards/index.ts';
 import { deepFreeze, randomInput } from '../../unit/control/safety/random-input.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fieldOf } from '../../../src/api/choice.ts';
-import { known } from '../../../src/base/domain/fact.ts';
+import { known } from '../../../src/base/domain/actions/fact.ts';
 import { evaluateInvariant } from '../../../src/control/safety/evaluate-invariants.ts';
 import { invariants } from '../../../src/control/safety/invariants/index.ts';
 import { goodInvariants } from '../../fixtures/api/invariants.ts';

@@ -2,7 +2,7 @@
 // A deploy succeeds during and after a floor, and its value wins.
 import { describe, expect, it } from 'vitest';
 import { HOLDS, MAX_RESETS } from '../../../src/api/replica-hold.ts';
-import { FLOOR, HELD } from '../../../src/base/domain/marks.ts';
+import { FLOOR, HELD } from '../../../src/base/domain/cluster/marks.ts';
 import { ofLength } from '../../length.ts';
 import type { Fault } from '../../model/fault-port.ts';
 import { deployMinimum, minimumManagers, trackOwnership } from '../../model/field-ownership.ts';

@@ -2,8 +2,8 @@
 // Objects as the real Flux and Argo CD wrote them; test/cluster/gitops/ownership.long.test.ts records them.
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { ApiReply } from '../../../src/base/domain/cluster.ts';
-import { FLOOR } from '../../../src/base/domain/marks.ts';
+import type { ApiReply } from '../../../src/base/domain/cluster/cluster.ts';
+import { FLOOR } from '../../../src/base/domain/cluster/marks.ts';
 import { GITOPS_KINDS } from '../../../src/control/gitops/application.ts';
 import { leavesFieldAlone } from '../../../src/control/gitops/ignored-fields.ts';
 import { handBackRequest } from '../../../src/control/scaling/owner/hand-back.ts';

@@ -2,7 +2,7 @@
 // What is written to whom, and that it is given back.
 import { describe, expect, it } from 'vitest';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
-import { FLOOR } from '../../../src/base/domain/marks.ts';
+import { FLOOR } from '../../../src/base/domain/cluster/marks.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../../length.ts';
 import type { Fault } from '../../model/fault-port.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Another tool saves a value that Homeostat has set, and restores it later.
 import { expect, it } from 'vitest';
-import { DOWNSCALER_SAVED, FLOOR } from '../../../src/base/domain/marks.ts';
+import { DOWNSCALER_SAVED, FLOOR } from '../../../src/base/domain/cluster/marks.ts';
 import {
   afterSurge,
   DEPLOYMENTS,

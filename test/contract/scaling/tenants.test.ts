@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { invariantSpecSchema } from '../../../src/api/invariant-spec.ts';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
-import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { invariants } from '../../../src/control/safety/invariants/index.ts';
 import { MAX_POLICIES } from '../../../src/control/scaling/claims.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { ModelApiServer, type ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { BUDGETS } from '../../model/shop.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The suite with a shared ingress: its faults do harm, its controls do not, and each oracle catches a planted bug. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { pendingRequests } from '../../../src/console/views/approvals.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { fixesOf } from '../../soak/edge/cases.ts';

@@ -2,7 +2,7 @@
 /** Each oracle of the soak passes the operator as it is, and catches a bug that is planted in its requests or in what it wrote. */
 import { describe, expect, it } from 'vitest';
 import type { IncidentStatus } from '../../../src/api/incident.ts';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { QUIET_S } from '../../soak/draw.ts';
 import { drawDeploys } from '../../soak/draw-deploys.ts';
 import type { Episode, Event, Service } from '../../soak/episode.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { drawLeak } from '../../soak/draw-memory.ts';
 import { type Examined, examine } from '../../soak/examine.ts';
 import { noKillBesideSpare } from '../../soak/oracles/spare.ts';

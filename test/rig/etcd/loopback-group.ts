@@ -5,7 +5,7 @@ import { mkdtempSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { MemberAddress } from '../../../src/base/domain/quorum.ts';
+import type { MemberAddress } from '../../../src/base/domain/evidence/quorum.ts';
 import {
   type Component,
   ComponentExitedError,

@@ -8,7 +8,7 @@ import type {
   CommitProof,
   Membership,
   MemberView,
-} from '../../../src/base/domain/quorum.ts';
+} from '../../../src/base/domain/evidence/quorum.ts';
 import type { Cast } from './scenarios.ts';
 
 /** One look at all members. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the audit log of the API server bears witness of. It holds every write that was answered, the
 // kubelet's reports of its containers among them, so nothing that happened between two looks is missed.
-import { RELEASED } from '../../../src/base/domain/marks.ts';
+import { RELEASED } from '../../../src/base/domain/cluster/marks.ts';
 import { listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import type { AuditEvent } from '../control-plane/audit.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The load generator of the OpenTelemetry Collector, as a sender that is none of ours.
-import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { ensureBinaries } from '../toolchain/ensure-binaries.ts';
 import { printProgress } from '../toolchain/progress.ts';
 import { runCommand } from '../toolchain/run-command.ts';

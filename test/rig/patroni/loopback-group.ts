@@ -3,7 +3,7 @@
 // that no node runs. The REST API wants TLS, a client certificate and a login.
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { known, unknown } from '../../../src/base/domain/fact.ts';
+import { known, unknown } from '../../../src/base/domain/actions/fact.ts';
 import type { ReplicatedGroup } from '../../../src/control/quorum/adapters/replication.ts';
 import { listAt, textAt, textsAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { createComponent } from '../control-plane/component.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What of a Pod the process node understands, and how its environment is resolved.
-import { parseQuantity } from '../../../src/base/domain/quantity-text.ts';
+import { parseQuantity } from '../../../src/base/domain/text/quantity-text.ts';
 
 /** A probe by HTTP GET or TCP; the other kinds are not understood. */
 export interface Probe {

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { UnixMs } from '../../../src/base/domain/clock.ts';
+import type { UnixMs } from '../../../src/base/domain/runtime/clock.ts';
 import type { ReplicatedGroup } from '../../../src/control/quorum/adapters/replication.ts';
 import { type Component, createComponent } from '../control-plane/component.ts';
 import { freePort } from '../control-plane/ports.ts';

@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
 import type { Incident } from '../../../src/api/incident.ts';
-import { durationMs } from '../../../src/base/domain/duration.ts';
+import { durationMs } from '../../../src/base/domain/text/duration.ts';
 import { CRASHING_APP, startTutorialCluster, tutorialSections } from './cluster.ts';
 
 const USAGE =

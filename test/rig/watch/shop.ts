@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The demo's shop as a cluster in which nothing of Homeostat is installed, and which records what it is sent.
-import type { Clock } from '../../../src/base/domain/clock.ts';
+import type { Clock } from '../../../src/base/domain/runtime/clock.ts';
 import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
 import { BUILT_IN } from '../../../src/kubernetes/client/resource.ts';
 import type { Transport } from '../../../src/kubernetes/client/transport/transport.ts';

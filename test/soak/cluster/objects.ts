@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the modelled controllers share: the kinds, and how the API server writes times and conditions. */
-import type { Clock } from '../../../src/base/domain/clock.ts';
+import type { Clock } from '../../../src/base/domain/runtime/clock.ts';
 import type { ModelApiServer, ModelObject } from '../../../src/offline/simulate/api-server.ts';
 
 export const DEPLOYMENTS = { group: 'apps', resource: 'deployments' } as const;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What happens behind a shared ingress. The owner of a fault cures it after `forS`. */
 import { isDeepStrictEqual } from 'node:util';
-import { oncePer } from '../../../src/base/domain/once-per.ts';
+import { oncePer } from '../../../src/base/domain/runtime/once-per.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { type Json, markDeleted } from '../cluster/objects.ts';
 import { type Event, PROXY, serviceOf } from '../episode.ts';

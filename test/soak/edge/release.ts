@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A team's manifests of one workload, and the deploys that apply them. What works follows from the live objects. */
 import { isDeepStrictEqual } from 'node:util';
-import { oncePer } from '../../../src/base/domain/once-per.ts';
+import { oncePer } from '../../../src/base/domain/runtime/once-per.ts';
 import { hashOf } from '../cluster/deployments.ts';
 import { DEPLOYMENTS, type Json, noteWrite } from '../cluster/objects.ts';
 import type { Service } from '../episode.ts';

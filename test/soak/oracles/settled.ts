@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { OPEN_PHASES } from '../../../src/api/healing-action.ts';
-import { RELEASED } from '../../../src/base/domain/marks.ts';
+import { RELEASED } from '../../../src/base/domain/cluster/marks.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { QUIET_S } from '../draw.ts';
 import type { Oracle } from './oracle.ts';

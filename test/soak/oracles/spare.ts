@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A detached pod whose replacement is Ready can be evicted at any time, so its OOM kill is the operator's doing. */
-import { RELEASED } from '../../../src/base/domain/marks.ts';
+import { RELEASED } from '../../../src/base/domain/cluster/marks.ts';
 import type { Json } from '../cluster/objects.ts';
 import { START_MS } from '../episode.ts';
 import { operatorRestart } from '../events/observation.ts';

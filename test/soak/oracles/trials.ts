@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What trials did about the one fault of an episode. */
 import { type HealingAction, OPEN_PHASES } from '../../../src/api/healing-action.ts';
-import { RELEASED } from '../../../src/base/domain/marks.ts';
+import { RELEASED } from '../../../src/base/domain/cluster/marks.ts';
 import { type Json, REPLICA_SETS } from '../cluster/objects.ts';
 import { serviceOf } from '../episode.ts';
 import { cureOf, isAffected } from '../events/trials.ts';

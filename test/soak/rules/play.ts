@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Plays an episode with rules, and notes what was true. */
-import { parseQuantity } from '../../../src/base/domain/quantity-text.ts';
+import { parseQuantity } from '../../../src/base/domain/text/quantity-text.ts';
 import { ours, type RevertStage } from '../../contract/loop/revert-stage.ts';
 import { JOBS, RUNBOOK, RuleStage } from '../../contract/loop/rule-stage.ts';
 import { grafanaAlert } from '../../fixtures/grafana-alerts.ts';

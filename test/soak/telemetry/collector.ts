@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** SDKs and a Collector with the kubeletstats receiver: what the pods did, as OTLP requests. */
-import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { isTraced, namespaceOf, workloadKindOf } from '../episode.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import type { Operation } from '../world/traffic.ts';

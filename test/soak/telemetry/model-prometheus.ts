@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A Prometheus in memory. It evaluates the operator's queries in process, and has no clock of its own. */
-import type { UnixMs } from '../../../src/base/domain/clock.ts';
+import type { UnixMs } from '../../../src/base/domain/runtime/clock.ts';
 import { ApiFailure, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { compile, type Query, type Storage } from './promql-engine.ts';
 import { parsePromql } from './promql-syntax.ts';

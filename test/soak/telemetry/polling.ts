@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the polling worker and its host do in the operator, in process and on any clock. */
 import type { AnalysisEngine } from '../../../src/analysis/engine.ts';
-import type { Clock } from '../../../src/base/domain/clock.ts';
+import type { Clock } from '../../../src/base/domain/runtime/clock.ts';
 import {
   AFTER_DEPLOY_MS,
   type PrometheusStatus,
   pollsAfterDeploys,
-} from '../../../src/base/domain/polled.ts';
+} from '../../../src/base/domain/telemetry/polled.ts';
 import type { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
 import { ApiFailure, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';

@@ -3,7 +3,7 @@
  * Compiles PromQL to functions of time. Equal label sets are one object, and each node remembers what it made of a
  * label set, so evaluating a query again does no work on strings.
  */
-import type { UnixMs } from '../../../src/base/domain/clock.ts';
+import type { UnixMs } from '../../../src/base/domain/runtime/clock.ts';
 import type { Expression, Grouping } from './promql-syntax.ts';
 import type { Labels, TimeSeries } from './time-series.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When each source samples, and what it reads. No two sources sample at the same instant. */
-import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { timestamp } from '../cluster/objects.ts';
 import { hasStrides, NAMESPACE, namespaceOf } from '../episode.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../src/base/domain/clock.ts';
+import type { UnixMs } from '../../../src/base/domain/runtime/clock.ts';
 
 /** Prometheus repeats the last sample of a series for this long, unless it was marked stale. */
 const LOOKBACK_MS = 300_000;

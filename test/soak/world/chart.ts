@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One chart for all services. A process reads its ConfigMap when it starts, so what works follows from the objects. */
 import { isDeepStrictEqual } from 'node:util';
-import { oncePer } from '../../../src/base/domain/once-per.ts';
+import { oncePer } from '../../../src/base/domain/runtime/once-per.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { hashOf } from '../cluster/deployments.ts';
 import { type Json, noteWrite, WORKLOADS } from '../cluster/objects.ts';

@@ -8,10 +8,10 @@ import {
 } from '../../../src/analysis/core/detector.ts';
 import { type AnalysisEngine, createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { BoundTrigger } from '../../../src/analysis/triggers/bound-trigger.ts';
-import type { Binding } from '../../../src/base/domain/analysis.ts';
-import type { ContainerFacts, ObjectDelta } from '../../../src/base/domain/entity.ts';
-import type { Evidence } from '../../../src/base/domain/evidence.ts';
-import type { Batch } from '../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts, ObjectDelta } from '../../../src/base/domain/cluster/entity.ts';
+import type { Evidence } from '../../../src/base/domain/evidence/evidence.ts';
+import type { Binding } from '../../../src/base/domain/messages/analysis.ts';
+import type { Batch } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { inProcessAnalysis } from '../../../src/offline/simulate/in-process-analysis.ts';
 
 const NOW = 1_700_000_000_000;

@@ -2,9 +2,9 @@
 import type { AnalysisEngine } from '../../../src/analysis/engine.ts';
 import type { Incident } from '../../../src/api/incident.ts';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
-import { timeText } from '../../../src/base/domain/clock.ts';
-import { beganAtMs, type Evidence } from '../../../src/base/domain/evidence.ts';
-import type { OpenFault } from '../../../src/base/domain/open-fault.ts';
+import type { OpenFault } from '../../../src/base/domain/diagnosis/open-fault.ts';
+import { beganAtMs, type Evidence } from '../../../src/base/domain/evidence/evidence.ts';
+import { timeText } from '../../../src/base/domain/runtime/clock.ts';
 import { evidenceRow } from '../../../src/control/incidents/evidence.ts';
 import { openFaults } from '../../../src/control/incidents/open-faults.ts';
 

@@ -4,9 +4,9 @@
 import type { BucketSeries, GaugeView } from '../../../src/analysis/core/gauge-view.ts';
 import { Stores } from '../../../src/analysis/core/stores.ts';
 import type { ContainerView, DetectorView } from '../../../src/analysis/core/view.ts';
-import type { UnixMs } from '../../../src/base/domain/clock.ts';
-import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
-import type { GaugeQuantity } from '../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../src/base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../src/base/domain/runtime/clock.ts';
+import type { GaugeQuantity } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { quantile } from '../../../src/theory/series/quantile.ts';
 
 /** Samples of one gauge, in any order. */

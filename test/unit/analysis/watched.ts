@@ -3,11 +3,11 @@
 
 import { createEngine } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
-import { type Evidence, hasCleared } from '../../../src/base/domain/evidence.ts';
-import type { MetricPoint, MetricSeries } from '../../../src/base/domain/metrics.ts';
-import type { OpenFault } from '../../../src/base/domain/open-fault.ts';
-import type { Batch, LogLevel } from '../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../src/base/domain/cluster/entity.ts';
+import type { OpenFault } from '../../../src/base/domain/diagnosis/open-fault.ts';
+import { type Evidence, hasCleared } from '../../../src/base/domain/evidence/evidence.ts';
+import type { MetricPoint, MetricSeries } from '../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch, LogLevel } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { Random } from '../../../src/theory/series/random.ts';
 import { NOW_MS, spanRows, type TestSpan, TestSymbols } from '../../fixtures/traces/span-rows.ts';
 

@@ -5,7 +5,9 @@ import { HOUR, policy, type SpecPatch, valid } from '../control/safety/valid-inp
 
 const safety = (patch: SpecPatch = {}) => policy({ safety: patch }).spec.safety;
 const [record] = (
-  valid.records as { value: readonly import('../../../src/base/domain/healing.ts').ActionSummary[] }
+  valid.records as {
+    value: readonly import('../../../src/base/domain/actions/healing.ts').ActionSummary[];
+  }
 ).value;
 const harmless = { ...record!, disrupts: false };
 

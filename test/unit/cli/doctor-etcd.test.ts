@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { RELEASED, SERVING } from '../../../src/base/domain/marks.ts';
-import { FORCE } from '../../../src/base/domain/repair-site.ts';
+import { RELEASED, SERVING } from '../../../src/base/domain/cluster/marks.ts';
+import { FORCE } from '../../../src/base/domain/cluster/repair-site.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import type { Check } from '../../../src/cli/doctor/check.ts';
 import { etcdTokens } from '../../../src/cli/doctor/etcd-tokens.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { PollingStatus, SourceStatus } from '../../../src/base/domain/polled.ts';
+import type { PollingStatus, SourceStatus } from '../../../src/base/domain/telemetry/polled.ts';
 import type { Finding } from '../../../src/cli/doctor/check.ts';
 import { readBuild } from '../../../src/ingestion/prometheus/build-info.ts';
 import { CannedTransport, say } from './canned-cluster.ts';

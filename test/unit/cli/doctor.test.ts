@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import type { ConcurrencyCoverage } from '../../../src/base/domain/concurrency-coverage.ts';
+import type { ConcurrencyCoverage } from '../../../src/base/domain/telemetry/concurrency-coverage.ts';
 import type { Finding } from '../../../src/cli/doctor/check.ts';
 import type {
   ApiRequest,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { FLOOR, HELD } from '../../../src/base/domain/marks.ts';
+import { FLOOR, HELD } from '../../../src/base/domain/cluster/marks.ts';
 import { type Canned, CannedTransport, say } from './canned-cluster.ts';
 
 const time = '2026-03-01T00:00:00Z';

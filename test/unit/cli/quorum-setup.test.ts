@@ -2,8 +2,8 @@
 // Two releases of each layout in one namespace, with the pods that share their labels.
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { selectorMatches } from '../../../src/base/domain/label-selector.ts';
-import { SERVING } from '../../../src/base/domain/marks.ts';
+import { selectorMatches } from '../../../src/base/domain/cluster/label-selector.ts';
+import { SERVING } from '../../../src/base/domain/cluster/marks.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { quorumSetup } from '../../../src/cli/doctor/quorum-setup.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ToldEvent } from '../../../src/base/domain/told-event.ts';
+import type { ToldEvent } from '../../../src/base/domain/cluster/told-event.ts';
 import type { WhyFacts } from '../../../src/console/timeline/activity.ts';
 import { rollouts } from '../../../src/console/timeline/rollouts.ts';
 import { scalings } from '../../../src/console/timeline/scalings.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { SHARD_LABEL } from '../../../src/base/domain/shards.ts';
+import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { collector } from '../../../src/cli/doctor/collector.ts';
 import { installationOf } from '../../../src/cli/doctor/installation.ts';

@@ -2,7 +2,10 @@
 // The views of objects that released operators have stored, and of variations of them.
 import { describe, expect, it } from 'vitest';
 import { encodePlot } from '../../../src/api/incident-plot.ts';
-import type { CoverageState, WatchedCoverage } from '../../../src/base/domain/coverage.ts';
+import type {
+  CoverageState,
+  WatchedCoverage,
+} from '../../../src/base/domain/telemetry/coverage.ts';
 import type { ViewName } from '../../../src/console/model/protocol.ts';
 import type { Reader } from '../../../src/console/reader.ts';
 import { readView } from '../../../src/console/screens.ts';

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { findingsIn } from '../../../src/analysis/coverage/watched-coverage.ts';
-import type { TriggerFinding, WatchedCoverage } from '../../../src/base/domain/coverage.ts';
-import type { Evidence } from '../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../src/base/domain/evidence/evidence.ts';
+import type {
+  TriggerFinding,
+  WatchedCoverage,
+} from '../../../src/base/domain/telemetry/coverage.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { Page } from '../../../src/cli/page.ts';
 import { printStates, readStates } from '../../../src/cli/workload-states.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { type HealingAction, OPEN_PHASES } from '../../../src/api/healing-action.ts';
-import type { Evidence } from '../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../src/base/domain/evidence/evidence.ts';
 import { createMetrics } from '../../../src/base/instrumentation/metrics.ts';
 import { observeEvidence, observeExecution } from '../../../src/operator/observers.ts';
 

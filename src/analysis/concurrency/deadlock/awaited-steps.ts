@@ -3,7 +3,7 @@
  * Works out what the stuck requests of a pod may be waiting for. A pod is its own blocker only if every step that they
  * would take next is seen to work, so each rule here errs towards "it may be waiting".
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { STUCK_MS } from '../waits/levels.ts';
 import type { PodWaits } from '../waits/pod-waits.ts';
 import type { Stall } from '../waits/stall.ts';

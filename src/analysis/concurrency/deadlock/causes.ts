@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns the knots of the wait-for graph into the deadlocks of one workload. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Deadlock } from '../../../base/domain/deadlock.ts';
+
+import type { Deadlock } from '../../../base/domain/evidence/deadlock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { StoppedRequest } from '../waits/stopped-request.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';

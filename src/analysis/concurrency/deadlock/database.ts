@@ -4,8 +4,8 @@
  * Nothing is stuck afterwards, so there is no blocker to restart.
  */
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ConcurrencyFinding } from '../../../base/domain/concurrency.ts';
+import type { ConcurrencyFinding } from '../../../base/domain/evidence/concurrency.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { evaluationsSince } from '../../symptoms/crashes.ts';
 import type { Finding, WorkloadView } from '../../triggers/symptom.ts';
 import { ObservationStore } from '../observation/observation-store.ts';

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Builds the summary, wait-for graph and remedies of a deadlock finding. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+
 import type {
   ConcurrencyFinding,
   WaitForGraph,
   WaitNode,
-} from '../../../base/domain/concurrency.ts';
+} from '../../../base/domain/evidence/concurrency.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Stall } from '../waits/stall.ts';
 import type { Replica } from './awaited-steps.ts';
 import { type Cause, onsetOf } from './causes.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import { CONCURRENCY_ATTRIBUTES } from '../../../base/domain/telemetry.ts';
+import { CONCURRENCY_ATTRIBUTES } from '../../../base/domain/telemetry/telemetry.ts';
 import { defineSymptom, type Watch } from '../../triggers/symptom.ts';
 import { DatabaseDeadlocks } from './database.ts';
 import { recheckOf } from './recheck.ts';

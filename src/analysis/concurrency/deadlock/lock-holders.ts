@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the stopped requests that hold row locks, and whether each hangs by itself or waits for something else. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { STUCK_MS } from '../waits/levels.ts';
 import type { StoppedRequest } from '../waits/stopped-request.ts';
 import type { UsualStep } from '../waits/usual-steps.ts';

@@ -8,7 +8,7 @@ import type {
   ConcurrencyFinding,
   Interleaving,
   WaitForGraph,
-} from '../../../base/domain/concurrency.ts';
+} from '../../../base/domain/evidence/concurrency.ts';
 import type { DatabaseStep, ObservedRequest } from '../observation/observed.ts';
 
 /** How far from the victim's abort the other statement may end, allowing for clock skew and its own work. */

@@ -5,7 +5,7 @@
  * of the requests are free again.
  */
 
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import type { Finding, Recheck } from '../../triggers/symptom.ts';
 import type { Level } from '../waits/gauges.ts';

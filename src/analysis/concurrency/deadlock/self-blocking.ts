@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether a pod whose requests wait for nothing external is itself their blocker. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { STUCK_MS } from '../waits/levels.ts';
 import type { PodWaits } from '../waits/pod-waits.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerRef } from '../../../base/domain/entity.ts';
+import type { ContainerRef } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import type { Finding, SampleSummary, Watch, WorkloadView } from '../../triggers/symptom.ts';
 import { CALLS_MS } from '../waits/usual-steps.ts';

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { FieldRevert } from '../../../base/domain/livelock.ts';
+
+import type { FieldRevert } from '../../../base/domain/evidence/livelock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 /** How long a revert is remembered. Must allow for tools that reconcile only every ten minutes. */
 export const REVERT_MEMORY_MS = 1_800_000;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Two controllers that keep reverting one field of a workload. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { REPLICAS_FIELD } from '../../../base/domain/livelock.ts';
+
+import { REPLICAS_FIELD } from '../../../base/domain/evidence/livelock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { type ContestedField, REVERT_MEMORY_MS } from './contested-fields.ts';
 import type { Loop } from './loop.ts';
 

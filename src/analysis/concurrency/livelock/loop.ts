@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ConcurrencyFinding } from '../../../base/domain/concurrency.ts';
+
+import type { ConcurrencyFinding } from '../../../base/domain/evidence/concurrency.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 /** Work that repeats without progress, as each of the three checks reports it. */
 export interface Loop {

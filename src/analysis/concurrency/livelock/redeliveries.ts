@@ -6,8 +6,8 @@
  * A consumer that starts over goes back to the offset at which it is stuck. So only offsets that follow a step back
  * are counted, and a partition needs a few counters however many messages it has.
  */
-import { setNewest } from '../../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Message, ObservedRequest } from '../observation/observed.ts';
 import type { Loop } from './loop.ts';
 

@@ -5,9 +5,9 @@
  * statements, and its requests must overlap and differ in their attempts, as winners and losers do.
  */
 
-import { setNewest } from '../../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import { faultKey, type Recheck } from '../../triggers/symptom.ts';
 import { ObservationStore } from '../observation/observation-store.ts';

@@ -4,7 +4,7 @@
  * smallest gap between their starts is the offset plus the shortest transit time. End times are no use: a server span
  * often ends after its caller has the response.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 /** Node.js reports start times in whole milliseconds. */
 const RESOLUTION_MS = 1;

@@ -3,10 +3,15 @@
  * Assembles requests from spans, only for workloads that a concurrency detector reads. The span ring is unsuitable: it
  * has no attributes, and evicts the oldest spans first, which here matter most.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerRef, ObjectDelta, WorkloadRef } from '../../../base/domain/entity.ts';
-import { valueHasher } from '../../../base/domain/hash-value.ts';
-import { SPAN_KIND, SPAN_TRAIT } from '../../../base/domain/telemetry.ts';
+
+import type {
+  ContainerRef,
+  ObjectDelta,
+  WorkloadRef,
+} from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { valueHasher } from '../../../base/domain/runtime/hash-value.ts';
+import { SPAN_KIND, SPAN_TRAIT } from '../../../base/domain/telemetry/telemetry.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import type { Sender, Span } from '../../core/span.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';

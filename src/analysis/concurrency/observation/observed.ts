@@ -4,8 +4,9 @@
  * are fractional milliseconds on the sending pod's clock. Keys, parameters and paths are hashes, comparable within one
  * process. Requests and steps are immutable and may be kept.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
+
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 /** A statement or Redis command without its values. */
 export interface StatementForm {

@@ -3,7 +3,7 @@
  * The spans that one pod sent for one trace. A span is sent when it ends, so steps usually arrive before the request
  * that encloses them, and a trace can pass through one pod several times.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ObservedRequest, Step } from './observed.ts';
 import type { RequestHead } from './span-reader.ts';
 

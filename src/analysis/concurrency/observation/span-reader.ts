@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns single spans into steps and request heads. Values are hashed here, and never passed on in clear text. */
 
-import { BoundedCache } from '../../../base/domain/bounded-cache.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import type { HashValue } from '../../../base/domain/hash-value.ts';
-import { redact } from '../../../base/domain/redact.ts';
-import { MASK } from '../../../base/domain/redaction/rule.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import { BoundedCache } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { HashValue } from '../../../base/domain/runtime/hash-value.ts';
 import {
   CONCURRENCY_ATTRIBUTE as ATTRIBUTE,
   PEER_KIND,
   SPAN_KIND,
   SPAN_TRAIT,
-} from '../../../base/domain/telemetry.ts';
+} from '../../../base/domain/telemetry/telemetry.ts';
+import { redact } from '../../../base/domain/text/redact.ts';
+import { MASK } from '../../../base/domain/text/redaction/rule.ts';
 import { connectionWaitOf } from '../../core/connection-wait.ts';
 import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';

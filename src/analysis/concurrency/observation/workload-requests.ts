@@ -3,9 +3,9 @@
  * Collects the requests of one workload. When it sends more than fits, whole traces are sampled by id: a missing span
  * would make a request look stuck or unguarded.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Sent } from '../../../base/domain/concurrency-coverage.ts';
-import { mix } from '../../../base/domain/hash-value.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { mix } from '../../../base/domain/runtime/hash-value.ts';
+import type { Sent } from '../../../base/domain/telemetry/concurrency-coverage.ts';
 import type { Span } from '../../core/span.ts';
 import { throttle } from '../../core/throttle.ts';
 import type { MemoryQuota } from './memory-quota.ts';

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ConcurrencyFinding } from '../../../base/domain/concurrency.ts';
-import { counted } from '../../../base/domain/format.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
-import { CONCURRENCY_ATTRIBUTES } from '../../../base/domain/telemetry.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import type { ConcurrencyFinding } from '../../../base/domain/evidence/concurrency.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { CONCURRENCY_ATTRIBUTES } from '../../../base/domain/telemetry/telemetry.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import {
   defineSymptom,

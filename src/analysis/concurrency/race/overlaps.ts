@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Pairs the updates of one row that overlapped, and counts the pairs by route. */
-import { dropOldest } from '../../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import { dropOldest } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { isEarlier, type SkewBound } from '../../../theory/causality/causal-order.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { momentOf, orderOf } from '../request-order.ts';

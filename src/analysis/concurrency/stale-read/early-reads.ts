@@ -3,8 +3,8 @@
  * Finds reads that reached a replica before the write of the same row did. A read counts if the time since the write is
  * less than the replica's lag, in the samples both before and after the read.
  */
-import { setNewest } from '../../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Moment, SkewBound } from '../../../theory/causality/causal-order.ts';
 import type { DatabaseStep, ObservedRequest } from '../observation/observed.ts';
 import { momentOf, orderOf, outline, visibleMs } from '../request-order.ts';

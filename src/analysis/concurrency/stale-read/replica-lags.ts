@@ -3,10 +3,11 @@
  * The replay lag of PostgreSQL replicas, as the Collector's receiver reads it from their primary. The metric store is
  * unsuitable: it keeps one sample per bucket, and none from a Collector that names no pod or service.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerRef } from '../../../base/domain/entity.ts';
-import { saidByOf } from '../../../base/domain/identity-claim.ts';
-import type { MetricPoint } from '../../../base/domain/metrics.ts';
+
+import type { ContainerRef } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { saidByOf } from '../../../base/domain/telemetry/identity-claim.ts';
+import type { MetricPoint } from '../../../base/domain/telemetry/metrics.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 
 /** A lower bound on the lag at one time. */

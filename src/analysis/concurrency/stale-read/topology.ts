@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Learns which servers a workload writes to and which it only reads from, and finds their lag metrics. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { DatabaseStep } from '../observation/observed.ts';
 import type { Replica } from './replica-lags.ts';
 

@@ -3,7 +3,7 @@
  * Learns from a sample of traces which workload answers each call, and where a request comes back to a workload that is
  * still waiting for it. A cycle in the service graph is not enough: its calls may belong to different requests.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { throttle } from '../../core/throttle.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { addCallee, type UsualSteps } from './usual-steps.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The metrics that show how many requests or threads of a pod wait, and how full its pools are. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { EntityKey } from '../../metrics/entity.ts';
 import type { MetricView, MetricWindow } from '../../metrics/metric-view.ts';
 import { REQUEST_METRICS } from '../../requests/definition.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The recent gauge samples of a pod, and how far they are above its baseline. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import type { Level, Sample } from './gauges.ts';
 

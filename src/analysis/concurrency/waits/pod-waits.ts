@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
+
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import type { Gauges, Level } from './gauges.ts';
 import type { Levels } from './levels.ts';

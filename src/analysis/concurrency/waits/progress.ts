@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What one pod recently finished, by its spans. Requests are dated by when they were read, steps by their end. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Ring } from '../../core/ring.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { recentSums, type TakenStep, type UsualRoute, type UsualStep } from './usual-steps.ts';

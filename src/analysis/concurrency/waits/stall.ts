@@ -7,7 +7,7 @@
  * same until they end, so there must also be harm: normal requests no longer finish, callers time out, or a probe
  * fails.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { DEFAULT_METRIC_LIMITS } from '../../metrics/metric-store.ts';
 import type { FullPool, Gauges } from './gauges.ts';
 import { type Excess, type Levels, STUCK_MS } from './levels.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Requests that finished some steps and then stopped: what they hold, and what they would do next. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import type { TakenStep, UsualStep, UsualSteps } from './usual-steps.ts';
 

@@ -3,7 +3,7 @@
  * Learns which steps a workload's requests usually take, and in which order. A step that hangs sends no span, so this
  * is the only way to know what a stuck request waits for.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { Ring } from '../../core/ring.ts';
 import type { ObservedRequest, Step } from '../observation/observed.ts';
 

@@ -3,7 +3,7 @@
  * Tracks what the pods of a namespace wait for. A deadlock spans workloads, and the evidence may come from callers that
  * no policy selects, so the whole namespace is tracked once a detector reads it. Nothing crosses namespaces.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { ABSENCE_MS } from '../../workloads/workload-store.ts';

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../../base/domain/entity.ts';
+
+import type { ContainerFacts, WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 import { throttle } from '../../core/throttle.ts';
 import { containerEntity, podEntity } from '../../metrics/entity.ts';

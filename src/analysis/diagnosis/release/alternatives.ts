@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what else could explain a fault of a release's pods: other faults, and changes that their verdict does not clear. */
 
-import type { FaultFacts } from '../../../base/domain/changes/facts.ts';
-import { AFTER_MS, BEFORE_MS } from '../../../base/domain/changes/timing.ts';
-import { WARM_UP } from '../../../base/domain/warm-up.ts';
+import type { FaultFacts } from '../../../base/domain/diagnosis/changes/facts.ts';
+import { AFTER_MS, BEFORE_MS } from '../../../base/domain/diagnosis/changes/timing.ts';
+import { WARM_UP } from '../../../base/domain/evidence/warm-up.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
 import type { Loss } from '../../workloads/pod-history.ts';
 import {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the pods of a release with the previous ones by their crashes, readiness or requests. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { humanDuration } from '../../../base/domain/duration.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
-import type { ReleaseEvidence } from '../../../base/domain/fault.ts';
-import { latencyText, percent } from '../../../base/domain/format.ts';
-import { WARM_UP } from '../../../base/domain/warm-up.ts';
-import { isUndoneByAbort } from '../../../base/domain/workload-kinds.ts';
+
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import { isUndoneByAbort } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { ReleaseEvidence } from '../../../base/domain/diagnosis/fault.ts';
+import { WARM_UP } from '../../../base/domain/evidence/warm-up.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../../base/domain/text/duration.ts';
+import { latencyText, percent } from '../../../base/domain/text/format.ts';
 import { type Contrast, contrastOf, shareOf } from '../../../theory/inference/contrast.ts';
 import type { FaultSeries } from '../../requests/traffic/rollout-requests.ts';
 import type { PodShare } from '../../requests/traffic/slices.ts';

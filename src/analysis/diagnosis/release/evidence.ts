@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Collects what speaks for and against a release. The verdict is in control/healing/diagnose/release/verdict.ts. */
 
-import type { ReleaseEvidence } from '../../../base/domain/fault.ts';
-import { percent } from '../../../base/domain/format.ts';
+import type { ReleaseEvidence } from '../../../base/domain/diagnosis/fault.ts';
+import { percent } from '../../../base/domain/text/format.ts';
 import { type Family, type Finding, isEstablished } from '../finding.ts';
 import { alternativesTo, type SuspectedRelease, stoppedByRollout } from './alternatives.ts';
 import {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Gathers what is known about the last release of a workload, and about the workloads around it. */
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../../base/domain/entity.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import type { Party } from '../../../base/domain/fault.ts';
-import { EARLY_ALARM } from '../../../base/domain/warm-up.ts';
+import type { ContainerFacts, WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { Party } from '../../../base/domain/diagnosis/fault.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import { EARLY_ALARM } from '../../../base/domain/evidence/warm-up.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../../core/pod-directory.ts';
 import type { Use } from '../../core/stores.ts';
 import { RequestLedger } from '../../requests/ledger.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the pods of a release have served any request successfully. */
-import type { ReleaseEvidence } from '../../../base/domain/fault.ts';
+import type { ReleaseEvidence } from '../../../base/domain/diagnosis/fault.ts';
 import type { Period } from '../../../theory/inference/contrast.ts';
 import { FIRST_REPORT_MS, STEADY_MS, wasStartSeen } from './comparison.ts';
 import type { ReleaseFacts } from './facts.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ServiceName } from '../../../base/domain/entity.ts';
-import type { Destination } from '../../../base/domain/failing-route.ts';
+import type { ServiceName } from '../../../base/domain/cluster/entity.ts';
+import type { Destination } from '../../../base/domain/evidence/failing-route.ts';
 import type { Route } from '../backend-names.ts';
 
 const MAX_NAME = 200;

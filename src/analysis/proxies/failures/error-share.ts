@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether the server errors among some requests are more than usual, and whether that has lasted. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { FailingRoute } from '../../../base/domain/failing-route.ts';
+
+import type { FailingRoute } from '../../../base/domain/evidence/failing-route.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 export const WINDOW_MS = { short: 60_000, long: 300_000 } as const;
 /** With fewer requests in the short window, the long one is used. */

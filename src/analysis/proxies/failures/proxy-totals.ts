@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the server errors that a proxy has sent to its clients, but has counted for no backend. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import { proxyExporter } from '../../../base/domain/proxy-exporters.ts';
+
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { proxyExporter } from '../../../base/domain/telemetry/proxy-exporters.ts';
 import { Ring } from '../../core/ring.ts';
 import { isServerError } from '../../requests/status-codes.ts';
 import type { Counted } from '../stops/responses.ts';

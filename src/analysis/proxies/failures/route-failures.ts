@@ -3,15 +3,16 @@
  * Counts every request that a proxy reports, whether or not it can be attributed to a workload. This is the last
  * resort for lasting server errors that no trigger sees, so nothing here depends on what the pods report.
  */
-import { FairMap } from '../../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+
 import type {
   Destination,
   FailingRoute,
   UnmatchedTraffic,
-} from '../../../base/domain/failing-route.ts';
-import { proxyExporter } from '../../../base/domain/proxy-exporters.ts';
-import type { StoppedRoute } from '../../../base/domain/stopped-route.ts';
+} from '../../../base/domain/evidence/failing-route.ts';
+import type { StoppedRoute } from '../../../base/domain/evidence/stopped-route.ts';
+import { FairMap } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { proxyExporter } from '../../../base/domain/telemetry/proxy-exporters.ts';
 import { Ring } from '../../core/ring.ts';
 import type { Use } from '../../core/stores.ts';
 import { throttle } from '../../core/throttle.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether the good responses of one route have stopped, and when they are back. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { RouteRule, WorkloadRef } from '../../../base/domain/entity.ts';
-import type { StoppedRoute, StopSign } from '../../../base/domain/stopped-route.ts';
+
+import type { RouteRule, WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { StoppedRoute, StopSign } from '../../../base/domain/evidence/stopped-route.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ReverseProxy } from '../proxy.ts';
 import {
   type Counted,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The recent responses of a route or a whole proxy, by outcome. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { Ring } from '../../core/ring.ts';
 import { CLIENT_CLOSED } from '../../requests/status-codes.ts';
 

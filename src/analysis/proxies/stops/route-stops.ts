@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Follows each route that has had good responses, also after its Ingress or HTTPRoute is gone. It changes no error rate. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { type RouteRule, type ServiceName, serviceKey } from '../../../base/domain/entity.ts';
-import type { MetricPoint } from '../../../base/domain/metrics.ts';
-import { proxyExporter } from '../../../base/domain/proxy-exporters.ts';
-import type { StoppedRoute } from '../../../base/domain/stopped-route.ts';
+
+import {
+  type RouteRule,
+  type ServiceName,
+  serviceKey,
+} from '../../../base/domain/cluster/entity.ts';
+import type { StoppedRoute } from '../../../base/domain/evidence/stopped-route.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../../base/domain/telemetry/metrics.ts';
+import { proxyExporter } from '../../../base/domain/telemetry/proxy-exporters.ts';
 import { ExceededShares } from '../../core/exceeded-shares.ts';
 import type { Use } from '../../core/stores.ts';
 import { GraphStore } from '../../graph/graph-store.ts';

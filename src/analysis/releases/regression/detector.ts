@@ -7,10 +7,10 @@
 
 import { z } from 'zod';
 import { durationFrom } from '../../../api/scalars.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import { text } from '../../core/saved-schemas.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import { Crashes, evaluationsSince, hasOutlived } from '../../symptoms/crashes.ts';

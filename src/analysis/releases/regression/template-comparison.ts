@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { humanDuration } from '../../../base/domain/duration.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
-import { latencyText, percent } from '../../../base/domain/format.ts';
-import { typeOfTermination } from '../../../base/domain/observation.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../base/domain/workload-kinds.ts';
+
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../base/domain/cluster/workload-kinds.ts';
+import { typeOfTermination } from '../../../base/domain/evidence/observation.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../../base/domain/text/duration.ts';
+import { latencyText, percent } from '../../../base/domain/text/format.ts';
 import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
 import { BLOCK } from '../../symptoms/blocks.ts';

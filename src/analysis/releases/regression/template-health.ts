@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { amount, tallySchema } from '../../core/saved-schemas.ts';
 import { Tally } from '../../histograms/tally.ts';
 import type { Crashed } from '../../symptoms/crashes.ts';

@@ -3,8 +3,9 @@
  * Whether a fault follows the pods of a new template. It does not if the previous pods have it too. Nor does it if the
  * new pods first served well, unless the previous pods still do, or the fault builds up inside each pod.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
+
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { shareRatio } from '../../../theory/series/alarm.ts';
 import type { Tally } from '../../histograms/tally.ts';
 import type { PodShare, Slice } from '../../requests/traffic/slices.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The requests of a workload around its last rollout, counted separately for the new pods and the previous ones. */
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
 import type { Period } from '../../../theory/inference/contrast.ts';
 import type { Tally as Counts } from '../../../theory/inference/shift.ts';
 import { Tally } from '../../histograms/tally.ts';

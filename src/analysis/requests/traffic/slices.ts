@@ -3,7 +3,7 @@
  * A workload's calls in time slices, by when they were reported. A closed slice never changes, so a detector reads each
  * one once and does not wait for late data.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Expected } from '../../../theory/series/alarm.ts';
 import { Tally } from '../../histograms/tally.ts';
 

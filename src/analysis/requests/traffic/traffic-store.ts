@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The requests and statements of workloads in time slices, kept only while something reads them. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../../base/domain/entity.ts';
-import type { MetricPoint } from '../../../base/domain/metrics.ts';
+
+import type { ContainerFacts, WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../../base/domain/telemetry/metrics.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 import type { Sender, Span } from '../../core/span.ts';

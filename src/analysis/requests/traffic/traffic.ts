@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
-import { WARM_UP } from '../../../base/domain/warm-up.ts';
+
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import { WARM_UP } from '../../../base/domain/evidence/warm-up.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
 import type { Call, Tally } from '../../histograms/tally.ts';

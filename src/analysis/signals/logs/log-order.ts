@@ -3,7 +3,7 @@
  * Learns which log line follows which within a trace. Sampling drops spans but seldom logs, so the lines of the dropped
  * traces still show where requests have begun to stop.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Taken } from '../../../theory/flow/form.ts';
 import type { Trace, TraceLine } from '../open-traces.ts';
 import { type ObservationSource, type Operation, type ShiftedSignal, Signals } from '../signals.ts';

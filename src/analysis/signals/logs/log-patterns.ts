@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A bounded store of each service's log templates and when they occurred. The lines themselves are not kept. */
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Quote } from '../../../base/domain/disturbance.ts';
-import { loggedErrors } from '../../../base/domain/logs/records.ts';
-import type { LogLevel, LogLine } from '../../../base/domain/telemetry.ts';
+import type { Quote } from '../../../base/domain/diagnosis/disturbance.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { loggedErrors } from '../../../base/domain/telemetry/logs/records.ts';
+import type { LogLevel, LogLine } from '../../../base/domain/telemetry/telemetry.ts';
 import {
   ESTABLISHED,
   evidenceOfChange,

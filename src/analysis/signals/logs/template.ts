@@ -4,10 +4,10 @@
  * lines whose words mostly agree share a template, and the words in which they differ are masked too.
  */
 
-import { fieldsOf } from '../../../base/domain/logs/fields.ts';
-import { withoutData } from '../../../base/domain/logs/quote/without-data.ts';
-import { hasCredential, redact } from '../../../base/domain/redact.ts';
-import { MASK } from '../../../base/domain/redaction/rule.ts';
+import { fieldsOf } from '../../../base/domain/telemetry/logs/fields.ts';
+import { withoutData } from '../../../base/domain/telemetry/logs/quote/without-data.ts';
+import { hasCredential, redact } from '../../../base/domain/text/redact.ts';
+import { MASK } from '../../../base/domain/text/redaction/rule.ts';
 
 const ANY = '*';
 const MAX_WORDS = 16;

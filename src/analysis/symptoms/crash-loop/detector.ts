@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { typeOfTermination } from '../../../base/domain/observation.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import { typeOfTermination } from '../../../base/domain/evidence/observation.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import {
   defineSymptom,
   type Finding,

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { UNANSWERED } from '../../../base/domain/evidence.ts';
-import { percent } from '../../../base/domain/format.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
-import { FAILS_ALONE, NOT_BY_POD } from '../../../base/domain/trial.ts';
+import { FAILS_ALONE, NOT_BY_POD } from '../../../base/domain/actions/trial.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import { UNANSWERED } from '../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { percent } from '../../../base/domain/text/format.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema } from '../../core/saved-schemas.ts';
 import { RequestLedger } from '../../requests/ledger.ts';

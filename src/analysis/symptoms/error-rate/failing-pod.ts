@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { FAILS_ALL } from '../../../base/domain/trial.ts';
+import { FAILS_ALL } from '../../../base/domain/actions/trial.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
 
 /** The weight that is left to a slice after the next. */

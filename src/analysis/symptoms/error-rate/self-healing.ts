@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A proxy reports the gap of one restart by the kubelet, often after it is over. That needs neither a fix nor a person. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
-import { AFTERMATH_MS } from '../../../base/domain/evidence.ts';
+
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import { AFTERMATH_MS } from '../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { RequestLedger } from '../../requests/ledger.ts';
 import type { Finding, WorkloadView } from '../../triggers/symptom.ts';
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Tests the requests that got no response, as the callers of a workload report them. */
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { REFUSED, UNANSWERED } from '../../../base/domain/evidence.ts';
-import { percent } from '../../../base/domain/format.ts';
+import { REFUSED, UNANSWERED } from '../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { percent } from '../../../base/domain/text/format.ts';
 import { ShareAlarm } from '../../../theory/series/alarm.ts';
 import type { BatchRange, CallerBatch } from '../../requests/callers.ts';
 import { RequestLedger } from '../../requests/ledger.ts';

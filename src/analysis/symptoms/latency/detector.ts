@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
-import { STATEMENT_ATTRIBUTES } from '../../../base/domain/telemetry.ts';
-import { WARMING_UP } from '../../../base/domain/warm-up.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import { WARMING_UP } from '../../../base/domain/evidence/warm-up.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { STATEMENT_ATTRIBUTES } from '../../../base/domain/telemetry/telemetry.ts';
 import type { Alarm } from '../../../theory/series/alarm.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema } from '../../core/saved-schemas.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { latencyText } from '../../../base/domain/format.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { latencyText } from '../../../base/domain/text/format.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';

@@ -4,9 +4,9 @@
  * found from what the producers and the broker report.
  */
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { humanDuration } from '../../../base/domain/duration.ts';
-import type { ContainerFacts } from '../../../base/domain/entity.ts';
+import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../../base/domain/text/duration.ts';
 import type { BacklogSample } from '../../queues/backlog.ts';
 import type { Consumption } from '../../queues/consumption.ts';
 import { QueueStore } from '../../queues/queue-store.ts';

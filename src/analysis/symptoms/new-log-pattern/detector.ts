@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { ESTABLISHED, evidenceOfChange, SLOT_MS } from '../../../theory/inference/shift.ts';
 import {
   evidenceOfRun,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { significant } from '../../../base/domain/format.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
-import { WARM_UP } from '../../../base/domain/warm-up.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import { WARM_UP } from '../../../base/domain/evidence/warm-up.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { significant } from '../../../base/domain/text/format.ts';
 import { Alarm, countRatio } from '../../../theory/series/alarm.ts';
 import { SeasonalBaseline, type UsualRange } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema, text } from '../../core/saved-schemas.ts';

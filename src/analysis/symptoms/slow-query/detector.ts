@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
-import { STATEMENT_ATTRIBUTES } from '../../../base/domain/telemetry.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { STATEMENT_ATTRIBUTES } from '../../../base/domain/telemetry/telemetry.ts';
 import { Alarm } from '../../../theory/series/alarm.ts';
 import { amount, text as textSchema } from '../../core/saved-schemas.ts';
 import { podLevels } from '../../metrics/pod-levels.ts';

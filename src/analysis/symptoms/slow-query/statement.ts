@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { latencyText, percent } from '../../../base/domain/format.ts';
-import type { RecordedFault } from '../../../base/domain/open-fault.ts';
+import type { RecordedFault } from '../../../base/domain/diagnosis/open-fault.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { latencyText, percent } from '../../../base/domain/text/format.ts';
 import { ShareAlarm } from '../../../theory/series/alarm.ts';
 import { connectionWaitOf } from '../../core/connection-wait.ts';
 import type { Tally } from '../../histograms/tally.ts';

@@ -5,7 +5,7 @@
  * difference, even an extra rule, makes approvals invalid.
  */
 import { MAX_WRITTEN } from '../../../api/revert.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { at, countAt, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 
 /** Which installation a policy belongs to. */

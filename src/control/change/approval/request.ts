@@ -5,10 +5,10 @@ import type { HealingApproval } from '../../../api/healing-approval.ts';
 import { APPROVAL_TIMEOUT } from '../../../api/healing-policy.ts';
 import type { ReplicaHoldStatus } from '../../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../../api/scalars.ts';
-import type { Leadership } from '../../../base/domain/cluster.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import { hashName } from '../../../base/domain/hash-name.ts';
-import { oncePer } from '../../../base/domain/once-per.ts';
+import type { Leadership } from '../../../base/domain/cluster/cluster.ts';
+import { hashName } from '../../../base/domain/runtime/hash-name.ts';
+import { oncePer } from '../../../base/domain/runtime/once-per.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import {
   pluginCommand,

@@ -3,8 +3,8 @@
 import { conditionFor, withStalled } from '../../../api/conditions.ts';
 import type { HealingApproval, HealingApprovalStatus } from '../../../api/healing-approval.ts';
 import { GROUP, VERSION } from '../../../api/scalars.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import type { Task } from '../../../base/domain/tasks.ts';
+import type { Task } from '../../../base/domain/runtime/tasks.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { writeStatus } from '../../../kubernetes/client/write-status.ts';
 import {

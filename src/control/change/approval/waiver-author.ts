@@ -7,9 +7,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { clusterPolicySpecSchema } from '../../../api/cluster-healing-policy.ts';
 import { type HealingPolicy, policySpecSchema } from '../../../api/healing-policy.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Fact } from '../../../base/domain/fact.ts';
-import { CHART_POLICY, WAIVERS_CONFIRMED } from '../../../base/domain/marks.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
+import { CHART_POLICY, WAIVERS_CONFIRMED } from '../../../base/domain/cluster/marks.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../../gather/reads.ts';

@@ -4,7 +4,7 @@
  * takes the permissions of an approver, except those that are listed here as harmless. A new field is not listed.
  */
 import { MODES } from '../../../api/healing-policy.ts';
-import { WAIVERS_CONFIRMED } from '../../../base/domain/marks.ts';
+import { WAIVERS_CONFIRMED } from '../../../base/domain/cluster/marks.ts';
 import { type AdmissionPlace, admissionSpecs } from './admission-policy.ts';
 
 /** What a revert can write without approval. It then creates nothing, and leaves Argo Rollouts alone. */

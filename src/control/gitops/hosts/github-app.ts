@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The installation token of a GitHub App, for one repository. It lasts an hour, and is renewed before that. */
 import { type KeyObject, sign } from 'node:crypto';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { countAt, textAt, timeAt } from '../../../kubernetes/objects/raw-json.ts';
 import { GitHostError } from '../git-host.ts';
 import { Connection, type ConnectionOptions, type TokenSource } from './connection.ts';

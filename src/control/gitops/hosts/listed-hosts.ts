@@ -4,8 +4,8 @@
  * address in the entry, and nowhere else.
  */
 import { readFile } from 'node:fs/promises';
-import { setNewest } from '../../../base/domain/bounded-cache.ts';
-import { decodeText } from '../../../base/domain/decode-text.ts';
+import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
+import { decodeText } from '../../../base/domain/text/decode-text.ts';
 import type { GitHosts, GitRepository, ListedRepository } from '../git-host.ts';
 import { projectOf, repositoryKey, withoutCredentials } from '../repository-url.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';

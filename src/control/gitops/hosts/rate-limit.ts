@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Divides the rate limit of one token among the namespaces that use it. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { GitHostError } from '../git-host.ts';
 
 /** No host is waited for longer, whatever it asks for. */

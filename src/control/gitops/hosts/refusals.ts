@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a response with an error status means: its reason, and whether and when to try again. Pure. */
-import { redact } from '../../../base/domain/redact.ts';
+import { redact } from '../../../base/domain/text/redact.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { GitHostError } from '../git-host.ts';
 import { rateLimitOf } from './rate-limit.ts';

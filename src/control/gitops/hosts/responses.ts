@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the APIs of the Git hosts have in common. A response may be anything. */
-import { beginningOf, redact } from '../../../base/domain/redact.ts';
+import { beginningOf, redact } from '../../../base/domain/text/redact.ts';
 import { at, countAt, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { type GitCommit, type GitFile, GitHostError, type PullRequest } from '../git-host.ts';
 import { type Connection, TOO_LARGE } from './connection.ts';

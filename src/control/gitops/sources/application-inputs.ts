@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what a Flux or Argo CD application makes a workload from, with the application's own settings applied. */
 
-import { BoundedCache } from '../../../base/domain/bounded-cache.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import { hashName } from '../../../base/domain/hash-name.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import { BoundedCache } from '../../../base/domain/runtime/bounded-cache.ts';
+import { hashName } from '../../../base/domain/runtime/hash-name.ts';
 import { at, listAt, textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { GitHosts, GitRepository } from '../git-host.ts';
 import { type ChartSubject, chartInputs, ownValues } from './chart.ts';

@@ -4,8 +4,8 @@
  * a suspension, which would deploy the bad values again. Pure.
  */
 import type { GitDeploy } from '../../../api/incident-source.ts';
-import type { ObjectName } from '../../../base/domain/change.ts';
-import { workloadKind } from '../../../base/domain/workload-kinds.ts';
+import { workloadKind } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { ObjectName } from '../../../base/domain/diagnosis/change.ts';
 import { at, listAt } from '../../../kubernetes/objects/raw-json.ts';
 import { isOnlyServices } from './chart.ts';
 import type { Manifest } from './kustomize.ts';

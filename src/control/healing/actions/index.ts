@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ActionId } from '../../../base/domain/action-traits.ts';
+import type { ActionId } from '../../../base/domain/actions/action-traits.ts';
 import type { Action } from '../execute/action.ts';
 import { raiseLimit } from './raise-limit/action.ts';
 import { resize } from './resize/action.ts';

@@ -3,8 +3,9 @@
  * Reads the ConfigMaps that pods refer to, for the change log. A watch would need the permission to list all of them,
  * and receive every one. It runs on the standby too, which then knows the previous versions when it takes over.
  */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
+
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { configMapsOf } from '../../../kubernetes/objects/configuration.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
-import { sharingParts } from '../../../base/domain/shared-parts.ts';
+import { type Evidence, subjectKey } from '../../../base/domain/evidence/evidence.ts';
+import { sharingParts } from '../../../base/domain/runtime/shared-parts.ts';
 
 /** What a policy watches. Evidence about anything else is outdated. */
 export interface WatchedSubjects {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { MonoMs } from '../../../base/domain/clock.ts';
-import { parseQuantity } from '../../../base/domain/quantity-text.ts';
-import type { ResourceReading } from '../../../base/domain/telemetry.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
+import type { ResourceReading } from '../../../base/domain/telemetry/telemetry.ts';
+import { parseQuantity } from '../../../base/domain/text/quantity-text.ts';
 import { listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 

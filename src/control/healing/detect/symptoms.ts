@@ -2,7 +2,7 @@
 /** What `detect` hands to `diagnose`: the evidence about whole workloads. That of a leak is about one container. */
 
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { EvidenceStore } from './evidence-store.ts';
 import { hasTriggerFor } from './triggers.ts';

@@ -10,16 +10,21 @@
 
 import type { Incident, IncidentStatus, Violation } from '../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
-import type { Cause, CauseCheck } from '../../../base/domain/cause.ts';
-import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Clue, DependencyClue, ErrorClue, Investigation } from '../../../base/domain/clue.ts';
-import type { Disturbance } from '../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import type { Party } from '../../../base/domain/fault.ts';
-import type { Outage } from '../../../base/domain/outage.ts';
-import type { CauseVerdict } from '../../../base/domain/release.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { Cause, CauseCheck } from '../../../base/domain/diagnosis/cause.ts';
+import type { WeighedChange } from '../../../base/domain/diagnosis/changes/verdict.ts';
+import type {
+  Clue,
+  DependencyClue,
+  ErrorClue,
+  Investigation,
+} from '../../../base/domain/diagnosis/clue.ts';
+import type { Disturbance } from '../../../base/domain/diagnosis/disturbance.ts';
+import type { Party } from '../../../base/domain/diagnosis/fault.ts';
+import type { CauseVerdict } from '../../../base/domain/diagnosis/release.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import type { Outage } from '../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { ChangeLead } from './changes/leads.ts';
 import type { Weighing } from './changes/weighing.ts';

@@ -14,14 +14,14 @@
  */
 
 import type { Incident, Violation } from '../../../api/incident.ts';
-import type { Cause } from '../../../base/domain/cause.ts';
-import type { CluesOf, Investigation } from '../../../base/domain/clue.ts';
-import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
-import { type Disturbance, visibleIn } from '../../../base/domain/disturbance.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
-import { suspicionOf } from '../../../base/domain/release.ts';
-import type { Versions } from '../../../base/domain/revert.ts';
+import type { Plan } from '../../../base/domain/actions/healing.ts';
+import type { Versions } from '../../../base/domain/actions/revert.ts';
+import type { Cause } from '../../../base/domain/diagnosis/cause.ts';
+import type { CluesOf, Investigation } from '../../../base/domain/diagnosis/clue.ts';
+import { type Disturbance, visibleIn } from '../../../base/domain/diagnosis/disturbance.ts';
+import { suspicionOf } from '../../../base/domain/diagnosis/release.ts';
+import { isConcurrencyDetector } from '../../../base/domain/evidence/deadlock.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
 import { isOpenedByTrigger } from '../../incidents/text/facts.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../../../api/healing-action.ts';
-import { unfinishedText } from '../../../base/domain/unfinished.ts';
+import { unfinishedText } from '../../../base/domain/actions/unfinished.ts';
 import type { DecisionSpan } from '../../../base/instrumentation/trace.ts';
 import { actionIdOf, isOpen, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import type { HealingPorts } from '../ports.ts';

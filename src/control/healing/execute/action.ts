@@ -24,24 +24,32 @@ import type {
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { ManualStep } from '../../../api/replication.ts';
 import type { Suspension } from '../../../api/suspension.ts';
-import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/analysis.ts';
-import type { Clauses } from '../../../base/domain/approval-case.ts';
-import type { ObjectName, ObservedChange, WorkloadChange } from '../../../base/domain/change.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ApiRequest } from '../../../base/domain/cluster.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import type { Fact } from '../../../base/domain/fact.ts';
-import type { ErrorClass, FaultKind, ReleaseEvidence } from '../../../base/domain/fault.ts';
+import type { Clauses } from '../../../base/domain/actions/approval-case.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
 import type {
   ActionSummary,
   PodFacts,
   PodSurroundings,
   PredictedState,
   WorkloadFacts,
-} from '../../../base/domain/healing.ts';
-import type { CpuReading } from '../../../base/domain/telemetry.ts';
-import type { TrialSpec } from '../../../base/domain/trial.ts';
-import type { BlockReason } from '../../../base/domain/verdict.ts';
+} from '../../../base/domain/actions/healing.ts';
+import type { TrialSpec } from '../../../base/domain/actions/trial.ts';
+import type { BlockReason } from '../../../base/domain/actions/verdict.ts';
+import type { ApiRequest } from '../../../base/domain/cluster/cluster.ts';
+import type {
+  ObjectName,
+  ObservedChange,
+  WorkloadChange,
+} from '../../../base/domain/diagnosis/change.ts';
+import type {
+  ErrorClass,
+  FaultKind,
+  ReleaseEvidence,
+} from '../../../base/domain/diagnosis/fault.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/messages/analysis.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { CpuReading } from '../../../base/domain/telemetry/telemetry.ts';
 import type { ClaimUse } from '../../../kubernetes/objects/claims.ts';
 import type { JobFacts } from '../../../kubernetes/objects/job-facts.ts';
 import type { Place } from '../../gather/reads.ts';

@@ -2,16 +2,16 @@
 /** Admits plans, and drives their HealingActions through the protocol. */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
-import type { ApiReply, ClusterPort } from '../../../base/domain/cluster.ts';
+import { isLeakPlan, type Plan } from '../../../base/domain/actions/healing.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import type { ApiReply, ClusterPort } from '../../../base/domain/cluster/cluster.ts';
 import {
   type Evidence,
   hasCleared,
   isReportedByCallers,
   subjectKey,
-} from '../../../base/domain/evidence.ts';
-import { isLeakPlan, type Plan } from '../../../base/domain/healing.ts';
-import { UNAVAILABLE } from '../../../base/domain/outage.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+} from '../../../base/domain/evidence/evidence.ts';
+import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
 import { requestOf } from '../../../kubernetes/objects/approval-request.ts';
 import {
   actionIdOf,

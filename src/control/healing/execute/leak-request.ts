@@ -2,8 +2,8 @@
 /** What the newest evidence means for a request about a leak, which may wait through many runs of its container. */
 import { LEAK_CLASSES } from '../../../analysis/leaks/assess.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { type Evidence, hasCleared } from '../../../base/domain/evidence.ts';
+import { type Evidence, hasCleared } from '../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { isStopgapRecord } from '../../../kubernetes/objects/healing-action.ts';
 import { measuresOf } from '../../incidents/evidence.ts';
 

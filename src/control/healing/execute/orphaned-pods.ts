@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { MonoMs } from '../../../base/domain/clock.ts';
-import type { Task } from '../../../base/domain/tasks.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
+import type { Task } from '../../../base/domain/runtime/tasks.ts';
 import { isAwaitingApproval, isOpen } from '../../../kubernetes/objects/healing-action.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import type { HealingPorts } from '../ports.ts';

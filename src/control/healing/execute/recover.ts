@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { PodFacts } from '../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
 import type { ReadPorts } from '../../gather/reads.ts';
 import { observeWorkload } from '../../gather/workloads.ts';
 import type { Action } from './action.ts';

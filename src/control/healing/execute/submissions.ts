@@ -3,10 +3,10 @@
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
-import { isUndo, restoresObjects } from '../../../base/domain/action-traits.ts';
-import { endText } from '../../../base/domain/clock.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
-import type { BlockReason } from '../../../base/domain/verdict.ts';
+import { isUndo, restoresObjects } from '../../../base/domain/actions/action-traits.ts';
+import type { Plan } from '../../../base/domain/actions/healing.ts';
+import type { BlockReason } from '../../../base/domain/actions/verdict.ts';
+import { endText } from '../../../base/domain/runtime/clock.ts';
 import { plannedRevert } from '../plan/planned-revert.ts';
 import { type Refusals, refusalKey } from '../plan/refusals.ts';
 import { afterRefusal } from '../plan/rules.ts';

@@ -3,9 +3,9 @@
  * A new leader adopts the open HealingActions, and heals nothing in a namespace before that is done there. A namespace
  * that refuses the writes or the list is retried on its own, while all others continue.
  */
-import type { MonoMs } from '../../../base/domain/clock.ts';
-import type { NamespaceQueue } from '../../../base/domain/namespace-queue.ts';
-import { namespaceQueue } from '../../../base/domain/tasks.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
+import type { NamespaceQueue } from '../../../base/domain/runtime/namespace-queue.ts';
+import { namespaceQueue } from '../../../base/domain/runtime/tasks.ts';
 import type { HealingPorts } from '../ports.ts';
 import type { ActionRunner } from './action-runner.ts';
 import type { PartialAdoption } from './protocol/adopt.ts';

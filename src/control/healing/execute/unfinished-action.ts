@@ -5,8 +5,8 @@
  */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
-import type { Unfinished } from '../../../base/domain/unfinished.ts';
-import { hasOrdinals } from '../../../base/domain/workload-kinds.ts';
+import type { Unfinished } from '../../../base/domain/actions/unfinished.ts';
+import { hasOrdinals } from '../../../base/domain/cluster/workload-kinds.ts';
 
 /** Describes the remaining writes of a rollback; `null` if there are none, or if it has changed nothing. */
 export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unfinished | null => {

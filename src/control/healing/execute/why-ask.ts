@@ -5,7 +5,7 @@ import {
   because,
   type Clauses,
   caseOf,
-} from '../../../base/domain/approval-case.ts';
+} from '../../../base/domain/actions/approval-case.ts';
 import type { Action, ActionFacts } from './action.ts';
 import { imageDoubt } from './images/known.ts';
 import { actedRecently } from './shared/alone.ts';

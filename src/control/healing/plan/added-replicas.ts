@@ -5,9 +5,9 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import { type HealingPolicy, isActingMode } from '../../../api/healing-policy.ts';
 import { policyUidOf } from '../../../api/policy-ref.ts';
 import type { ReplicaHold } from '../../../api/replica-hold.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import { type Evidence, subjectKey } from '../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 
 /** The rule has failed once its trigger outlasts the last increase, and the time for another, by `verify.window`. */
 export const replicaRuleState = (

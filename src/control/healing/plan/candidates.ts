@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What remedies build their candidates from. */
 import { isActingMode } from '../../../api/healing-policy.ts';
-import { verifiedPhase } from '../../../base/domain/action-result.ts';
-import type { ActionSummary, Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
-import { isWarmingUp } from '../../../base/domain/warm-up.ts';
+import { verifiedPhase } from '../../../base/domain/actions/action-result.ts';
+import type {
+  ActionSummary,
+  Diagnosis,
+  Plan,
+  PlanStep,
+} from '../../../base/domain/actions/healing.ts';
+import { isWarmingUp } from '../../../base/domain/evidence/warm-up.ts';
 import { cures } from '../../safety/cures.ts';
 import type { PlanInput } from './remedy.ts';
 

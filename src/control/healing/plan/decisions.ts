@@ -4,9 +4,9 @@ import type { ContainerDecision, DecisionFilter } from '../../../api/container-d
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident } from '../../../api/incident.ts';
 import { policyUidOf } from '../../../api/policy-ref.ts';
-import { containerKey } from '../../../base/domain/entity.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import { oncePer } from '../../../base/domain/once-per.ts';
+import { containerKey } from '../../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import { oncePer } from '../../../base/domain/runtime/once-per.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { isLeakRule, isOpen, isStopgapRecord } from '../../../kubernetes/objects/healing-action.ts';
 import type { EvidenceStore } from '../detect/evidence-store.ts';

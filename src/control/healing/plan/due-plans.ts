@@ -5,8 +5,8 @@
  */
 
 import type { Incident } from '../../../api/incident.ts';
-import { FairMap } from '../../../base/domain/bounded-cache.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
+import type { Plan } from '../../../base/domain/actions/healing.ts';
+import { FairMap } from '../../../base/domain/runtime/bounded-cache.ts';
 import { isGivenUp } from '../../incidents/status.ts';
 import type { HealingPorts } from '../ports.ts';
 import type { Offer } from './proposals.ts';

@@ -2,8 +2,8 @@
 /** Replicas that leak together are replaced one at a time, so the last one decides when the first has to go. Pure. */
 import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { DEFAULT_BUDGET, limitsFor } from '../../../api/limits.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import type { ActionSummary, Plan } from '../../../base/domain/healing.ts';
+import type { ActionSummary, Plan } from '../../../base/domain/actions/healing.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { allowedAtMs, isExcepted } from '../../safety/leak-exceptions.ts';

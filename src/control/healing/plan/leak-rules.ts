@@ -3,10 +3,10 @@
 
 import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { policyUidOf } from '../../../api/policy-ref.ts';
-import { isUndo } from '../../../base/domain/action-traits.ts';
-import { beganAtMs } from '../../../base/domain/evidence.ts';
-import type { Diagnosis, Plan } from '../../../base/domain/healing.ts';
-import { oncePer } from '../../../base/domain/once-per.ts';
+import { isUndo } from '../../../base/domain/actions/action-traits.ts';
+import type { Diagnosis, Plan } from '../../../base/domain/actions/healing.ts';
+import { beganAtMs } from '../../../base/domain/evidence/evidence.ts';
+import { oncePer } from '../../../base/domain/runtime/once-per.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isLeakRule, isOpen } from '../../../kubernetes/objects/healing-action.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which leaking pods are due, and in which order. */
 import { APPROVAL_TIMEOUT, type HealingPolicy, isActingMode } from '../../../api/healing-policy.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import type { ContainerRef, WorkloadRef } from '../../../base/domain/entity.ts';
-import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
+import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/actions/healing.ts';
+import type { ContainerRef, WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import { stopgapOn } from '../../safety/counted-records.ts';
 import { hasTriggerFor } from '../detect/triggers.ts';
 import { scheduleOf } from './leak-queue.ts';

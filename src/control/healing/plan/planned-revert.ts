@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is remembered of a revert that only Git may keep from going ahead, so that its commits can be found. No values. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
-import type { ChangedObject } from '../../../base/domain/revert.ts';
+
+import type { Plan } from '../../../base/domain/actions/healing.ts';
+import type { ChangedObject } from '../../../base/domain/actions/revert.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 export interface PlannedRevert {
   /** Name of its step. */

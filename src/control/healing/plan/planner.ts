@@ -3,8 +3,8 @@
 
 import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
 import { stepMode } from '../../../api/step-mode.ts';
-import { isStopgap } from '../../../base/domain/action-traits.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
+import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
+import type { Plan } from '../../../base/domain/actions/healing.ts';
 import type { PlanInput, Remedy, RemedyRank } from './remedy.ts';
 import { defersUndo } from './trials.ts';
 

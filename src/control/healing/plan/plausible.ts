@@ -2,18 +2,18 @@
 /** Faults that the analysis does not confirm, but for which one fix is plausible enough to ask for approval. Pure. */
 
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
-import { restoresTemplate } from '../../../base/domain/action-traits.ts';
-import { isOwnChange } from '../../../base/domain/change.ts';
-import { POD_CLOCK_MS } from '../../../base/domain/changes/timing.ts';
-import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
+import { restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
 import {
   type Diagnosis,
   diagnosisOf,
   isOnlyUnready,
   type PodFacts,
-} from '../../../base/domain/healing.ts';
-import { outlastedRolloutMs } from '../../../base/domain/warm-up.ts';
+} from '../../../base/domain/actions/healing.ts';
+import { isOwnChange } from '../../../base/domain/diagnosis/change.ts';
+import { POD_CLOCK_MS } from '../../../base/domain/diagnosis/changes/timing.ts';
+import type { WeighedChange } from '../../../base/domain/diagnosis/changes/verdict.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import { outlastedRolloutMs } from '../../../base/domain/evidence/warm-up.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { allCrash } from '../../safety/failing-pods.ts';
 import type { AssessedCase } from '../diagnose/model.ts';

@@ -5,19 +5,28 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { isRule } from '../../../api/remediation-rule.ts';
-import { restoresTemplate } from '../../../base/domain/action-traits.ts';
-import { isOwnChange } from '../../../base/domain/change.ts';
-import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
-import { isDeployedAfter } from '../../../base/domain/deploy.ts';
+import { restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
+import {
+  asking,
+  type Diagnosis,
+  diagnosisOf,
+  type Plan,
+} from '../../../base/domain/actions/healing.ts';
+import { isOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
+import { isOwnChange } from '../../../base/domain/diagnosis/change.ts';
+import { isDeployedAfter } from '../../../base/domain/diagnosis/deploy.ts';
+import {
+  blockingWorkloads,
+  type Deadlock,
+  MAX_TOGETHER,
+} from '../../../base/domain/evidence/deadlock.ts';
 import {
   type Evidence,
   isReportedByCallers,
   LOG_TEXT,
   subjectKey,
-} from '../../../base/domain/evidence.ts';
-import { asking, type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
-import { hasLostPages, RESPONSES_STOPPED } from '../../../base/domain/outage.ts';
-import { isOnlyWatched } from '../../../base/domain/workload-kinds.ts';
+} from '../../../base/domain/evidence/evidence.ts';
+import { hasLostPages, RESPONSES_STOPPED } from '../../../base/domain/evidence/outage.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import {
   isAwaitingApproval,

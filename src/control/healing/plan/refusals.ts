@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Refusal } from '../../../api/container-decision.ts';
-import { isStopgap, restoresTemplate } from '../../../base/domain/action-traits.ts';
-import { nextBackoffMs } from '../../../base/domain/backoff.ts';
-import type { MonoMs } from '../../../base/domain/clock.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
+import { isStopgap, restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
+import type { Plan } from '../../../base/domain/actions/healing.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import { nextBackoffMs } from '../../../base/domain/runtime/backoff.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import type { PlannedRevert } from './planned-revert.ts';
 import type { Blocker } from './remedy.ts';
 

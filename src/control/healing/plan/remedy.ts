@@ -4,14 +4,19 @@
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
 import type { IncidentChange } from '../../../api/incident-changes.ts';
-import type { Cause } from '../../../base/domain/cause.ts';
-import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import type { ActionSummary, Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
+import type {
+  ActionSummary,
+  Diagnosis,
+  Plan,
+  PlanStep,
+} from '../../../base/domain/actions/healing.ts';
+import type { Versions } from '../../../base/domain/actions/revert.ts';
+import type { Cause } from '../../../base/domain/diagnosis/cause.ts';
+import type { WeighedChange } from '../../../base/domain/diagnosis/changes/verdict.ts';
+import type { CauseVerdict } from '../../../base/domain/diagnosis/release.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
-import type { CauseVerdict } from '../../../base/domain/release.ts';
-import type { Versions } from '../../../base/domain/revert.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { TrialFacts } from '../diagnose/restart/suspicion.ts';

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Relates the HealingActions of a rule to the alerts of its trigger. Each action follows the one that started it. Pure. */
 import type { HealingAction } from '../../../api/healing-action.ts';
-import { traitsOf } from '../../../base/domain/action-traits.ts';
+import { traitsOf } from '../../../base/domain/actions/action-traits.ts';
 import {
   alertKey,
   MAX_LISTED_ALERTS,
   QUIET_MS,
   type SeenAlert,
   UNEVALUATED_TEXTS,
-} from '../../../base/domain/alert.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
+} from '../../../base/domain/evidence/alert.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import { actionIdOf, isOpen, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 
 /** Scrapes, evaluations and the starts of pods shift an alert by about `slackMs`. Hardly any `for` exceeds `mostMs`. */

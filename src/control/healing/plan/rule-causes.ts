@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the `causes` of a rule with what Homeostat has found in a workload. Pure. */
 import type { PolicyActionStep } from '../../../api/healing-policy.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence/evidence.ts';
 import type { AssessedCase } from '../diagnose/model.ts';
 
 const fullVolumeOf = (found: AssessedCase | undefined) =>

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Chooses the pod and the container that a rule acts on. Pure. */
-import type { SeenAlert } from '../../../base/domain/alert.ts';
-import { containerKey } from '../../../base/domain/entity.ts';
-import { type Evidence, LOG_TEXT } from '../../../base/domain/evidence.ts';
-import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
-import { RELEASED } from '../../../base/domain/marks.ts';
-import { isBatch } from '../../../base/domain/workloads/batch.ts';
+
+import type { PodFacts, WorkloadFacts } from '../../../base/domain/actions/healing.ts';
+import { containerKey } from '../../../base/domain/cluster/entity.ts';
+import { RELEASED } from '../../../base/domain/cluster/marks.ts';
+import { isBatch } from '../../../base/domain/cluster/workloads/batch.ts';
+import type { SeenAlert } from '../../../base/domain/evidence/alert.ts';
+import { type Evidence, LOG_TEXT } from '../../../base/domain/evidence/evidence.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isLiving } from '../../gather/population.ts';
 import { API_SERVER_DETECTORS } from '../../safety/signal-trust.ts';

@@ -12,25 +12,29 @@ import {
 } from '../../../api/healing-policy.ts';
 import { policyUidOf } from '../../../api/policy-ref.ts';
 import { stepMode } from '../../../api/step-mode.ts';
-import { verifiedPhase } from '../../../base/domain/action-result.ts';
+import { verifiedPhase } from '../../../base/domain/actions/action-result.ts';
 import {
   isReplacement,
   isUndo,
   restoresTemplate,
   runsJob,
   traitsOf,
-} from '../../../base/domain/action-traits.ts';
-import type { RuleAlert, SeenAlert } from '../../../base/domain/alert.ts';
-import { humanDuration } from '../../../base/domain/duration.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
+} from '../../../base/domain/actions/action-traits.ts';
 import {
   diagnosisOf,
   type Plan,
   type PlanStep,
   type PodFacts,
-} from '../../../base/domain/healing.ts';
-import { isOnlyWatched } from '../../../base/domain/workload-kinds.ts';
+} from '../../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import { isOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { RuleAlert, SeenAlert } from '../../../base/domain/evidence/alert.ts';
+import {
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../base/domain/evidence/evidence.ts';
+import { humanDuration } from '../../../base/domain/text/duration.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import {
   actionIdOf,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What earlier trials say about the next. Their HealingActions are all the memory that there is. Pure. */
-import { hasHelped, isUncredited } from '../../../base/domain/action-result.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ActionSummary, Plan } from '../../../base/domain/healing.ts';
-import type { TrialSpec } from '../../../base/domain/trial.ts';
+import { hasHelped, isUncredited } from '../../../base/domain/actions/action-result.ts';
+import type { ActionSummary, Plan } from '../../../base/domain/actions/healing.ts';
+import type { TrialSpec } from '../../../base/domain/actions/trial.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { TOGETHER_MS, wasInVain } from '../diagnose/restart/trial-context.ts';
 
 /** The callers of a workload that was cured show their symptoms for this long. */

@@ -2,18 +2,18 @@
 /** Plans a trial, and says which other remedies it takes the place of. Pure. */
 
 import { isActingMode } from '../../../api/healing-policy.ts';
-import { hasHelped } from '../../../base/domain/action-result.ts';
-import { isUndo } from '../../../base/domain/action-traits.ts';
-import { beganAtMs, subjectKey } from '../../../base/domain/evidence.ts';
+import { hasHelped } from '../../../base/domain/actions/action-result.ts';
+import { isUndo } from '../../../base/domain/actions/action-traits.ts';
 import {
   type ActionSummary,
   diagnosisOf,
   type Plan,
   type PlanStep,
   type WorkloadFacts,
-} from '../../../base/domain/healing.ts';
-import { RELEASED } from '../../../base/domain/marks.ts';
-import { MIN_TRIAL_SECONDS, type TrialSpec } from '../../../base/domain/trial.ts';
+} from '../../../base/domain/actions/healing.ts';
+import { MIN_TRIAL_SECONDS, type TrialSpec } from '../../../base/domain/actions/trial.ts';
+import { RELEASED } from '../../../base/domain/cluster/marks.ts';
+import { beganAtMs, subjectKey } from '../../../base/domain/evidence/evidence.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
 import type { TrialProposal } from '../diagnose/restart/trial-context.ts';

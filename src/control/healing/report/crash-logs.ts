@@ -5,11 +5,11 @@
  */
 import type { Incident } from '../../../api/incident.ts';
 import type { CrashLog } from '../../../api/incident-crash.ts';
-import { FairMap } from '../../../base/domain/bounded-cache.ts';
-import { type MonoMs, timeText, type UnixMs } from '../../../base/domain/clock.ts';
-import { classOfLine, endingLine, quoteOf } from '../../../base/domain/log-text.ts';
-import { isErrorClass } from '../../../base/domain/logs/error-classes.ts';
-import { oncePer } from '../../../base/domain/once-per.ts';
+import { FairMap } from '../../../base/domain/runtime/bounded-cache.ts';
+import { type MonoMs, timeText, type UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../base/domain/runtime/once-per.ts';
+import { classOfLine, endingLine, quoteOf } from '../../../base/domain/telemetry/log-text.ts';
+import { isErrorClass } from '../../../base/domain/telemetry/logs/error-classes.ts';
 import { onsetOf } from '../../../kubernetes/objects/plot-query.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { crashingContainers } from '../detect/availability/crashing-containers.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When a workload lost its last Ready pod. That pod may be gone, and a trigger fires only later. Pure. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
+
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 /** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
 export const STEADY_MS = 15_000;

@@ -5,9 +5,9 @@
  */
 import type { IncidentHarm } from '../../../api/incident-harm.ts';
 import type { IncidentProblem } from '../../../api/incident-problems.ts';
-import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
-import { getsTraffic } from '../../../base/domain/healing.ts';
-import { UNAVAILABLE } from '../../../base/domain/outage.ts';
+import { getsTraffic } from '../../../base/domain/actions/healing.ts';
+import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
+import { timeText, type UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';

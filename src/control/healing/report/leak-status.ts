@@ -4,8 +4,8 @@
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, IncidentStatus } from '../../../api/incident.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
-import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/workload-kinds.ts';
+import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,

@@ -7,8 +7,8 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident } from '../../../api/incident.ts';
-import type { RestartVerdict } from '../../../base/domain/cause.ts';
-import type { CluesOf } from '../../../base/domain/clue.ts';
+import type { RestartVerdict } from '../../../base/domain/diagnosis/cause.ts';
+import type { CluesOf } from '../../../base/domain/diagnosis/clue.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
 import { withEscalation } from '../../incidents/escalation.ts';
 import { actionNames, type IncidentReport } from '../../incidents/status.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An overload needs nobody while replicas are being added for it, whoever adds them. Pure. */
 import type { Incident } from '../../../api/incident.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
 

@@ -15,15 +15,19 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentState, IncidentStatus } from '../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
-import { verifiedPhase } from '../../../base/domain/action-result.ts';
-import type { ObservedChange } from '../../../base/domain/change.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
-import { isDeployedAfter } from '../../../base/domain/deploy.ts';
-import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
-import { type Evidence, isRefusedToCallers, subjectKey } from '../../../base/domain/evidence.ts';
+import { verifiedPhase } from '../../../base/domain/actions/action-result.ts';
+import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { ObservedChange } from '../../../base/domain/diagnosis/change.ts';
+import { isDeployedAfter } from '../../../base/domain/diagnosis/deploy.ts';
+import { isRootOf, isSure } from '../../../base/domain/diagnosis/disturbance.ts';
+import { MAX_TOGETHER } from '../../../base/domain/evidence/deadlock.ts';
+import {
+  type Evidence,
+  isRefusedToCallers,
+  subjectKey,
+} from '../../../base/domain/evidence/evidence.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
-import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/workload-kinds.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   isAwaitingApproval,

@@ -4,7 +4,7 @@
 import type { ContainerDecision, Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, Violation } from '../../../api/incident.ts';
-import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import { type Evidence, subjectKey } from '../../../base/domain/evidence/evidence.ts';
 import type { IncidentCase } from '../diagnose/model.ts';
 
 /** Builds the refusal for an affected workload, which points to the Incident of the root cause. */

@@ -9,8 +9,12 @@ import {
   type PullRequestStatus,
 } from '../../../api/incident-source.ts';
 import { isRule } from '../../../api/remediation-rule.ts';
-import { restoresObjects, restoresTemplate, UNDO_OF } from '../../../base/domain/action-traits.ts';
-import type { PlanStep } from '../../../base/domain/healing.ts';
+import {
+  restoresObjects,
+  restoresTemplate,
+  UNDO_OF,
+} from '../../../base/domain/actions/action-traits.ts';
+import type { PlanStep } from '../../../base/domain/actions/healing.ts';
 import { isSuspending } from '../../../kubernetes/objects/healing-action.ts';
 import { deployHashOf } from '../../gitops/suspension.ts';
 import type { PlannedRevert } from '../plan/planned-revert.ts';

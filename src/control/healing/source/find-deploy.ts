@@ -3,8 +3,8 @@
 import type { Incident } from '../../../api/incident.ts';
 import { CHANGE_LIMITS, type IncidentChange } from '../../../api/incident-changes.ts';
 import type { GitDeploy, IncidentSource } from '../../../api/incident-source.ts';
-import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import { timeText, type UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { GIT_MANAGERS } from '../../../kubernetes/objects/replica-owner.ts';
 import { type ReadPorts, readIfPermitted } from '../../gather/reads.ts';
 import { type Application, lists, readApplication } from '../../gitops/application.ts';

@@ -2,8 +2,8 @@
 /** Finds the release that an Incident is about, if Flux or Argo CD deployed it. */
 import type { IncidentChange } from '../../../api/incident-changes.ts';
 import type { IncidentSource } from '../../../api/incident-source.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import type { WorkloadFacts } from '../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { argoNameOf } from '../../../kubernetes/objects/origin.ts';
 import { GIT_MANAGERS, gitToolOf } from '../../../kubernetes/objects/replica-owner.ts';
 import { type Place, type ReadPorts, readList, readObject } from '../../gather/reads.ts';

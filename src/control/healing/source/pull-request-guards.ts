@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a pull request answers the guards. They are evaluated right before each write to the Git host. */
 import type { IncidentSource } from '../../../api/incident-source.ts';
-import { isMarked, type Marks, NO_ROLLBACK } from '../../../base/domain/marks.ts';
+import { isMarked, type Marks, NO_ROLLBACK } from '../../../base/domain/cluster/marks.ts';
 import { sharedFilesText } from '../../gitops/source-text.ts';
 import type { ChangeFacts } from '../../safety/change-facts.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';

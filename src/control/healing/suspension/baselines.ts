@@ -3,9 +3,9 @@
 
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
-import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
-import type { Task } from '../../../base/domain/tasks.ts';
-import { collectionOf, isSuspendable } from '../../../base/domain/workload-kinds.ts';
+import { SUSPENDED_BY } from '../../../base/domain/cluster/marks.ts';
+import { collectionOf, isSuspendable } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { Task } from '../../../base/domain/runtime/tasks.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
 import { isSuspending, restoredAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';

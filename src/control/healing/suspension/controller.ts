@@ -11,10 +11,10 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident } from '../../../api/incident.ts';
 import type { Suspension, SuspensionStatus } from '../../../api/suspension.ts';
-import type { MonoMs } from '../../../base/domain/clock.ts';
-import type { Fact } from '../../../base/domain/fact.ts';
-import type { Task } from '../../../base/domain/tasks.ts';
-import { collectionOf } from '../../../base/domain/workload-kinds.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
+import { collectionOf } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
+import type { Task } from '../../../base/domain/runtime/tasks.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,

@@ -2,8 +2,8 @@
 /** Decides whether a suspension goes on. Pure. It never ends one in a way that would redeploy the bad template. */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { GitBaseline, Suspension, SuspensionStatus } from '../../../api/suspension.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import {
   actionIdOf,
   restoredAtMs,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the suspension that a new bad release follows. */
 
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import { restoredAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import type { EarlierRelease } from '../../gitops/next-release.ts';
 import type { Origin } from '../../gitops/read-release.ts';

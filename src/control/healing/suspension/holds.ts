@@ -3,8 +3,8 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { LABELLED_KINDS } from '../../../api/suspension.ts';
-import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
-import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
+import { SUSPENDED_BY } from '../../../base/domain/cluster/marks.ts';
+import { isSuspendable } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { isSuspending, RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { UNDO_OF } from '../../../base/domain/action-traits.ts';
-import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
-import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
+import { UNDO_OF } from '../../../base/domain/actions/action-traits.ts';
+import { SUSPENDED_BY } from '../../../base/domain/cluster/marks.ts';
+import { isSuspendable } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import { readObject } from '../../gather/reads.ts';

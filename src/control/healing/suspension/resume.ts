@@ -2,7 +2,7 @@
 /** Ends a suspension. As with every undo of the operator's own change, no guard and no pause holds it back. */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { SuspensionStatus } from '../../../api/suspension.ts';
-import type { ApiReply } from '../../../base/domain/cluster.ts';
+import type { ApiReply } from '../../../base/domain/cluster/cluster.ts';
 import { handBackPatch } from '../../../kubernetes/objects/field-managers.ts';
 import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';

@@ -3,9 +3,9 @@
 
 import type { ConditionResult } from '../../../api/conditions.ts';
 import { actionOf } from '../../../api/healing-policy.ts';
-import type { MonoMs } from '../../../base/domain/clock.ts';
-import type { WorkloadFacts } from '../../../base/domain/healing.ts';
-import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
+import type { WorkloadFacts } from '../../../base/domain/actions/healing.ts';
+import { isSuspendable } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { readIfPermitted } from '../../gather/reads.ts';

@@ -4,8 +4,8 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { jobResultText } from '../../../api/remediation-rule.ts';
 import { revertedText } from '../../../api/revert.ts';
-import { traitsOf } from '../../../base/domain/action-traits.ts';
-import { deployName } from '../../../base/domain/deploy.ts';
+import { traitsOf } from '../../../base/domain/actions/action-traits.ts';
+import { deployName } from '../../../base/domain/diagnosis/deploy.ts';
 import type { ApprovalRequest } from '../../../kubernetes/objects/approval-request.ts';
 import {
   actedOn,

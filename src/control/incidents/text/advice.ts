@@ -4,7 +4,7 @@ import {
   type IncidentDiagnosis,
   DIAGNOSIS_LIMITS as MAX,
 } from '../../../api/incident-diagnosis.ts';
-import type { Advice } from '../../../base/domain/advice.ts';
+import type { Advice } from '../../../base/domain/diagnosis/advice.ts';
 import { capitalized, sentence } from './words.ts';
 
 /** Everything but the command. */

@@ -2,8 +2,12 @@
 /** Parts of a diagnosis as text, the same in the CLI and in notifications. */
 
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
-import { CAUSE_CHECKS, RESTART_CHECKS, type RestartVerdict } from '../../../base/domain/cause.ts';
-import { isCausedByChange } from '../../../base/domain/fault.ts';
+import {
+  CAUSE_CHECKS,
+  RESTART_CHECKS,
+  type RestartVerdict,
+} from '../../../base/domain/diagnosis/cause.ts';
+import { isCausedByChange } from '../../../base/domain/diagnosis/fault.ts';
 
 export type EvidenceRow = IncidentDiagnosis['evidence'][number];
 type Suspect = Pick<

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Memory or a volume that is running out. The detector's own sentence counts down from when it was written, so this uses its values. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { mib } from '../../../base/domain/format.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { mib } from '../../../base/domain/text/format.ts';
 
 /** A row of `Incident.status.evidence`, or `HealingAction.spec.cause`. */
 export interface Observation {

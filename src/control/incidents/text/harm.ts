@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The first sentences about an Incident: what users suffer, and since when. */
 import type { IncidentProblem } from '../../../api/incident-problems.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { isBatch } from '../../../base/domain/workloads/batch.ts';
+import { isBatch } from '../../../base/domain/cluster/workloads/batch.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { endOfHarm, endOfProblem } from '../harm-end.ts';
 import { certainOutcome } from '../outcome.ts';
 import { causingOutage, type IncidentFacts } from './facts.ts';

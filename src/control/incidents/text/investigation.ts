@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Words `status.investigation`. A quote stays apart from its sentence, so that a reader who gets no logs can be given the rest. */
 import type { IncidentInvestigation } from '../../../api/incident-investigation.ts';
-import { humanDuration } from '../../../base/domain/duration.ts';
-import { counted } from '../../../base/domain/format.ts';
+import { humanDuration } from '../../../base/domain/text/duration.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 
 type Row<List extends Exclude<keyof IncidentInvestigation, 'since'>> =
   IncidentInvestigation[List][number];

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The text about an Incident of the platform. */
 
-import { counted } from '../../../base/domain/format.ts';
-import { objectText, PLATFORM_TITLES, someOf } from '../../../base/domain/platform.ts';
+import { objectText, PLATFORM_TITLES, someOf } from '../../../base/domain/evidence/platform.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import { causingObject, type IncidentFacts } from './facts.ts';
 import { periodOf } from './harm.ts';
 import type { Reading } from './time.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The first line about an Incident: its impact. */
 
-import { isReplacement } from '../../../base/domain/action-traits.ts';
-import { counted } from '../../../base/domain/format.ts';
+import { isReplacement } from '../../../base/domain/actions/action-traits.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from './action.ts';
 import type { EvidenceRow } from './diagnosis.ts';

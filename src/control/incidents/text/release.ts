@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names a release as its authors know it. */
 import type { IncidentStatus } from '../../../api/incident.ts';
-import { isRestartField, parseField } from '../../../base/domain/change.ts';
-import { checksumOf } from '../../../base/domain/deploy.ts';
+import { isRestartField, parseField } from '../../../base/domain/diagnosis/change.ts';
+import { checksumOf } from '../../../base/domain/diagnosis/deploy.ts';
 
 const METADATA = /^(?:spec\.template\.)?metadata\.(?:labels|annotations)\.(.+)$/;
 const KEYS_SET_BY_EVERY_DEPLOY =

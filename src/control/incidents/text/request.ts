@@ -2,7 +2,7 @@
 /** What an approval does, and what to check first. Of the values, it has only images and limits, which every reader may see. */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { WrittenField } from '../../../api/revert.ts';
-import { parseJson } from '../../../base/domain/json.ts';
+import { parseJson } from '../../../base/domain/runtime/json.ts';
 import { actedOn, wordsOf } from '../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { objectText } from './action.ts';

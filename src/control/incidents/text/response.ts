@@ -4,10 +4,10 @@
 import { type HealingAction, OPEN_PHASES } from '../../../api/healing-action.ts';
 import type { IncidentOutcome, IncidentStatus } from '../../../api/incident.ts';
 import type { NewImage } from '../../../api/new-image.ts';
-import { isReplacement, traitsOf } from '../../../base/domain/action-traits.ts';
-import { endText as deadlineText } from '../../../base/domain/clock.ts';
-import { counted } from '../../../base/domain/format.ts';
-import { isRefusalReason } from '../../../base/domain/verdict.ts';
+import { isReplacement, traitsOf } from '../../../base/domain/actions/action-traits.ts';
+import { isRefusalReason } from '../../../base/domain/actions/verdict.ts';
+import { endText as deadlineText } from '../../../base/domain/runtime/clock.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import {
   actionIdOf,
   isAwaitingApproval,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The text that an Incident stores for `kubectl get` and `describe`. It is read later, so all its times are absolute. */
 import { type IncidentStatus, MAX_KILL_TIMES, SUMMARY_LIMITS } from '../../../api/incident.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { IncidentFacts } from './facts.ts';
 import { isEstimateVoid } from './problem.ts';
 import { summaryOf } from './summary.ts';

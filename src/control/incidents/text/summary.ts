@@ -13,8 +13,8 @@
  */
 
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
-import type { FaultKind } from '../../../base/domain/fault.ts';
-import { OUTAGE_TITLES } from '../../../base/domain/outage.ts';
+import type { FaultKind } from '../../../base/domain/diagnosis/fault.ts';
+import { OUTAGE_TITLES } from '../../../base/domain/evidence/outage.ts';
 import { findingTitle } from '../concurrency-text.ts';
 import { notServingIn } from '../not-serving.ts';
 import { causeOf } from './cause.ts';

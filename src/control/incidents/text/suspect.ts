@@ -3,10 +3,10 @@
 
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { IncidentChange } from '../../../api/incident-changes.ts';
-import { type ChangedField, fieldText, parseField } from '../../../base/domain/change.ts';
-import { isFieldOfReason } from '../../../base/domain/changes/outage-fit.ts';
-import { deployName } from '../../../base/domain/deploy.ts';
-import { isCausedByChange } from '../../../base/domain/fault.ts';
+import { type ChangedField, fieldText, parseField } from '../../../base/domain/diagnosis/change.ts';
+import { isFieldOfReason } from '../../../base/domain/diagnosis/changes/outage-fit.ts';
+import { deployName } from '../../../base/domain/diagnosis/deploy.ts';
+import { isCausedByChange } from '../../../base/domain/diagnosis/fault.ts';
 import { originKindOf } from '../../../kubernetes/objects/origin.ts';
 import { isLeftOver } from './diagnosis.ts';
 import { isMinorField, replacedImages, shortField, shortImage } from './release.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Times in sentences. Facts carry absolute times, and only a text that is read at once says how long is left. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { counted } from '../../../base/domain/format.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 
 /** When and where a text is read. */
 export interface Reading {

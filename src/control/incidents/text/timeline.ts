@@ -2,9 +2,9 @@
 /** What happened in an Incident, in order: the kills, the requests, the decisions and the actions. */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
-import { changeClause } from '../../../base/domain/change.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import { changeClause } from '../../../base/domain/diagnosis/change.ts';
 import { ACTION_PHASES } from '../../../base/domain/reasons/status.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { actionText, appliedText } from './action.ts';
 import type { IncidentFacts } from './facts.ts';

@@ -3,11 +3,11 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { ReachedLimit } from '../../../api/reached-limit.ts';
 import type { ManualStep } from '../../../api/replication.ts';
-import { isUndo } from '../../../base/domain/action-traits.ts';
-import type { Advice } from '../../../base/domain/advice.ts';
-import { isCausedByChange } from '../../../base/domain/fault.ts';
-import { counted } from '../../../base/domain/format.ts';
-import { EXPECTED_MEMORY } from '../../../base/domain/marks.ts';
+import { isUndo } from '../../../base/domain/actions/action-traits.ts';
+import { EXPECTED_MEMORY } from '../../../base/domain/cluster/marks.ts';
+import type { Advice } from '../../../base/domain/diagnosis/advice.ts';
+import { isCausedByChange } from '../../../base/domain/diagnosis/fault.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import { decisionArguments, requestOf } from '../../../kubernetes/objects/approval-request.ts';
 import {
   actionIdOf,

@@ -2,7 +2,7 @@
 /** A trial is an experiment, so its result counts for more than the diagnosis. */
 
 import type { ReachedLimit } from '../../../api/reached-limit.ts';
-import { replacesOnePod } from '../../../base/domain/trial.ts';
+import { replacesOnePod } from '../../../base/domain/actions/trial.ts';
 import { phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { type IncidentFacts, isLeak } from './facts.ts';
 

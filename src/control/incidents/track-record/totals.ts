@@ -4,8 +4,8 @@
  * response counts anything twice. The newest are kept by ID, and older ones are recognized by their time. Pure.
  */
 import { type Entry, ROW_LIMITS, type Row, type Totals } from '../../../api/track-record.ts';
-import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
-import { RECORD_DAYS, sumOf } from '../../../base/domain/track-record.ts';
+import { RECORD_DAYS, sumOf } from '../../../base/domain/actions/track-record.ts';
+import { timeText, type UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 const DAY_MS = 86_400_000;
 

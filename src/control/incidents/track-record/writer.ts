@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { API_VERSION } from '../../../api/scalars.ts';
 import { TRACK_RECORD_NAME, TRACK_RECORDS } from '../../../api/track-record.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { digest } from '../../../base/domain/hash-name.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { digest } from '../../../base/domain/runtime/hash-name.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { isSameStatus, writeStatus } from '../../../kubernetes/client/write-status.ts';
 import { parseTrackRecord } from '../../../kubernetes/objects/parse-kinds.ts';

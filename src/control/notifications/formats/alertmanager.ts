@@ -9,7 +9,7 @@
 
 import type { AlertKind } from '../../../api/incident.ts';
 import { ALERTS } from '../../../api/incident.ts';
-import { timeText } from '../../../base/domain/clock.ts';
+import { timeText } from '../../../base/domain/runtime/clock.ts';
 import { cutToBytes, escapeText } from '../../../kubernetes/client/events/event-text.ts';
 import { ALERT_SEVERITIES } from '../alerts.ts';
 import type { Notification, NotificationFormat } from '../notification.ts';

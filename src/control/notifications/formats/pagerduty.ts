@@ -5,7 +5,7 @@
  *
  * Sources: PagerDuty/api-schema, reference/events-v2, and PagerDuty/developer-docs, docs/events-API-v2.
  */
-import { timeText } from '../../../base/domain/clock.ts';
+import { timeText } from '../../../base/domain/runtime/clock.ts';
 import type { Notification, NotificationFormat } from '../notification.ts';
 import { linesOf, pageTitleOf, shortened } from '../text.ts';
 

@@ -4,7 +4,7 @@
  * `chat.postMessage` also returns the id of the message, so that later updates can go into its thread.
  */
 
-import { parseJson } from '../../../base/domain/json.ts';
+import { parseJson } from '../../../base/domain/runtime/json.ts';
 import type { Notification, NotificationFormat } from '../notification.ts';
 import { isDescribed, type Line, linesOf, titleOf } from '../text.ts';
 import { codeBlock, inert, labeledLink, link, withCommands } from './slack-text.ts';

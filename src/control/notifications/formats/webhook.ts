@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { timeText } from '../../../base/domain/clock.ts';
+import { timeText } from '../../../base/domain/runtime/clock.ts';
 import { sentences } from '../../incidents/text/words.ts';
 import type { NotificationFormat } from '../notification.ts';
 import { linesOf, titleOf } from '../text.ts';

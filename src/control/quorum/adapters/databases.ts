@@ -6,8 +6,8 @@
 import { join } from 'node:path';
 import { type QuorumTarget, SYSTEM_KINDS } from '../../../api/quorum.ts';
 import { readOptionalCredential } from '../../../base/credential-file.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import type { GroupAccess, QuorumAdapter } from '../../../base/domain/quorum.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { GroupAccess, QuorumAdapter } from '../../../base/domain/evidence/quorum.ts';
 import { createEtcdAdapter } from './etcd/adapter.ts';
 import { createPatroniAdapter } from './patroni/adapter.ts';
 import type { ReplicationAdapter } from './replication.ts';

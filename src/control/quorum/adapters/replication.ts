@@ -6,9 +6,9 @@
  */
 import type { QuorumTarget } from '../../../api/quorum.ts';
 import type { ManualStep } from '../../../api/replication.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Fact } from '../../../base/domain/fact.ts';
-import type { ChangeOutcome } from '../../../base/domain/quorum.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
+import type { ChangeOutcome } from '../../../base/domain/evidence/quorum.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Verdict } from '../../../theory/quorum/classify.ts';
 import type { MemberCondition, ReplicationProbe } from '../../../theory/replication/probe.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What moves the clients that Homeostat cannot: those of a member that it may not evict, or that takes no command. */
 import type { QuorumGroupStatus } from '../../../api/quorum-group.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import type { GroupView } from './view.ts';
 
 type Advice = Pick<QuorumGroupStatus, 'manualSteps' | 'dataRisks'>;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The guard table of the eviction that `steer.evictIsolated` allows. */
 import type { MemberChangeRecord } from '../../../api/replication.ts';
-import type { Fact } from '../../../base/domain/fact.ts';
-import { type PodFacts, REVISION_LABEL } from '../../../base/domain/healing.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
+import { type PodFacts, REVISION_LABEL } from '../../../base/domain/actions/healing.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import type { InvariantInputs } from '../../safety/gathered-facts.ts';
 import type { GuardedAction } from '../../safety/guard-table.ts';

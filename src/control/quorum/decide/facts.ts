@@ -2,9 +2,9 @@
 
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import { stepMode } from '../../../api/step-mode.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
-import { protectingMark } from '../../../base/domain/marks.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
+import { protectingMark } from '../../../base/domain/cluster/marks.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import {
   type ChangeFacts,
   inStepMode,

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A new StatefulSet starts its pods one by one. Until it has been complete once, missing members are no fault. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
+
+import type { PodFacts, WorkloadFacts } from '../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Finding, Verdict } from '../../../theory/quorum/classify.ts';
 
 /** Counted from the creation of the StatefulSet. A group that is still incomplete then is reported. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Rules that several actions on a group have in common. */
-import type { Fact } from '../../../base/domain/fact.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import type { InvariantInputs } from '../../safety/gathered-facts.ts';
 import { invariantRefusals } from '../../safety/shared-rules.ts';

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A leader whose pod is about to end hands over while the group is Healthy, so that no election is needed. */
 import type { Incident } from '../../../api/incident.ts';
-import { type PodFacts, REVISION_LABEL, type WorkloadFacts } from '../../../base/domain/healing.ts';
+import {
+  type PodFacts,
+  REVISION_LABEL,
+  type WorkloadFacts,
+} from '../../../base/domain/actions/healing.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import type { Move } from '../../../theory/quorum/planner.ts';
 import type { GroupView } from './view.ts';

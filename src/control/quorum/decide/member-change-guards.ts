@@ -2,7 +2,7 @@
 /** The guard tables of `fence` and `reload`. */
 import { fence, reload } from '../../../api/quorum.ts';
 import type { MemberChangeRecord } from '../../../api/replication.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import type { GuardedAction } from '../../safety/guard-table.ts';
 import { explicitBudgets, runningHealingAction } from '../../safety/shared-rules.ts';

@@ -6,8 +6,8 @@ import { fence, reload, stepOf } from '../../../api/quorum.ts';
 import { maybeSent } from '../../../api/quorum-group.ts';
 import type { MemberChangeRecord } from '../../../api/replication.ts';
 import { stepMode, stepsInUse } from '../../../api/step-mode.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { allows } from '../../../theory/quorum/remedies.ts';
 import { disputeIn } from '../../../theory/replication/at-stake.ts';
 import {

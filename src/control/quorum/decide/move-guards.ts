@@ -4,8 +4,8 @@
 import { isActingMode } from '../../../api/healing-policy.ts';
 import { MOVE_COOLDOWN, type MovingStep } from '../../../api/quorum.ts';
 import { type LeaderMove, maybeSent } from '../../../api/quorum-group.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { GuardedAction } from '../../safety/guard-table.ts';
 import { explicitBudgets, runningHealingAction } from '../../safety/shared-rules.ts';
 import { GROUP_EXEMPTIONS } from './exemptions.ts';

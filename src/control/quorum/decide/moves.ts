@@ -2,7 +2,7 @@
 /** Proposes a leader transfer, and determines the outcome of earlier ones. */
 
 import type { LeaderMove } from '../../../api/quorum-group.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { nextStep } from '../../../theory/quorum/planner.ts';
 import type { GroupFacts } from './facts.ts';
 import { handoverOf, type MoveProposal } from './handover.ts';

@@ -3,9 +3,9 @@
 
 import { steer } from '../../../api/quorum.ts';
 import type { Withdrawal } from '../../../api/quorum-group.ts';
-import type { Fact } from '../../../base/domain/fact.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
-import { SERVING, WITHDRAWN } from '../../../base/domain/marks.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
+import { SERVING, WITHDRAWN } from '../../../base/domain/cluster/marks.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import { quorumOf, votersIn } from '../../../theory/quorum/classify.ts';
 import type { InvariantInputs } from '../../safety/gathered-facts.ts';

@@ -4,9 +4,9 @@
 import { isActingMode } from '../../../api/healing-policy.ts';
 import { HEALTHY_DELAY, steer, stepOf } from '../../../api/quorum.ts';
 import type { Withdrawal } from '../../../api/quorum-group.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
-import { SERVING } from '../../../base/domain/marks.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
+import { SERVING } from '../../../base/domain/cluster/marks.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import { confidenceIn, peersOf, votersIn } from '../../../theory/quorum/classify.ts';
 import { allows } from '../../../theory/quorum/remedies.ts';
 import { disputeIn } from '../../../theory/replication/at-stake.ts';

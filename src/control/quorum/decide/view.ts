@@ -9,8 +9,11 @@ import { memberStatusOf, OBSERVED_CONFIDENCE } from '../../../analysis/quorum/re
 import type { QuorumTarget } from '../../../api/quorum.ts';
 import type { QuorumGroupStatus } from '../../../api/quorum-group.ts';
 import { MAX_ADVICE } from '../../../api/replication.ts';
-import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
-import type { GroupStanding, ReplicationStanding } from '../../../base/domain/group-standing.ts';
+import type {
+  GroupStanding,
+  ReplicationStanding,
+} from '../../../base/domain/cluster/group-standing.ts';
+import type { MonoMs, UnixMs } from '../../../base/domain/runtime/clock.ts';
 import {
   classify,
   confidenceIn,

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import { endText } from '../../../base/domain/clock.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import { isDisruptive } from '../../../base/domain/healing.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+
+import { isDisruptive } from '../../../base/domain/actions/healing.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { endText } from '../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import { breakerState } from '../breaker-state.ts';
 import { countedRecords } from '../counted-records.ts';
 import type { Guard, GuardInput } from '../guard.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isDisruptive } from '../../../base/domain/healing.ts';
+import { isDisruptive } from '../../../base/domain/actions/healing.ts';
 import { countedHolds, exhaustedBudget } from '../budget-usage.ts';
 import { countedRecords, isDisturbing } from '../counted-records.ts';
 import type { Guard, GuardInput } from '../guard.ts';

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { isReplacement, restoresTemplate } from '../../../base/domain/action-traits.ts';
-import { type Cause, isCauseIn } from '../../../base/domain/cause.ts';
-import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
-import { SURE } from '../../../base/domain/fault.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
-import { UNAVAILABLE } from '../../../base/domain/outage.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { isReplacement, restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
+import type { Plan } from '../../../base/domain/actions/healing.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { type Cause, isCauseIn } from '../../../base/domain/diagnosis/cause.ts';
+import { SURE } from '../../../base/domain/diagnosis/fault.ts';
+import { isConcurrencyDetector } from '../../../base/domain/evidence/deadlock.ts';
+import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
 import { cures, located, mayHideRelease, whyNoCure } from '../cures.ts';
 import type { Guard } from '../guard.ts';
 import { livelockObjection } from '../livelock-rule.ts';

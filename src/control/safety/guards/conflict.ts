@@ -2,7 +2,7 @@
 
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
 import { isRule } from '../../../api/remediation-rule.ts';
-import { PASS } from '../../../base/domain/verdict.ts';
+import { PASS } from '../../../base/domain/actions/verdict.ts';
 import type { ChangeFacts } from '../change-facts.ts';
 import type { Guard } from '../guard.ts';
 import { workloadText } from '../object-names.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { endText, type UnixMs } from '../../../base/domain/clock.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import { type ActionSummary, isDisruptive } from '../../../base/domain/healing.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { type ActionSummary, isDisruptive } from '../../../base/domain/actions/healing.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { endText, type UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import { chargedAtMs, countedRecords, isDisturbing, isPending } from '../counted-records.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { limitsInForce } from '../leak-exceptions.ts';

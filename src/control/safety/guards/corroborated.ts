@@ -4,13 +4,13 @@
  * the claim is compared with what the kubelet measured: metrics.k8s.io, read by ourselves from the
  * API server.
  */
-import { isReplacement, isUndo } from '../../../base/domain/action-traits.ts';
-import { SEND_MEMORY } from '../../../base/domain/coverage.ts';
-import { DEADLOCK } from '../../../base/domain/deadlock.ts';
-import { unknown } from '../../../base/domain/fact.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
-import { RESOURCE_METRICS } from '../../../base/domain/telemetry.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { isReplacement, isUndo } from '../../../base/domain/actions/action-traits.ts';
+import { unknown } from '../../../base/domain/actions/fact.ts';
+import type { Plan } from '../../../base/domain/actions/healing.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { DEADLOCK } from '../../../base/domain/evidence/deadlock.ts';
+import { SEND_MEMORY } from '../../../base/domain/telemetry/coverage.ts';
+import { RESOURCE_METRICS } from '../../../base/domain/telemetry/telemetry.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { memoryDisagreement } from '../memory-agreement.ts';
 import { podText } from '../object-names.ts';

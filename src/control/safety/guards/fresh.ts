@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { humanDuration } from '../../../base/domain/duration.ts';
-import { UNAVAILABLE } from '../../../base/domain/outage.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
+import { humanDuration } from '../../../base/domain/text/duration.ts';
 import { maxStalenessMs } from '../evidence-age.ts';
 import type { Guard } from '../guard.ts';
 import { podText } from '../object-names.ts';

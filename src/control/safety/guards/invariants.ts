@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
 import { type EvaluatedInvariant, evaluateInvariants } from '../evaluate-invariants.ts';
 import type { Guard } from '../guard.ts';
 import type { InvariantResult } from '../invariant.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { PASS } from '../../../base/domain/verdict.ts';
+import { PASS } from '../../../base/domain/actions/verdict.ts';
 import type { ChangeFacts } from '../change-facts.ts';
 import type { Guard } from '../guard.ts';
 import { policyText } from '../object-names.ts';

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
-import { isUndo } from '../../../base/domain/action-traits.ts';
-import { blocksReplacement, isBlocker } from '../../../base/domain/deadlock.ts';
-import { subjectKey } from '../../../base/domain/evidence.ts';
+import { isUndo } from '../../../base/domain/actions/action-traits.ts';
 import {
   isLeakPlan,
   type Plan,
   type PredictedState,
   readyReplicasIn,
-} from '../../../base/domain/healing.ts';
-import { UNAVAILABLE } from '../../../base/domain/outage.ts';
-import { PASS } from '../../../base/domain/verdict.ts';
+} from '../../../base/domain/actions/healing.ts';
+import { PASS } from '../../../base/domain/actions/verdict.ts';
+import { blocksReplacement, isBlocker } from '../../../base/domain/evidence/deadlock.ts';
+import { subjectKey } from '../../../base/domain/evidence/evidence.ts';
+import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
 import { servesBadly, WORTH_A_GAP } from '../failing-pods.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { healthyFloor } from '../healthy-floor.ts';

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
-import { isUndo } from '../../../base/domain/action-traits.ts';
-import { endText, type UnixMs } from '../../../base/domain/clock.ts';
-import { isLasting } from '../../../base/domain/deadlock.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { isUndo } from '../../../base/domain/actions/action-traits.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { isLasting } from '../../../base/domain/evidence/deadlock.ts';
+import { endText, type UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { Guard } from '../guard.ts';
 import { isHarmlessLeakCure } from '../harmless-cure.ts';
 import { withFacts } from '../required-facts.ts';

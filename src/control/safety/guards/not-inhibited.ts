@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { isReplacement } from '../../../base/domain/action-traits.ts';
-import { isCauseIn } from '../../../base/domain/cause.ts';
-import { endText } from '../../../base/domain/clock.ts';
-import { blocksReplacement, DEADLOCK } from '../../../base/domain/deadlock.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { isReplacement } from '../../../base/domain/actions/action-traits.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { isCauseIn } from '../../../base/domain/diagnosis/cause.ts';
+import { blocksReplacement, DEADLOCK } from '../../../base/domain/evidence/deadlock.ts';
+import { endText } from '../../../base/domain/runtime/clock.ts';
 import type { Guard } from '../guard.ts';
 import { isHarmlessLeakCure } from '../harmless-cure.ts';
 import { workloadText } from '../object-names.ts';

@@ -2,9 +2,9 @@
 
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import { stepMode } from '../../../api/step-mode.ts';
-import { modeOfPlan } from '../../../base/domain/healing.ts';
-import { FREEZE, freezeWords, type Marks } from '../../../base/domain/marks.ts';
-import { PASS } from '../../../base/domain/verdict.ts';
+import { modeOfPlan } from '../../../base/domain/actions/healing.ts';
+import { PASS } from '../../../base/domain/actions/verdict.ts';
+import { FREEZE, freezeWords, type Marks } from '../../../base/domain/cluster/marks.ts';
 import type { ChangeFacts, ProposedChange } from '../change-facts.ts';
 import { effectiveMode, modeForAction } from '../effective-mode.ts';
 import type { Guard } from '../guard.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { PASS } from '../../../base/domain/verdict.ts';
+import { PASS } from '../../../base/domain/actions/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { podText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import { durationMs, isDuration } from '../../../base/domain/duration.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
-import { DO_NOT_DISRUPT, type Marks } from '../../../base/domain/marks.ts';
-import { PASS } from '../../../base/domain/verdict.ts';
+
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
+import { PASS } from '../../../base/domain/actions/verdict.ts';
+import { DO_NOT_DISRUPT, type Marks } from '../../../base/domain/cluster/marks.ts';
+import { durationMs, isDuration } from '../../../base/domain/text/duration.ts';
 import type { Guard } from '../guard.ts';
 import { podText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
 import {
   HEAL,
   isNeverHealed,
   isSystemNamespace,
   protectingMark,
-} from '../../../base/domain/marks.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+} from '../../../base/domain/cluster/marks.ts';
 import type { ChangeFacts } from '../change-facts.ts';
 import type { Guard } from '../guard.ts';
 import { podText, workloadText } from '../object-names.ts';

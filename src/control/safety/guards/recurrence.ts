@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { limitsFor } from '../../../api/limits.ts';
-import { changesWorkload } from '../../../base/domain/action-traits.ts';
-import { DEADLOCK } from '../../../base/domain/deadlock.ts';
-import { durationMs, humanDuration } from '../../../base/domain/duration.ts';
+import { changesWorkload } from '../../../base/domain/actions/action-traits.ts';
 import {
   type ActionSummary,
   isDisruptive,
   isLeakPlan,
   type Plan,
-} from '../../../base/domain/healing.ts';
-import { PASS } from '../../../base/domain/verdict.ts';
+} from '../../../base/domain/actions/healing.ts';
+import { PASS } from '../../../base/domain/actions/verdict.ts';
+import { DEADLOCK } from '../../../base/domain/evidence/deadlock.ts';
+import { durationMs, humanDuration } from '../../../base/domain/text/duration.ts';
 import { countedRecords, stopgapOn } from '../counted-records.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { planAncestor } from '../lineage.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type BlockReason, PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { type BlockReason, PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
 import type { ChangeFacts, DryRunResult } from '../change-facts.ts';
 import type { Guard } from '../guard.ts';
 import { withFacts } from '../required-facts.ts';

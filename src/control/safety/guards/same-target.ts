@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 import { actionOf, detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { ownPolicyOf, selectingTarget } from '../../../api/policy-target.ts';
-import { changesWorkload } from '../../../base/domain/action-traits.ts';
-import { DEADLOCK } from '../../../base/domain/deadlock.ts';
+import { changesWorkload } from '../../../base/domain/actions/action-traits.ts';
 import {
   isLeakPlan,
   type Plan,
   type PodFacts,
   type WorkloadFacts,
-} from '../../../base/domain/healing.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+} from '../../../base/domain/actions/healing.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { DEADLOCK } from '../../../base/domain/evidence/deadlock.ts';
 import type { Guard } from '../guard.ts';
 import { podText, policyText, workloadText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isStopgap } from '../../../base/domain/action-traits.ts';
-import { humanDuration } from '../../../base/domain/duration.ts';
-import { isLeakPlan, isNotReadyYet } from '../../../base/domain/healing.ts';
-import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
-import { isWarmingUp, WARM_UP } from '../../../base/domain/warm-up.ts';
+import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
+import { isLeakPlan, isNotReadyYet } from '../../../base/domain/actions/healing.ts';
+import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
+import { isWarmingUp, WARM_UP } from '../../../base/domain/evidence/warm-up.ts';
+import { humanDuration } from '../../../base/domain/text/duration.ts';
 import type { Guard } from '../guard.ts';
 import { podText, workloadText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';

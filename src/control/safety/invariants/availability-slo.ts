@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { atomicList } from '../../../api/rule.ts';
 import { durationFrom, percentageSchema } from '../../../api/scalars.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { Invariant } from '../invariant.ts';
 import { type BurnLimit, BurnRateTracker } from '../temporal/burn-rates.ts';
 

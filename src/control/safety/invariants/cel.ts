@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { areTooLong } from '../../../api/invariant-spec.ts';
 import { atomicList } from '../../../api/rule.ts';
-import { readyReplicasIn } from '../../../base/domain/healing.ts';
-import { oncePer } from '../../../base/domain/once-per.ts';
+import { readyReplicasIn } from '../../../base/domain/actions/healing.ts';
+import { oncePer } from '../../../base/domain/runtime/once-per.ts';
 import { brokenParts } from '../../expression/broken-parts.ts';
 import { evaluate } from '../../expression/expression.ts';
 import type { Spend } from '../../expression/meter.ts';

@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import { ruled } from '../../../api/rule.ts';
 import { durationFrom } from '../../../api/scalars.ts';
-import { boundsText } from '../../../base/domain/bounds.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import type { DurationQuantiles } from '../../../base/domain/service-graph.ts';
+import { boundsText } from '../../../base/domain/telemetry/bounds.ts';
+import type { DurationQuantiles } from '../../../base/domain/telemetry/service-graph.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { Invariant } from '../invariant.ts';
 import { evaluateRequests, type RequestsVerdict } from '../request-invariants.ts';
 

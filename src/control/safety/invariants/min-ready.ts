@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
 import { countOrPercentSchema } from '../../../api/scalars.ts';
-import { readyReplicasIn } from '../../../base/domain/healing.ts';
+import { readyReplicasIn } from '../../../base/domain/actions/healing.ts';
 import { healthyFloor } from '../healthy-floor.ts';
 import type { Invariant } from '../invariant.ts';
 

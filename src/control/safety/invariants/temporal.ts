@@ -2,7 +2,7 @@
 /** `temporal`: four forms in an operator's words, and a formula for the rest. All become one {@link TemporalRule}. */
 import { z } from 'zod';
 import { durationSchema } from '../../../api/scalars.ts';
-import { counted } from '../../../base/domain/format.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import {
   atMost,
   condition,

@@ -8,9 +8,9 @@
  */
 
 import { Ring } from '../../../analysis/core/ring.ts';
-import { durationText } from '../../../base/domain/duration.ts';
-import { significant } from '../../../base/domain/format.ts';
-import type { RequestMinute } from '../../../base/domain/measured.ts';
+import type { RequestMinute } from '../../../base/domain/telemetry/measured.ts';
+import { durationText } from '../../../base/domain/text/duration.ts';
+import { significant } from '../../../base/domain/text/format.ts';
 import type { InvariantResult, Sample, Tracker } from '../invariant.ts';
 import type { StepBudget } from '../step-budget.ts';
 import { Timeline, TRACKER_BYTES } from './timeline.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The parts of the invariant contract that follow from a {@link TemporalRule}. */
-import { oncePer } from '../../../base/domain/once-per.ts';
+import { oncePer } from '../../../base/domain/runtime/once-per.ts';
 import type { Spend } from '../../expression/meter.ts';
 import type { Invariant } from '../invariant.ts';
 import { cannotFail, conditionFault, type RuleFault, type TemporalRule } from './rule.ts';

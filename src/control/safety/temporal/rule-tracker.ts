@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Feeds the monitor of a temporal rule with the values of its conditions, and explains its results. */
-import { timeText } from '../../../base/domain/clock.ts';
-import { durationText } from '../../../base/domain/duration.ts';
+import { timeText } from '../../../base/domain/runtime/clock.ts';
+import { durationText } from '../../../base/domain/text/duration.ts';
 import { reachOf } from '../../../theory/temporal/formula.ts';
 import { Monitor, type Observation, type Truth } from '../../../theory/temporal/monitor.ts';
 import type { Spend } from '../../expression/meter.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A temporal rule in the one form that is tracked and tested, however it was written. */
 import type { Binding } from '../../../api/binding.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { Formula } from '../../../theory/temporal/formula.ts';
 import type { Truth } from '../../../theory/temporal/monitor.ts';
 import { constant, signalOf } from '../../../theory/temporal/signal.ts';

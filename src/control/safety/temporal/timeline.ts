@@ -5,7 +5,7 @@ import {
   type TimelineEntry,
   timelineEntry,
 } from '../../../api/incident-timeline.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { InvariantResult } from '../invariant.ts';
 
 /** The most memory of a tracker besides its history: the recent entries, those of a violation, and its results. */

@@ -5,10 +5,14 @@ import type { ScalingStep } from '../../../api/autoscale.ts';
 import { isActingMode, type PolicyActionStep } from '../../../api/healing-policy.ts';
 import type { ReplicaHoldStatus } from '../../../api/replica-hold.ts';
 import { ASKS_BY_DEFAULT, asksByDefault } from '../../../api/step-mode.ts';
-import { unknownAlertText } from '../../../base/domain/alert.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import { type Evidence, hasCleared, isReportedByCallers } from '../../../base/domain/evidence.ts';
+import { unknownAlertText } from '../../../base/domain/evidence/alert.ts';
+import {
+  type Evidence,
+  hasCleared,
+  isReportedByCallers,
+} from '../../../base/domain/evidence/evidence.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import { maxStalenessMs } from '../../safety/evidence-age.ts';
 import { API_SERVER_DETECTORS, type SignalTrust, signalDoubts } from '../../safety/signal-trust.ts';
 import type { ScalingFacts, TriggerState } from './facts.ts';

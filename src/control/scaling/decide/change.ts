@@ -2,14 +2,14 @@
 /** One change of the replicas, as the guards see it. */
 
 import type { ReplicaChange, ReplicaHoldStatus } from '../../../api/replica-hold.ts';
-import type { Fact } from '../../../base/domain/fact.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
 import {
   MAX_PODS_TO_COME,
   type PodFacts,
   type PredictedState,
-} from '../../../base/domain/healing.ts';
+} from '../../../base/domain/actions/healing.ts';
+import { hasOrdinals } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
-import { hasOrdinals } from '../../../base/domain/workload-kinds.ts';
 import { type ChangeFacts, proposing } from '../../safety/change-facts.ts';
 import type { InvariantInputs } from '../../safety/gathered-facts.ts';
 import type { StepBudget } from '../../safety/step-budget.ts';

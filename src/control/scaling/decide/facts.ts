@@ -2,12 +2,16 @@
 
 import type { ScalingStep } from '../../../api/autoscale.ts';
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Fact } from '../../../base/domain/fact.ts';
-import type { GroupStanding } from '../../../base/domain/group-standing.ts';
-import type { PodFacts, PodSurroundings, WorkloadFacts } from '../../../base/domain/healing.ts';
-import type { Livelock } from '../../../base/domain/livelock.ts';
-import type { DemandFigure, ReplicaOwner } from '../../../base/domain/scaling.ts';
+import type { Fact } from '../../../base/domain/actions/fact.ts';
+import type {
+  PodFacts,
+  PodSurroundings,
+  WorkloadFacts,
+} from '../../../base/domain/actions/healing.ts';
+import type { DemandFigure, ReplicaOwner } from '../../../base/domain/actions/scaling.ts';
+import type { GroupStanding } from '../../../base/domain/cluster/group-standing.ts';
+import type { Livelock } from '../../../base/domain/evidence/livelock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { QueueState } from '../../../theory/control/surge.ts';
 import type { WorkloadSnapshot } from '../../safety/change-facts.ts';
 

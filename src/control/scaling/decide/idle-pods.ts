@@ -3,7 +3,7 @@
  * A pod that reports no requests has lost its telemetry, or gets none because clients keep their connections to other
  * pods. Its CPU usage tells which. Otherwise the pods of a surge could stay for ever.
  */
-import type { PodFacts } from '../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../base/domain/actions/healing.ts';
 
 /** An idle pod uses less than this share of the mean of those that report requests. */
 const IDLE_SHARE = 0.5;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import { durationMs } from '../../../base/domain/duration.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import {
   type DemandSettings,
   EMPTY_DEMAND,

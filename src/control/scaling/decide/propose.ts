@@ -2,9 +2,9 @@
 /** How many replicas a workload should have, and why. Applies src/theory/control to the facts of a cluster. */
 import { isActingMode } from '../../../api/healing-policy.ts';
 import type { ReplicaChange, ReplicaHoldStatus } from '../../../api/replica-hold.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { significant } from '../../../base/domain/format.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { significant } from '../../../base/domain/text/format.ts';
 import { type DemandForecast, forecastDemand } from '../../../theory/control/demand.ts';
 import {
   type Asked,

@@ -3,8 +3,8 @@
  * What `addReplicas` must know to run without approval: that another pod may run, and that the pods it has added
  * work. Both follow from the ReplicaHold and the cluster, so a new leader decides the same. Pure.
  */
-import { isNotReadyYet } from '../../../base/domain/healing.ts';
-import { hasOrdinals } from '../../../base/domain/workload-kinds.ts';
+import { isNotReadyYet } from '../../../base/domain/actions/healing.ts';
+import { hasOrdinals } from '../../../base/domain/cluster/workload-kinds.ts';
 import {
   exclusiveResource,
   singleNodeClaim,

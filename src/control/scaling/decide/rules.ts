@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a policy's `autoscale` means in the terms of the theory, with every default. */
 import type { Autoscale } from '../../../api/autoscale.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import { DEMAND_STEP_MS } from '../../../base/domain/scaling.ts';
+import { DEMAND_STEP_MS } from '../../../base/domain/actions/scaling.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import { type DemandSettings, settingsForStart } from '../../../theory/control/demand.ts';
 import type { Pace } from '../../../theory/control/pace.ts';
 import type { LatencyGoal } from '../../../theory/control/queue.ts';

@@ -4,9 +4,9 @@
  * ReplicaHold remembers such a value, so that it does not come back as the user's.
  */
 import type { ReplicaHoldStatus } from '../../../api/replica-hold.ts';
-import { timeText } from '../../../base/domain/clock.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
-import type { ReplicaOwner } from '../../../base/domain/scaling.ts';
+import type { ReplicaOwner } from '../../../base/domain/actions/scaling.ts';
+import { timeText } from '../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { ScalingFacts } from './facts.ts';
 
 const KEPT_MS = durationMs('744h');

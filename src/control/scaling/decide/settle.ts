@@ -5,7 +5,7 @@ import {
   type ReplicaChange,
   type ReplicaHoldStatus,
 } from '../../../api/replica-hold.ts';
-import { durationMs } from '../../../base/domain/duration.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { ScalingFacts } from './facts.ts';
 import { withOverwritten, withoutRemoved } from './saved-values.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** States of a workload in which its replicas stay as they are, whatever the demand says. */
-import { isOverTemplate } from '../../../base/domain/livelock.ts';
+import { isOverTemplate } from '../../../base/domain/evidence/livelock.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import { runningHealingAction } from '../../safety/shared-rules.ts';
 import type { AutoscaleFacts } from './change.ts';

@@ -4,9 +4,10 @@
  * server-side apply would fail with a conflict. The autoscaler alone shows whether this patch is due, so any leader
  * can send it, also for a field that an earlier version took.
  */
-import type { ApiReply, ApiRequest } from '../../../base/domain/cluster.ts';
-import { FLOOR, HELD } from '../../../base/domain/marks.ts';
-import type { ReplicaOwner } from '../../../base/domain/scaling.ts';
+
+import type { ReplicaOwner } from '../../../base/domain/actions/scaling.ts';
+import type { ApiReply, ApiRequest } from '../../../base/domain/cluster/cluster.ts';
+import { FLOOR, HELD } from '../../../base/domain/cluster/marks.ts';
 import { handBackPatch } from '../../../kubernetes/objects/field-managers.ts';
 import { at, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { SCALERS, type Scaler, scalerAsOwner } from '../../../kubernetes/objects/replica-owner.ts';

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Live reads for scaling: autoscalers, and workloads of any kind that has the scale subresource. */
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import { type Fact, known, unknown } from '../../../base/domain/fact.ts';
-import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
-import { selectorMatches } from '../../../base/domain/label-selector.ts';
-import { parseQuantity } from '../../../base/domain/quantity-text.ts';
-import type { ReplicaOwner } from '../../../base/domain/scaling.ts';
+
+import { type Fact, known, unknown } from '../../../base/domain/actions/fact.ts';
+import type { PodFacts, WorkloadFacts } from '../../../base/domain/actions/healing.ts';
+import type { ReplicaOwner } from '../../../base/domain/actions/scaling.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import { selectorMatches } from '../../../base/domain/cluster/label-selector.ts';
+import { parseQuantity } from '../../../base/domain/text/quantity-text.ts';
 import { observedPods } from '../../../kubernetes/objects/ownership.ts';
 import { type ObservedPod, workloadFacts } from '../../../kubernetes/objects/pod-facts.ts';
 import { countAt, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';

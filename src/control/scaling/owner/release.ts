@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Undoes scaling after a floor expires, a policy is deleted, or the operator is uninstalled. */
 import { HOLDS, heldReplicas, type ReplicaHold } from '../../../api/replica-hold.ts';
-import type { EventSink } from '../../../base/domain/cluster.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import { type Floor, undoCommand } from '../../../base/domain/scaling.ts';
+import { type Floor, undoCommand } from '../../../base/domain/actions/scaling.ts';
+import type { EventSink } from '../../../base/domain/cluster/cluster.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { HELM_CONFLICT } from '../../../kubernetes/objects/helm-fields.ts';
 import { type Scaler, scalerAsOwner } from '../../../kubernetes/objects/replica-owner.ts';

@@ -3,9 +3,10 @@
  * Argo CD can be told to share a field. It then applies the live value as if Git had it, so the object looks the same
  * as one whose field Git sets, and only the Application tells the two apart.
  */
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
-import { type Fact, known } from '../../../base/domain/fact.ts';
-import type { ReplicaOwner } from '../../../base/domain/scaling.ts';
+
+import { type Fact, known } from '../../../base/domain/actions/fact.ts';
+import type { ReplicaOwner } from '../../../base/domain/actions/scaling.ts';
+import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { mapFact, type ReadPorts } from '../../gather/reads.ts';
 import { readApplication } from '../../gitops/application.ts';
 import { leavesFieldAlone } from '../../gitops/ignored-fields.ts';

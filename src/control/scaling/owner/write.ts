@@ -3,9 +3,10 @@
  * The writes of scaling. Each names the resourceVersion that it was decided on, so none overwrites a user's edit. One
  * patch sets the floor and the annotation with the previous value and field manager; hand-back.ts has the second patch.
  */
-import type { ApiRequest } from '../../../base/domain/cluster.ts';
-import { DOWNSCALER_SAVED, FLOOR, HELD } from '../../../base/domain/marks.ts';
-import type { Floor, ReplicaOwner } from '../../../base/domain/scaling.ts';
+
+import type { Floor, ReplicaOwner } from '../../../base/domain/actions/scaling.ts';
+import type { ApiRequest } from '../../../base/domain/cluster/cluster.ts';
+import { DOWNSCALER_SAVED, FLOOR, HELD } from '../../../base/domain/cluster/marks.ts';
 
 /** Builds the patch that brings an owner to the desired state. */
 export const ownerPatch = ({

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { parseQuantity } from '../../../base/domain/quantity-text.ts';
+import { parseQuantity } from '../../../base/domain/text/quantity-text.ts';
 import { at, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { CEILINGS } from '../../healing/actions/raise-limit/params.ts';
 import { type Check, containersOf, nameOf } from './obstacle.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Checks of the pod template. */
-import { selectorMatches } from '../../../base/domain/label-selector.ts';
-import { parseQuantity } from '../../../base/domain/quantity-text.ts';
+import { selectorMatches } from '../../../base/domain/cluster/label-selector.ts';
+import { parseQuantity } from '../../../base/domain/text/quantity-text.ts';
 import { at, countAt, listAt, textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
 import { selectorAt } from '../../../kubernetes/objects/selecting-facts.ts';
 import { groupKindOf, hasPrimary } from '../group-kind.ts';

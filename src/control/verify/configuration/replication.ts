@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Configuration with which a primary and its replicas cannot fail over, or lose their data. */
-import { counted } from '../../../base/domain/format.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import { countAt, listAt } from '../../../kubernetes/objects/raw-json.ts';
 import { groupKindOf, hasPrimary, minReadyOf } from '../group-kind.ts';
 import { type Check, isSet, nameOf, podField, podSpecOf, uses } from './obstacle.ts';

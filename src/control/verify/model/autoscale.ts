@@ -7,7 +7,7 @@ import type { InvariantSpec } from '../../../api/invariant-spec.ts';
 import { CONCERNS, rivalPolicies } from '../../../api/policy-target.ts';
 import type { ReplicaHoldStatus } from '../../../api/replica-hold.ts';
 import { stepMode, stepsInUse } from '../../../api/step-mode.ts';
-import type { ReplicaOwner } from '../../../base/domain/scaling.ts';
+import type { ReplicaOwner } from '../../../base/domain/actions/scaling.ts';
 import { at, countAt, listAt } from '../../../kubernetes/objects/raw-json.ts';
 import { workloadAsOwner } from '../../../kubernetes/objects/replica-owner.ts';
 import { firstRefusal } from '../../safety/guard-table.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Model of the environment: it changes the load, causes one problem at a time, and one fault while that is being healed. */
-import { counted } from '../../../base/domain/format.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import type { Snapshots } from './snapshots.ts';
 import type { Actor, ModelProblem, Outage, State, Step } from './state.ts';
 import { type World, ZONES } from './world.ts';

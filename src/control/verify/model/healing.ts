@@ -3,8 +3,12 @@
 
 import type { InvariantSpec } from '../../../api/invariant-spec.ts';
 import { asksFirst } from '../../../api/step-mode.ts';
-import { isStopgap } from '../../../base/domain/action-traits.ts';
-import { type Plan, type PredictedState, readyReplicasIn } from '../../../base/domain/healing.ts';
+import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
+import {
+  type Plan,
+  type PredictedState,
+  readyReplicasIn,
+} from '../../../base/domain/actions/healing.ts';
 import type { ActionFacts } from '../../healing/execute/action.ts';
 import { resolveAndPreview } from '../../healing/execute/gather/preview.ts';
 import { stateAtRisk } from '../../healing/execute/shared/state-at-risk.ts';

@@ -6,8 +6,9 @@
  * Source: kubernetes, pkg/controller/podautoscaler/horizontal.go. An HPA enforces its bounds before it reads a metric,
  * and reads none while another HPA selects the same pods (`validateAndParseSelector`).
  */
-import { counted } from '../../../base/domain/format.ts';
-import type { ReplicaOwner } from '../../../base/domain/scaling.ts';
+
+import type { ReplicaOwner } from '../../../base/domain/actions/scaling.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { SCALERS, scalerAsOwner } from '../../../kubernetes/objects/replica-owner.ts';
 import type { Manifest } from '../manifest.ts';

@@ -10,8 +10,8 @@ import {
 } from '../../../api/healing-policy.ts';
 import { rivalPolicies } from '../../../api/policy-target.ts';
 import { invariantTrigger } from '../../../api/remediation-rule.ts';
-import type { Diagnosis, PodFacts } from '../../../base/domain/healing.ts';
-import { UNAVAILABLE } from '../../../base/domain/outage.ts';
+import type { Diagnosis, PodFacts } from '../../../base/domain/actions/healing.ts';
+import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
 import { actions } from '../../healing/actions/index.ts';
 import { plansFor } from '../../healing/plan/planner.ts';
 import type { ModelProblem } from './state.ts';

@@ -5,8 +5,7 @@ import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../../api/invariant-spec.ts';
 import { movingStepOf } from '../../../api/quorum.ts';
 import { asksFirst, stepsInUse } from '../../../api/step-mode.ts';
-import { type Fact, known, unknown } from '../../../base/domain/fact.ts';
-import type { GroupStanding } from '../../../base/domain/group-standing.ts';
+import { type Fact, known, unknown } from '../../../base/domain/actions/fact.ts';
 import {
   type Plan,
   type PodFacts,
@@ -14,8 +13,9 @@ import {
   type PredictedState,
   readyReplicasIn,
   type WorkloadFacts,
-} from '../../../base/domain/healing.ts';
-import { oncePer } from '../../../base/domain/once-per.ts';
+} from '../../../base/domain/actions/healing.ts';
+import type { GroupStanding } from '../../../base/domain/cluster/group-standing.ts';
+import { oncePer } from '../../../base/domain/runtime/once-per.ts';
 import { at, listAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
 import {
   selectingBudget,

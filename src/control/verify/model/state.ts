@@ -4,7 +4,7 @@
  * so every move that they would allow eventually is explored. New pods of a scale-up are Ready at once.
  */
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
+import type { Plan } from '../../../base/domain/actions/healing.ts';
 import type { Move } from '../../../theory/checking/search.ts';
 import type { Parsed } from '../rules.ts';
 

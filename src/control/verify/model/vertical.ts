@@ -3,7 +3,7 @@
  * Model of a VerticalPodAutoscaler that updates running pods. It may change the requests at any time, and evicts as
  * many pods at once as its updater's default tolerance, half of the replicas, and the PodDisruptionBudget allow.
  */
-import { readyReplicasIn } from '../../../base/domain/healing.ts';
+import { readyReplicasIn } from '../../../base/domain/actions/healing.ts';
 import { at, countAt, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { Manifest } from '../manifest.ts';
 import { evictionsAllowed } from './disruption-budget.ts';

@@ -4,13 +4,13 @@
  * would hold them. The cluster has enough nodes, in three zones, and the scheduler spreads pods evenly over them.
  */
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
 import {
   type NodeFacts,
   type PodFacts,
   REVISION_LABEL,
   type WorkloadFacts,
-} from '../../../base/domain/healing.ts';
+} from '../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { ARGO_HASH } from '../../../kubernetes/objects/argo-rollout.ts';
 import { podFacts, workloadFacts } from '../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';

@@ -2,8 +2,8 @@
 /** The steps and triggers of a `quorum` target that can never act on the database that it is. */
 import { actionOf, detectorOf } from '../../../api/healing-policy.ts';
 import { quorumTargetOf } from '../../../api/policy-target.ts';
-import { counted } from '../../../base/domain/format.ts';
-import { SERVING } from '../../../base/domain/marks.ts';
+import { SERVING } from '../../../base/domain/cluster/marks.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import { hasPrimary } from '../group-kind.ts';
 import { podLabelsOf } from '../inventory.ts';
 import { policyActor } from '../model/healing.ts';

@@ -3,9 +3,10 @@
  * Safety: no reachable state breaks an InvariantSpec or the majority of a quorum group. A state counts against the one
  * who caused it, and what a fault would break even without an action counts against nobody.
  */
-import { durationMs } from '../../../base/domain/duration.ts';
-import { counted } from '../../../base/domain/format.ts';
-import type { GroupStanding } from '../../../base/domain/group-standing.ts';
+
+import type { GroupStanding } from '../../../base/domain/cluster/group-standing.ts';
+import { durationMs } from '../../../base/domain/text/duration.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import { traceTo } from '../../../theory/checking/search.ts';
 import { neededIn } from '../../safety/group-members.ts';
 import type { InvariantResult } from '../../safety/invariant.ts';

@@ -8,9 +8,9 @@ import {
 } from '../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../api/policy-target.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../api/safety.ts';
-import { isStopgap } from '../../../base/domain/action-traits.ts';
-import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
-import { UNAVAILABLE } from '../../../base/domain/outage.ts';
+import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
+import { isConcurrencyDetector } from '../../../base/domain/evidence/deadlock.ts';
+import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
 import { findLasso } from '../../../theory/checking/lasso.ts';
 import { shortestTrace } from '../../../theory/checking/search.ts';
 import { actions } from '../../healing/actions/index.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the properties find, before a fix has been searched for. */
-import { counted } from '../../../base/domain/format.ts';
+import { counted } from '../../../base/domain/text/format.ts';
 import type { Graph, Trace } from '../../../theory/checking/search.ts';
 import type { Counterexample, Finding, ObjectId } from '../finding.ts';
 import type { Model } from '../model/model.ts';

@@ -11,7 +11,7 @@
  * Example: span `i` has the name `text(spans.nameOffset[i], spans.nameLength[i])` and the attributes
  * `spans.firstAttribute[i]` up to `+ spans.attributeCount[i]` of {@link Columns.attributes}.
  */
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { LogTable } from './log-columns.ts';
 import {
   BoundTable,

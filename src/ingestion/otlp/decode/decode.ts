@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import type { OtlpContentType } from '../server/port-messages.ts';
 import type { Columns } from './columns.ts';
 import { type ItemReader, readExportRequest } from './decode-envelope.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { type WantedKeys, wantedKeys } from './wanted-keys.ts';
 
 /** How a JSON value is written on the wire; `hex` is the OTLP form of ids. */

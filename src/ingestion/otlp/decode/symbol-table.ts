@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { randomInt } from 'node:crypto';
-import { redact } from '../../../base/domain/redact.ts';
+import { redact } from '../../../base/domain/text/redact.ts';
 import { tailWord } from './tail-word.ts';
 
 /** Longer texts are not worth a symbol: they are rarely equal. */

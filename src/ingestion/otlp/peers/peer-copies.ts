@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Copies of accepted requests on their way to peers: best effort, bounded, each loss counted. */
-import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import type { Reservation } from '../server/budget.ts';
 import type { ExportJob } from '../server/port-messages.ts';
 import type { CopyDrop, PeerCounters } from './peer-counters.ts';

@@ -18,7 +18,7 @@
  * still acknowledges nothing when it wakes up.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import type { ExportJob, ReceiverAnswer } from '../server/port-messages.ts';
 import { type Endpoint, listen } from '../server/receiver.ts';
 import type { Forward, ReceiverContext } from '../server/receiver-context.ts';

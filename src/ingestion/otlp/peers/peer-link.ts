@@ -8,7 +8,7 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2';
 import { connect as connectTls } from 'node:tls';
-import { backoffMs } from '../../../base/domain/backoff.ts';
+import { backoffMs } from '../../../base/domain/runtime/backoff.ts';
 import type { ExportJob, ReceiverAnswer } from '../server/port-messages.ts';
 import type { CopyDrop, PeerCounters } from './peer-counters.ts';
 import { fingerprintOf, type PeerKeys, presharedKey } from './peer-keys.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a replica knows of the others, as the main thread tells the receiver thread. */
-import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 
 /** A replica as another one reaches it. */
 export interface PeerEndpoint {

@@ -11,7 +11,7 @@ import {
 } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { listenHost } from '../../../base/domain/listen-host.ts';
+import { listenHost } from '../../../base/domain/runtime/listen-host.ts';
 import { BodyBuffer } from '../server/body-buffer.ts';
 import type { Reader, Reservation } from '../server/budget.ts';
 import type { ExportJob, ReceiverAnswer } from '../server/port-messages.ts';

@@ -5,8 +5,8 @@
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2';
 import type { SecureVersion } from 'node:tls';
-import { type Fields, parseJson } from '../../../base/domain/json.ts';
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import { type Fields, parseJson } from '../../../base/domain/runtime/json.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import type { ExportJob, OtlpContentType, ReceiverAnswer } from '../server/port-messages.ts';
 
 /**

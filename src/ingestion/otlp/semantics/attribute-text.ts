@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads single attributes of log records, spans and span events by name. */
 import { randomInt } from 'node:crypto';
-import { hashBytes } from '../../../base/domain/hash-value.ts';
-import { withoutCutWord } from '../../../base/domain/redact.ts';
+import { hashBytes } from '../../../base/domain/runtime/hash-value.ts';
+import { withoutCutWord } from '../../../base/domain/text/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { compactKey } from './identity-claim.ts';
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { MetricPoint } from '../../../base/domain/metrics.ts';
-import type { GaugePoint, LogLine, ReportedChange } from '../../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { MetricPoint } from '../../../base/domain/telemetry/metrics.ts';
+import type {
+  GaugePoint,
+  LogLine,
+  ReportedChange,
+} from '../../../base/domain/telemetry/telemetry.ts';
 import type { Columns } from '../decode/columns.ts';
 import { compactKey, readSource, type Source, type SourceCache } from './identity-claim.ts';
 import { type Rejection, RejectionTally } from './rejections.ts';

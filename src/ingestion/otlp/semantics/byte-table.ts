@@ -10,7 +10,7 @@
  * but the largest outlive their generation.
  */
 import { randomInt } from 'node:crypto';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 /** Bytes of keys in both generations together, for each entry: the usual key has less. */
 const BYTES_PER_ENTRY = 512;

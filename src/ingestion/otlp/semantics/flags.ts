@@ -5,10 +5,10 @@
  */
 
 import { hash } from 'node:crypto';
-import { HashCache } from '../../../base/domain/hash-cache.ts';
-import { valueHasher } from '../../../base/domain/hash-value.ts';
-import { hasCredential, redact } from '../../../base/domain/redact.ts';
-import type { ToldChange } from '../../../base/domain/telemetry.ts';
+import { HashCache } from '../../../base/domain/runtime/hash-cache.ts';
+import { valueHasher } from '../../../base/domain/runtime/hash-value.ts';
+import type { ToldChange } from '../../../base/domain/telemetry/telemetry.ts';
+import { hasCredential, redact } from '../../../base/domain/text/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import {
   type AttributeRange,

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { hash } from 'node:crypto';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import {
   ADDRESS,
   CLUSTER_ATTRIBUTES,
   CLUSTER_LABELS,
-} from '../../../base/domain/cluster-labels.ts';
+} from '../../../base/domain/telemetry/cluster-labels.ts';
 import {
   type IdentityClaim,
   LABEL_ATTRIBUTE,
   POLLED_ATTRIBUTE,
   REPORTER_ATTRIBUTE,
   saidByOf,
-} from '../../../base/domain/identity-claim.ts';
-import type { MetricSeries } from '../../../base/domain/metrics.ts';
+} from '../../../base/domain/telemetry/identity-claim.ts';
+import type { MetricSeries } from '../../../base/domain/telemetry/metrics.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { AttributeKey } from './attribute-key.ts';
 import { ByteTable } from './byte-table.ts';

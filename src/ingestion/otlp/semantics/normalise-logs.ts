@@ -4,15 +4,15 @@
  * canonical series like those of metrics.
  */
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { hashBytes, valueHasher } from '../../../base/domain/hash-value.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { hashBytes, valueHasher } from '../../../base/domain/runtime/hash-value.ts';
 import {
   LOG_COUNTS,
   type LogCount,
   type MetricSeries,
   SEVERITIES,
-} from '../../../base/domain/metrics.ts';
-import type { LogLevel } from '../../../base/domain/telemetry.ts';
+} from '../../../base/domain/telemetry/metrics.ts';
+import type { LogLevel } from '../../../base/domain/telemetry/telemetry.ts';
 import { type Columns, VALUE } from '../decode/columns.ts';
 import {
   type AttributeRange,

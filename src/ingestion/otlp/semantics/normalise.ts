@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { IdentityClaim } from '../../../base/domain/identity-claim.ts';
-import type { Batch } from '../../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../../base/domain/telemetry/identity-claim.ts';
+import type { Batch } from '../../../base/domain/telemetry/telemetry.ts';
 import type { DeclaredOptions } from '../../declared/declaration.ts';
 import type { Columns } from '../decode/columns.ts';
 import { BatchDraft } from './batch-draft.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { IdentityClaim } from '../../../base/domain/identity-claim.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../../base/domain/telemetry/identity-claim.ts';
 import type { DeclaredOptions } from '../../declared/declaration.ts';
 import type { BatchDraft } from './batch-draft.ts';
 import { SourceCache } from './identity-claim.ts';

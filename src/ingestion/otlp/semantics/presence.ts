@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { REQUEST_METRICS } from '../../../analysis/requests/definition.ts';
-import { COVERAGE_SIGNALS, type CoverageSignal } from '../../../base/domain/coverage.ts';
-import type { IdentityClaim } from '../../../base/domain/identity-claim.ts';
-import { type Presence, SPAN_KIND, type SpanRows } from '../../../base/domain/telemetry.ts';
+import { COVERAGE_SIGNALS, type CoverageSignal } from '../../../base/domain/telemetry/coverage.ts';
+import type { IdentityClaim } from '../../../base/domain/telemetry/identity-claim.ts';
+import {
+  type Presence,
+  SPAN_KIND,
+  type SpanRows,
+} from '../../../base/domain/telemetry/telemetry.ts';
 import type { BatchDraft } from './batch-draft.ts';
 
 /** Quantities of memory or CPU, of a container or of what runs in it, by the beginning of the name. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { ProtobufWriter } from '../decode/protobuf-writer.ts';
 import type { OtlpContentType, ReceiverAnswer } from './port-messages.ts';
 import { CODE, cut, type Refused } from './rpc-status.ts';

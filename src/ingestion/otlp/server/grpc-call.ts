@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
-import type { MonoMs } from '../../../base/domain/clock.ts';
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { ACCEPTED_ENCODINGS, isAcceptedEncoding } from '../decode/decompress.ts';
 import type { PeerSocket } from '../trust/sender-gate.ts';
 import { BodyBuffer } from './body-buffer.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { IncomingHttpHeaders } from 'node:http';
 import { gzipSync } from 'node:zlib';
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import type { Refusal } from './counters.ts';
 import { type Acknowledged, encodeExportResponse } from './export-response.ts';
 import type { OtlpContentType } from './port-messages.ts';

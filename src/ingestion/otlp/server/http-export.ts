@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { IncomingHttpHeaders } from 'node:http';
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { isAcceptedEncoding } from '../decode/decompress.ts';
 import type { PeerSocket } from '../trust/sender-gate.ts';
 import { refusedBy } from './export-response.ts';

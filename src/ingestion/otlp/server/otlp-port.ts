@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createSecureServer, type TLSSocket } from 'node:tls';
-import { listenHost } from '../../../base/domain/listen-host.ts';
+import { listenHost } from '../../../base/domain/runtime/listen-host.ts';
 import type { TlsCredentials } from '../trust/tls-credentials.ts';
 import { type BookedConnection, ConnectionBook, UNBOOKED_CONNECTIONS } from './connection-book.ts';
 import type { ReceiverContext } from './receiver-context.ts';

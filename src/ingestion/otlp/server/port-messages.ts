@@ -11,8 +11,8 @@
  * for the counters, `stop` drains and ends it.
  */
 import type { MessagePort } from 'node:worker_threads';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { SignalKind } from '../../../base/domain/telemetry.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import type { PeerCounters } from '../peers/peer-counters.ts';
 import type { PeerView, StateTimes } from '../peers/peer-messages.ts';
 import type { IssuerKeys } from '../trust/issuer-keys.ts';

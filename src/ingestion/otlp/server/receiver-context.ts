@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
+import type { MonoMs, UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { CorsPolicy } from '../trust/cors-policy.ts';
 import { KeyRing } from '../trust/key-ring.ts';
 import type { SenderGate } from '../trust/sender-gate.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 /** How the API server may sign the token of a ServiceAccount; there is no other way. */
 export type SigningAlgorithm = 'RS256' | 'ES256' | 'ES384' | 'ES512';

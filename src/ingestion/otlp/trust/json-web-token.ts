@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { verify } from 'node:crypto';
-import { type Fields, parseJson } from '../../../base/domain/json.ts';
+import { type Fields, parseJson } from '../../../base/domain/runtime/json.ts';
 import type { SigningAlgorithm, SigningKey } from './issuer-keys.ts';
 
 /** A signed token (RFC 7515, compact form) as its sender wrote it: nothing of it is proven yet. */

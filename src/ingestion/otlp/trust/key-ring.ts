@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { IssuerKeys, SigningKey } from './issuer-keys.ts';
 
 /** What became of the keys of ServiceAccount tokens. */

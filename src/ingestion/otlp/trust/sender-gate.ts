@@ -2,7 +2,7 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ReceiverCounters } from '../server/counters.ts';
 import { type Refused, unauthenticated } from '../server/rpc-status.ts';
 import type { KeyRing } from './key-ring.ts';

@@ -7,9 +7,9 @@
 import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
 import { parseDocument } from 'yaml';
-import { decodeText } from '../../../base/domain/decode-text.ts';
-import type { Fields } from '../../../base/domain/json.ts';
-import { yamlFaultText } from '../../../base/domain/yaml-fault.ts';
+import type { Fields } from '../../../base/domain/runtime/json.ts';
+import { decodeText } from '../../../base/domain/text/decode-text.ts';
+import { yamlFaultText } from '../../../base/domain/text/yaml-fault.ts';
 import type { ReadFile } from './reloaded-files.ts';
 import { NAMESPACE } from './service-account-claims.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { type Fields, isRecord } from '../../../base/domain/json.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { type Fields, isRecord } from '../../../base/domain/runtime/json.ts';
 
 /** A ServiceAccount. */
 export interface ServiceAccount {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { hash } from 'node:crypto';
-import { dropOldest } from '../../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import { dropOldest } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { CODE, type Refused, unauthenticated } from '../server/rpc-status.ts';
 import { isSignedWith, readJsonWebToken } from './json-web-token.ts';
 import type { KeyRing } from './key-ring.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls';
-import { decodeText } from '../../../base/domain/decode-text.ts';
+import { decodeText } from '../../../base/domain/text/decode-text.ts';
 import type { ReceiverCounters } from '../server/counters.ts';
 import { type Notice, type ReadFile, ReloadedFiles } from './reloaded-files.ts';
 

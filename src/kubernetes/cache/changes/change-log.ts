@@ -5,7 +5,8 @@
  * objects arrive in any order.
  */
 
-import { setNewest } from '../../../base/domain/bounded-cache.ts';
+import type { WorkloadFacts } from '../../../base/domain/actions/healing.ts';
+import type { ServiceFacts } from '../../../base/domain/cluster/entity.ts';
 import {
   CHANGE_KINDS,
   type ChangeKind,
@@ -15,10 +16,9 @@ import {
   type ObservedChange,
   OVERWRITE_MS,
   type WorkloadChange,
-} from '../../../base/domain/change.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { ServiceFacts } from '../../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+} from '../../../base/domain/diagnosis/change.ts';
+import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { ADAPTERS } from '../../objects/changes/adapters.ts';
 import {
   changesBetween,

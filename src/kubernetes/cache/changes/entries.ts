@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The bounded storage of the change log. */
-import type { ChangeKind } from '../../../base/domain/change.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ChangeKind } from '../../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ScopedChange, Snapshot } from '../../objects/changes/snapshot.ts';
 import { keyOf } from './reach.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isDeploy } from '../../../base/domain/change.ts';
-import { BEFORE_MS } from '../../../base/domain/changes/timing.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import { isDeploy } from '../../../base/domain/diagnosis/change.ts';
+import { BEFORE_MS } from '../../../base/domain/diagnosis/changes/timing.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ChangeLog } from './change-log.ts';
 
 export type Changes = Pick<ChangeLog, 'in'>;

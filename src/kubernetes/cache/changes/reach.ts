@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a change reaches a workload, and when it takes effect there. Pure. */
+
+import type { PodFacts, WorkloadFacts } from '../../../base/domain/actions/healing.ts';
+import { type Selector, selectorMatches } from '../../../base/domain/cluster/label-selector.ts';
 import type {
   ChangeKind,
   ObjectName,
   ObservedChange,
   Origin,
-} from '../../../base/domain/change.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
-import { type Selector, selectorMatches } from '../../../base/domain/label-selector.ts';
+} from '../../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ScopedChange } from '../../objects/changes/snapshot.ts';
 import { type ConfigurationUse, configMapsOf } from '../../objects/configuration.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setNewest } from '../../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { SeenJob } from '../../../base/domain/migration.ts';
+import type { SeenJob } from '../../../base/domain/diagnosis/migration.ts';
+import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { seenJobOf } from '../../objects/job-facts.ts';
 
 const MAX_JOBS = 32;

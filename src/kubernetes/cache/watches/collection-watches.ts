@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The watches of some collections in one namespace, or in all. They start, are shown and stop together. */
 
-import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
-import { OPTIONAL_KINDS } from '../../../base/domain/workload-kinds.ts';
+import { OPTIONAL_KINDS } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { Clock, UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { ApiError } from '../../client/api-error.ts';
 import type { ResourceType } from '../../client/resource.ts';

@@ -3,7 +3,7 @@
  * Watches the Events of other controllers that change workloads. One watch covers all of them: Events are not in the API server's watch cache, so each
  * watch reads all of them from etcd, whatever it lets through.
  */
-import type { Clock } from '../../../base/domain/clock.ts';
+import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import type { ResourceType } from '../../client/resource.ts';
 import type { Transport } from '../../client/transport/transport.ts';

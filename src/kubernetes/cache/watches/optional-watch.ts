@@ -4,7 +4,7 @@
  * upgrade CRDs, or the permission to list it. Other features are unaffected: the problem is logged once, and the
  * watch is retried in case it gets fixed.
  */
-import type { Clock } from '../../../base/domain/clock.ts';
+import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { ApiError } from '../../client/api-error.ts';
 import { hasResource } from '../../client/discovery.ts';

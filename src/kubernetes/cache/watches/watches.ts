@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The reflectors of everything that the loop watches, and what the loop reads of them. */
 
-import type { Clock } from '../../../base/domain/clock.ts';
-import { isPlatformIncident } from '../../../base/domain/platform.ts';
-import { type ShardIdentity, shardFor } from '../../../base/domain/shards.ts';
+import { type ShardIdentity, shardFor } from '../../../base/domain/cluster/shards.ts';
+import { isPlatformIncident } from '../../../base/domain/evidence/platform.ts';
+import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { hasResource } from '../../client/discovery.ts';
 import type { ObjectMeta } from '../../client/resource.ts';

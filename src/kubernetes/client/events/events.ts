@@ -9,9 +9,10 @@
 // series leaves the note out, so that Events that differ in their text only collapse as well.
 //
 // Source: client-go tools/events/event_broadcaster.go.
-import { dropOldest, setNewest } from '../../../base/domain/bounded-cache.ts';
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
-import type { EventSink } from '../../../base/domain/cluster.ts';
+
+import type { EventSink } from '../../../base/domain/cluster/cluster.ts';
+import { dropOldest, setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
+import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { ApiError, isAlreadyExists, isNotFound } from '../api-error.ts';
 import { microTime } from '../lease/lease-record.ts';
 import { apiVersionOf, BUILT_IN, collectionPath, objectPath } from '../resource.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock } from '../../../base/domain/clock.ts';
+import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import { isNotFound } from '../api-error.ts';
 import { getObject, mergePatch, putNewObject } from '../object-requests.ts';
 import { BUILT_IN } from '../resource.ts';

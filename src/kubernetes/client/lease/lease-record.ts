@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { isRecord } from '../../../base/domain/json.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { isRecord } from '../../../base/domain/runtime/json.ts';
 import type { KubeObject } from '../resource.ts';
 
 /** Annotation of the Lease that holds the fencing epoch, a decimal number. */

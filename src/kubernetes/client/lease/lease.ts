@@ -18,7 +18,7 @@
 // for that holder, and must expire like any other; where there are no other candidates it is free.
 //
 // Source: client-go tools/leaderelection; the epoch, the fence and that pause are ours.
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
+import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { HomeostatError } from '../../../base/errors.ts';
 import { isConflict, isNotFound } from '../api-error.ts';
 import { isOlder } from '../resource-version.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { ApiError } from '../api-error.ts';
 
 /** What one attempt to lead found out. */

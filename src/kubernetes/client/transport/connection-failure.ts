@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Explains why a connection failed. A certificate that is refused must not send anyone to look at the network. */
-import { redact } from '../../../base/domain/redact.ts';
+import { redact } from '../../../base/domain/text/redact.ts';
 
 const TLS_FAILURES: readonly (readonly [code: RegExp, explanation: string])[] = [
   [

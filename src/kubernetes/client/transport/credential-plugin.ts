@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { isatty } from 'node:tty';
 import { parse } from 'yaml';
-import { type Fields, isRecord } from '../../../base/domain/json.ts';
+import { type Fields, isRecord } from '../../../base/domain/runtime/json.ts';
 import type { Login } from './credentials.ts';
 import type { Environment } from './proxy-variables.ts';
 

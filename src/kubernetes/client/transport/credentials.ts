@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createHash } from 'node:crypto';
 import type { Dispatcher } from 'undici';
-import type { Clock, MonoMs, UnixMs } from '../../../base/domain/clock.ts';
+import type { Clock, MonoMs, UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { HomeostatError } from '../../../base/errors.ts';
 import { ApiError } from '../api-error.ts';
 import { buildDispatcher, type Route, type TlsMaterial } from './dispatcher.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
+import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { DEADLINE_REACHED } from './http-exchange.ts';
 
 /** A signal that aborts at a deadline of the injected clock or with the caller's signal. */

@@ -8,7 +8,7 @@ import {
   getCACertificates,
 } from 'node:tls';
 import { Agent, type Dispatcher, ProxyAgent, Socks5ProxyAgent } from 'undici';
-import { trustOf } from '../../../base/domain/tls-trust.ts';
+import { trustOf } from '../../../base/domain/runtime/tls-trust.ts';
 
 /** TLS material as Node's `tls.connect` takes it. */
 export interface TlsMaterial {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The cluster of a context. Source: client-go rest/url_utils.go, tools/clientcmd/validation.go and transport/transport.go. */
-import type { Fields } from '../../../base/domain/json.ts';
+import type { Fields } from '../../../base/domain/runtime/json.ts';
 import type { ServerFields } from './client-node.ts';
 import type { Route } from './dispatcher.ts';
 import { type Entry, isSet, pemOf, recordsOf, textOf, unusable } from './kubeconfig-entry.ts';

@@ -2,7 +2,7 @@
 /** Reads the fields of a cluster or user of a kubeconfig. What cannot be used is refused by the name of its field. */
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { type Fields, isRecord } from '../../../base/domain/json.ts';
+import { type Fields, isRecord } from '../../../base/domain/runtime/json.ts';
 import { HomeostatError } from '../../../base/errors.ts';
 
 /** A part of a kubeconfig. */

@@ -8,9 +8,9 @@ import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAllDocuments, YAMLParseError } from 'yaml';
-import { decodeText } from '../../../base/domain/decode-text.ts';
-import type { Fields } from '../../../base/domain/json.ts';
-import { yamlFaultText } from '../../../base/domain/yaml-fault.ts';
+import type { Fields } from '../../../base/domain/runtime/json.ts';
+import { decodeText } from '../../../base/domain/text/decode-text.ts';
+import { yamlFaultText } from '../../../base/domain/text/yaml-fault.ts';
 import { configError, type Entry, recordsOf, textOf } from './kubeconfig-entry.ts';
 import type { Environment } from './proxy-variables.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `auth-provider: oidc`: refreshes an expired ID token and saves it. Source: client-go plugin/pkg/client/auth/oidc. */
 import { fetch, type RequestInit } from 'undici';
-import type { Fields } from '../../../base/domain/json.ts';
-import { redact, secretsOfHeader } from '../../../base/domain/redact.ts';
+import type { Fields } from '../../../base/domain/runtime/json.ts';
+import { redact, secretsOfHeader } from '../../../base/domain/text/redact.ts';
 import { connectionFailureOf } from './connection-failure.ts';
 import type { Login } from './credentials.ts';
 import { buildDispatcher } from './dispatcher.ts';

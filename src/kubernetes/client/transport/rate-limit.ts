@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
+import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 
 /**
  * Who asks. `critical` is for writes, which must not starve. `lease` is counted and never waits: no backlog may cost

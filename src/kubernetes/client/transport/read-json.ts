@@ -6,7 +6,7 @@
 //   {"name":"web","managedFields":[…],"labels":{}}  →  {"name":"web","labels":{}}  →  JSON.parse
 //
 // What is left out is skipped as bytes and not checked, but for quotes and brackets. What stays is moved together.
-import type { Unread } from '../../../base/domain/unread.ts';
+import type { Unread } from '../../../base/domain/runtime/unread.ts';
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;

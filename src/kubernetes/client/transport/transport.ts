@@ -10,9 +10,9 @@
 // Every failure is an ApiError. `request` repeats a call when the server asks for that with Retry-After
 // (429 or 5xx, all verbs, at most 10 times, inside the deadline), a GET whose connection broke, and once
 // after a 401 with credentials read anew.
-import { backoffMs } from '../../../base/domain/backoff.ts';
-import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
-import type { Unread } from '../../../base/domain/unread.ts';
+import { backoffMs } from '../../../base/domain/runtime/backoff.ts';
+import type { Clock, UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { Unread } from '../../../base/domain/runtime/unread.ts';
 import { ApiError, apiErrorFromStatus, redactStatus, type Sent } from '../api-error.ts';
 import {
   type Connection,

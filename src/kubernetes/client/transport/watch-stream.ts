@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Dispatcher } from 'undici';
-import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
-import { parseJson } from '../../../base/domain/json.ts';
-import type { Unread } from '../../../base/domain/unread.ts';
+import type { Clock, UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { parseJson } from '../../../base/domain/runtime/json.ts';
+import type { Unread } from '../../../base/domain/runtime/unread.ts';
 import { ApiError, apiErrorFromStatus, type LocalReason, redactStatus } from '../api-error.ts';
 import { Exchange, type ExchangeRequest, type ExchangeSink } from './http-exchange.ts';
 import { LineReader } from './line-reader.ts';

@@ -7,7 +7,7 @@
 //      happened by T.
 //   3. Where nothing happens, nothing newer is shown. A second watch from where the first one stands, so short
 //      that the server ends it with a bookmark at once, then tells what the first one has not shown yet: nothing.
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
+import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { ApiError } from '../api-error.ts';
 import { collectionPath } from '../resource.ts';
 import { isOlder, newerResourceVersion } from '../resource-version.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Unread } from '../../../base/domain/unread.ts';
+import type { Unread } from '../../../base/domain/runtime/unread.ts';
 import { ApiError, isExpired, isTooLarge } from '../api-error.ts';
 import { collectionPath, type KubeList, type KubeObject, type ResourceType } from '../resource.ts';
 import type { ApiRequest, ApiResponse, Transport } from '../transport/transport.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock } from '../../../base/domain/clock.ts';
+import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import type { KubeObject } from '../resource.ts';
 import type { Transport } from '../transport/transport.ts';
 import type { ListQuery } from './list.ts';

@@ -10,8 +10,8 @@
 //
 // Source: client-go tools/cache/reflector.go and shared_informer.go; what differs is said where it does.
 
-import { nextBackoffMs } from '../../../base/domain/backoff.ts';
-import type { Clock, MonoMs, UnixMs } from '../../../base/domain/clock.ts';
+import { nextBackoffMs } from '../../../base/domain/runtime/backoff.ts';
+import type { Clock, MonoMs, UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { HomeostatError } from '../../../base/errors.ts';
 import { ApiError } from '../api-error.ts';
 import { collectionPath, type KubeObject, objectKey } from '../resource.ts';

@@ -2,8 +2,8 @@
 //
 // Store: what we last heard of one collection. It answers: which objects are there, as of when? It never
 // goes back in time: an older version of an object is dropped and counted, whoever brings it.
-import { setNewest } from '../../../base/domain/bounded-cache.ts';
-import { sharingParts } from '../../../base/domain/shared-parts.ts';
+import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
+import { sharingParts } from '../../../base/domain/runtime/shared-parts.ts';
 import { type KubeObject, objectKey } from '../resource.ts';
 import { isOlder, newerResourceVersion } from '../resource-version.ts';
 

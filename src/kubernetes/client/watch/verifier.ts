@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
+import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { ApiError } from '../api-error.ts';
 import { type KubeObject, objectKey } from '../resource.ts';
 import type { Transport } from '../transport/transport.ts';

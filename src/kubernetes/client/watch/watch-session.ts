@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
-import { isRecord } from '../../../base/domain/json.ts';
+import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
+import { isRecord } from '../../../base/domain/runtime/json.ts';
 import { ApiError, apiErrorFromStatus } from '../api-error.ts';
 import type { KubeObject } from '../resource.ts';
 import type { WatchEvent, WatchStream } from '../transport/watch-stream.ts';

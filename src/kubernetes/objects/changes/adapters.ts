@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One adapter for each kind of change: which fields of an object count, and which workloads they concern. */
 
-import type { ChangeKind } from '../../../base/domain/change.ts';
-import { digest } from '../../../base/domain/hash-name.ts';
-import type { Selector } from '../../../base/domain/label-selector.ts';
-import { WORKLOAD_KINDS } from '../../../base/domain/workload-kinds.ts';
+import type { Selector } from '../../../base/domain/cluster/label-selector.ts';
+import { WORKLOAD_KINDS } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { ChangeKind } from '../../../base/domain/diagnosis/change.ts';
+import { digest } from '../../../base/domain/runtime/hash-name.ts';
 import { ARGO_HASH } from '../argo-rollout.ts';
 import { configurationOf, settingsOf } from '../configuration.ts';
 import { isControlPlane, nodeFacts } from '../placement.ts';

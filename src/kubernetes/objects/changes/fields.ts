@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The fields of an object, in a form that shows which of them change without keeping their values. */
 
-import type { ChangedField } from '../../../base/domain/change.ts';
-import { digest } from '../../../base/domain/hash-name.ts';
-import { isRecord } from '../../../base/domain/json.ts';
+import type { ChangedField } from '../../../base/domain/diagnosis/change.ts';
+import { digest } from '../../../base/domain/runtime/hash-name.ts';
+import { isRecord } from '../../../base/domain/runtime/json.ts';
 
 /** By name: a digest, or a value after {@link SHOWN}. */
 export type Group = Readonly<Record<string, string>>;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is remembered of one version of an object, and the changes between two versions. Pure. */
 
+import { FIELD_MANAGER } from '../../../base/domain/cluster/cluster.ts';
 import type {
   ChangeKind,
   ObjectName,
   ObservedChange,
   Origin,
-} from '../../../base/domain/change.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import { FIELD_MANAGER } from '../../../base/domain/cluster.ts';
-import { digest } from '../../../base/domain/hash-name.ts';
+} from '../../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { digest } from '../../../base/domain/runtime/hash-name.ts';
 import { originKindOf, originOf } from '../origin.ts';
 import { at, listAt, textAt, timeAt } from '../raw-json.ts';
 import { ADAPTERS, type Adapter, type Scope } from './adapters.ts';

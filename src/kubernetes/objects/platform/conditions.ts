@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the conditions of an object, also from the kinds that keep them elsewhere or have only a phase. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { messageOf } from '../message.ts';
 import { MAX_STATUS_MESSAGE } from '../pod-trouble.ts';
 import { at, listAt, textAt, timeAt } from '../raw-json.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The one rule for conditions, by the API conventions of Kubernetes. It needs no knowledge of a kind. */
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from '../raw-json.ts';
 import { type Condition, conditionsOf, conditionText, type Dialect } from './conditions.ts';
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the rules of the platform read of an object of any kind. */
 
-import type { ObjectName } from '../../../base/domain/change.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import type { Selector } from '../../../base/domain/label-selector.ts';
-import { WATCHED_KINDS } from '../../../base/domain/workload-kinds.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
+import type { Selector } from '../../../base/domain/cluster/label-selector.ts';
+import { WATCHED_KINDS } from '../../../base/domain/cluster/workload-kinds.ts';
+import type { ObjectName } from '../../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { isControlPlane, isLeaving, nodeFacts } from '../placement.ts';
 import { controllerOf } from '../pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from '../raw-json.ts';

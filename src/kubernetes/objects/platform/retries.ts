@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A controller that retries resets its condition at each attempt. The failure lasts until an attempt succeeds. */
-import { durationMs, isDuration } from '../../../base/domain/duration.ts';
+import { durationMs, isDuration } from '../../../base/domain/text/duration.ts';
 import { listAt, textAt, timeAt } from '../raw-json.ts';
 import type { Trouble } from './health.ts';
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the database in a StatefulSet: for `doctor`, for `manifests quorum` and for `--watch-stores`. Pure. */
 import { CLIENT_PORT, type QuorumTarget } from '../../../api/quorum.ts';
-import type { RecognizedStore } from '../../../base/domain/group-standing.ts';
-import type { WorkloadFacts } from '../../../base/domain/healing.ts';
-import { typeOf } from '../../../base/domain/workload-kinds.ts';
+import type { WorkloadFacts } from '../../../base/domain/actions/healing.ts';
+import type { RecognizedStore } from '../../../base/domain/cluster/group-standing.ts';
+import { typeOf } from '../../../base/domain/cluster/workload-kinds.ts';
 import { workloadFacts } from '../pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../raw-json.ts';
 import { layoutOf } from './patroni-layout.ts';

@@ -3,8 +3,8 @@
  * The ConfigMap of the claims. It is in the operator's namespace, so a tenant cannot write it, and the operator needs
  * no permission to change a Namespace.
  */
-import { FIELD_MANAGER } from '../../../base/domain/cluster.ts';
-import { type Claim, claimText, parseClaims } from '../../../base/domain/shards.ts';
+import { FIELD_MANAGER } from '../../../base/domain/cluster/cluster.ts';
+import { type Claim, claimText, parseClaims } from '../../../base/domain/cluster/shards.ts';
 import { isNotFound } from '../../../kubernetes/client/api-error.ts';
 import type { LeaseOrigin } from '../../../kubernetes/client/lease/lease-origin.ts';
 import {

@@ -11,12 +11,13 @@
  * waits for the whole duration after it *received* its own. So the previous owner need not answer: whether it runs, is
  * paused, was killed or was removed, it has stopped. The margins are those of the Lease, and no clocks are compared.
  */
-import type { MonoMs } from '../../../base/domain/clock.ts';
+
 import {
   type Claim,
   MAX_SHARD_NAMESPACES,
   type ShardIdentity,
-} from '../../../base/domain/shards.ts';
+} from '../../../base/domain/cluster/shards.ts';
+import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 
 const ACTING_SHARE = 7 / 15;
 

@@ -2,9 +2,9 @@
 /** Narrows what the leader of a shard may write to the namespaces that the shard owns. */
 
 import { TRACK_RECORDS } from '../../../api/track-record.ts';
-import type { ApiRequest, EventSink, Leadership } from '../../../base/domain/cluster.ts';
-import { isPlatformIncident } from '../../../base/domain/platform.ts';
-import type { Shard } from '../../../base/domain/shards.ts';
+import type { ApiRequest, EventSink, Leadership } from '../../../base/domain/cluster/cluster.ts';
+import type { Shard } from '../../../base/domain/cluster/shards.ts';
+import { isPlatformIncident } from '../../../base/domain/evidence/platform.ts';
 import { textAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { ShardOwnership } from './ownership.ts';
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs the protocol of `claims.ts`. Every replica follows the claims, so that a standby is warm; the leader writes them. */
 import { randomUUID } from 'node:crypto';
-import type { Clock } from '../../../base/domain/clock.ts';
 import {
   MAX_SHARD_NAMESPACES,
   SHARD_LABEL,
   type Shard,
   type ShardIdentity,
   shardFor,
-} from '../../../base/domain/shards.ts';
+} from '../../../base/domain/cluster/shards.ts';
+import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import type { Watches } from '../../../kubernetes/cache/watches/watches.ts';
 import { isConflict } from '../../../kubernetes/client/api-error.ts';

@@ -4,9 +4,10 @@
  * acts. The same upgrade or rollback revokes the permission to renew the previous Leases, before it creates any pod.
  * One lease duration after this process started, their holders have therefore stopped, even if their pods remain.
  */
-import type { Clock } from '../../../base/domain/clock.ts';
-import type { ClusterPort } from '../../../base/domain/cluster.ts';
-import { installationName, shardObjectName } from '../../../base/domain/shards.ts';
+
+import type { ClusterPort } from '../../../base/domain/cluster/cluster.ts';
+import { installationName, shardObjectName } from '../../../base/domain/cluster/shards.ts';
+import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import type { KubeObject } from '../../../kubernetes/client/resource.ts';
 import { listAt } from '../../../kubernetes/objects/raw-json.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The faults, with their causes and cures. Both follow from the fault's nature, and never from what Homeostat says. Pure.
 
-import type { ErrorClass } from '../../../../src/base/domain/fault.ts';
+import type { ErrorClass } from '../../../../src/base/domain/diagnosis/fault.ts';
 import type { App, Database, ProxyName } from './programs.ts';
 
 export const KINDS = [

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Ways in which users tell Homeostat not to act. */
-import { FREEZE, HEAL, PROTECTED } from '../../../../src/base/domain/marks.ts';
+import { FREEZE, HEAL, PROTECTED } from '../../../../src/base/domain/cluster/marks.ts';
 import { PODS } from '../../../../src/offline/simulate/api-server.ts';
 import { TIMEOUT_SECONDS } from '../control.ts';
 import { obstacle, outcome, type Scenario, SENT } from '../scenario.ts';

@@ -8,8 +8,11 @@ import { quorumGroupStatusSchema } from '../../../../src/api/quorum-group.ts';
 import { groupConditions } from '../../../../src/api/quorum-group-conditions.ts';
 import { holdConditions } from '../../../../src/api/replica-hold-conditions.ts';
 import type { Condition } from '../../../../src/api/scalars.ts';
-import { COVERAGE_SIGNALS, COVERAGE_STATES } from '../../../../src/base/domain/coverage.ts';
 import { QUORUM_VERDICTS } from '../../../../src/base/domain/reasons/controllers.ts';
+import {
+  COVERAGE_SIGNALS,
+  COVERAGE_STATES,
+} from '../../../../src/base/domain/telemetry/coverage.ts';
 import { conditionsFor } from '../../../../src/control/healing/execute/protocol/conditions.ts';
 import {
   fixCondition,

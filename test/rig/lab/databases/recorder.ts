@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the operator's adapters get from the members, for the tests that replay it.
-import { known } from '../../../../src/base/domain/fact.ts';
-import type { GroupAccess } from '../../../../src/base/domain/quorum.ts';
+import { known } from '../../../../src/base/domain/actions/fact.ts';
+import type { GroupAccess } from '../../../../src/base/domain/evidence/quorum.ts';
 import { createPatroniClient } from '../../../../src/control/quorum/adapters/patroni/answers.ts';
 import type { ReplicatedGroup } from '../../../../src/control/quorum/adapters/replication.ts';
 import { readAnswers } from '../../../../src/control/quorum/adapters/sentinel/answers.ts';

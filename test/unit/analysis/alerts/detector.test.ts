@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { isSure } from '../../../../src/base/domain/disturbance.ts';
+import { isSure } from '../../../../src/base/domain/diagnosis/disturbance.ts';
 import { readAlerts, withPendingAlerts } from '../../../../src/ingestion/prometheus/alerts.ts';
 import { ApiFailure } from '../../../../src/ingestion/prometheus/http-api.ts';
 import { ALL_FORMS, servedAlert } from '../../../fixtures/grafana-alerts.ts';

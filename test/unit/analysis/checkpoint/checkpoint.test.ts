@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../../src/analysis/registry.ts';
-import { hasCleared } from '../../../../src/base/domain/evidence.ts';
+import { hasCleared } from '../../../../src/base/domain/evidence/evidence.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 import { isActedOn } from '../../../bench/rca/case.ts';
 import { FAULTS, type Fault, Shop } from '../../../bench/rca/shop.ts';

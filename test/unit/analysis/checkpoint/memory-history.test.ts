@@ -6,7 +6,7 @@ import {
   SAVED_READINGS,
 } from '../../../../src/analysis/windows/resource-metrics.ts';
 import { noteGrowth } from '../../../../src/analysis/windows/saved-windows.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { savedBy } from '../recorded.ts';
 import { TestEngine } from '../test-engine.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { PodDirectory } from '../../../../src/analysis/core/pod-directory.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import type { IdentityClaim } from '../../../../src/base/domain/identity-claim.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { IdentityClaim } from '../../../../src/base/domain/telemetry/identity-claim.ts';
 
 const facts = (
   uid: string,

@@ -2,8 +2,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CoverageStore } from '../../../../src/analysis/coverage/coverage-store.ts';
-import { COVERAGE_SIGNALS, type CoverageSignal } from '../../../../src/base/domain/coverage.ts';
-import type { ContainerFacts, ObjectDelta } from '../../../../src/base/domain/entity.ts';
+import type { ContainerFacts, ObjectDelta } from '../../../../src/base/domain/cluster/entity.ts';
+import {
+  COVERAGE_SIGNALS,
+  type CoverageSignal,
+} from '../../../../src/base/domain/telemetry/coverage.ts';
 
 const START_MS = 1_000_000_000;
 const MINUTE_MS = 60_000;

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { disturbancesOf } from '../../../../src/analysis/diagnosis/disturbances.ts';
 import type { Change } from '../../../../src/analysis/signals/changes.ts';
-import { isSure, visibleIn } from '../../../../src/base/domain/disturbance.ts';
+import { isSure, visibleIn } from '../../../../src/base/domain/diagnosis/disturbance.ts';
 import { adviceFor } from '../../../../src/control/healing/diagnose/assessment/advice.ts';
 import { Scripted } from './scripted.ts';
 import {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { withoutEarlyLeaks } from '../../../../src/analysis/diagnosis/early-leaks.ts';
 import type { Family } from '../../../../src/analysis/diagnosis/finding.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { search, seen } from './situations.ts';
 
 it.each<[readonly Family[], number, number, boolean]>([

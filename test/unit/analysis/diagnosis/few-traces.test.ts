@@ -2,8 +2,8 @@
 // The diagnosis with metrics alone and with sampled traces, through the real decoder and engine.
 import { describe, expect, it } from 'vitest';
 import { situationOf } from '../../../../src/analysis/diagnosis/situation.ts';
-import { isSure } from '../../../../src/base/domain/disturbance.ts';
-import { SPAN_KIND } from '../../../../src/base/domain/telemetry.ts';
+import { isSure } from '../../../../src/base/domain/diagnosis/disturbance.ts';
+import { SPAN_KIND } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import {
   callSpans,
   gauge,

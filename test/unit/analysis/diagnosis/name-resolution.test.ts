@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { disturbancesOf } from '../../../../src/analysis/diagnosis/disturbances.ts';
 import { withNameResolution } from '../../../../src/analysis/diagnosis/name-resolution.ts';
-import { isSure } from '../../../../src/base/domain/disturbance.ts';
-import type { Party } from '../../../../src/base/domain/fault.ts';
+import { isSure } from '../../../../src/base/domain/diagnosis/disturbance.ts';
+import type { Party } from '../../../../src/base/domain/diagnosis/fault.ts';
 import { type Callee, Scripted } from './scripted.ts';
 import { cart, party, search, seen, situationWith, traced, web } from './situations.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One fault that shows in two callers is one disturbance, also where no span of a failed call links them to it.
 import { describe, expect, it } from 'vitest';
-import { isSure } from '../../../../src/base/domain/disturbance.ts';
+import { isSure } from '../../../../src/base/domain/diagnosis/disturbance.ts';
 import type { Stage } from '../../../bench/rca/stage.ts';
 import { type Request, Scripted } from './scripted.ts';
 

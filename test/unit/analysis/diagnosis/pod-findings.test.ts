@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { strengthOf } from '../../../../src/analysis/diagnosis/finding.ts';
 import { podFindings } from '../../../../src/analysis/diagnosis/pod-findings.ts';
-import type { ContainerFacts, PodTrouble } from '../../../../src/base/domain/entity.ts';
+import type { ContainerFacts, PodTrouble } from '../../../../src/base/domain/cluster/entity.ts';
 import { web } from './situations.ts';
 
 type State = PodTrouble['state'] | 'Ready';

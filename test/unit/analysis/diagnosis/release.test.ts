@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The evidence against a release, from requests and pod changes through the real engine.
 import { describe, expect, it } from 'vitest';
-import type { Batch } from '../../../../src/base/domain/telemetry.ts';
+import type { Batch } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { type Behaviour, Watched } from '../watched.ts';
 
 const V2 = { templateHash: 'v2' };

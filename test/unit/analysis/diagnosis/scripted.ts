@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Services whose every request a test scripts, through the real decoder and engine.
-import { isSure } from '../../../../src/base/domain/disturbance.ts';
-import { SPAN_KIND } from '../../../../src/base/domain/telemetry.ts';
+import { isSure } from '../../../../src/base/domain/diagnosis/disturbance.ts';
+import { SPAN_KIND } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 import { EXPORT_MS, line, type Sender, Stage, span } from '../../../bench/rca/stage.ts';
 

@@ -4,8 +4,8 @@ import { disturbancesOf } from '../../../../src/analysis/diagnosis/disturbances.
 import type { Family, Finding } from '../../../../src/analysis/diagnosis/finding.ts';
 import type { Rise } from '../../../../src/analysis/diagnosis/rises.ts';
 import type { Situation } from '../../../../src/analysis/diagnosis/situation.ts';
-import { isSure } from '../../../../src/base/domain/disturbance.ts';
-import type { Party } from '../../../../src/base/domain/fault.ts';
+import { isSure } from '../../../../src/base/domain/diagnosis/disturbance.ts';
+import type { Party } from '../../../../src/base/domain/diagnosis/fault.ts';
 
 export const party = (name: string, namespace = 'shop'): Party => ({
   name,

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { disturbancesOf } from '../../../../src/analysis/diagnosis/disturbances.ts';
 import { FAMILIES, type Family, type Finding } from '../../../../src/analysis/diagnosis/finding.ts';
 import type { Situation } from '../../../../src/analysis/diagnosis/situation.ts';
-import { isSure } from '../../../../src/base/domain/disturbance.ts';
+import { isSure } from '../../../../src/base/domain/diagnosis/disturbance.ts';
 import {
   cart,
   index,

@@ -2,7 +2,7 @@
 /** Calls that go through a Kubernetes Service, as nearly all calls inside a cluster do. */
 import { describe, expect, it } from 'vitest';
 import { PAIRING_MS } from '../../../../src/analysis/graph/graph-store.ts';
-import type { ObjectDelta, ServiceDelta } from '../../../../src/base/domain/entity.ts';
+import type { ObjectDelta, ServiceDelta } from '../../../../src/base/domain/cluster/entity.ts';
 import { podDelta, serviceDelta } from '../../../fixtures/traces/cluster-objects.ts';
 import { edgesOf, knowledge, settled, unpairedOf } from '../../../fixtures/traces/graph-view.ts';
 import {

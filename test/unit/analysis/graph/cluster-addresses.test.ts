@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { ClusterAddresses } from '../../../../src/analysis/graph/cluster-addresses.ts';
 import { NodeTable } from '../../../../src/analysis/graph/node-table.ts';
 import { PodAddresses } from '../../../../src/analysis/graph/pod-addresses.ts';
-import { type ServiceFacts, serviceKey } from '../../../../src/base/domain/entity.ts';
+import { type ServiceFacts, serviceKey } from '../../../../src/base/domain/cluster/entity.ts';
 import { podDelta, serviceDelta } from '../../../fixtures/traces/cluster-objects.ts';
 
 type Labels = Readonly<Record<string, string>>;

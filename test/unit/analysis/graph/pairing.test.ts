@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { DEDUPE_MS, PAIRING_MS } from '../../../../src/analysis/graph/graph-store.ts';
 import { MAX_LINKS } from '../../../../src/analysis/graph/pairing.ts';
-import type { ObjectDelta } from '../../../../src/base/domain/entity.ts';
+import type { ObjectDelta } from '../../../../src/base/domain/cluster/entity.ts';
 import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';
 import {
   edgeDetails,

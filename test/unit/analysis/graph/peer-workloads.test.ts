@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { senderTenant } from '../../../../src/analysis/core/quota.ts';
 import { GraphStore } from '../../../../src/analysis/graph/graph-store.ts';
-import type { ObjectDelta } from '../../../../src/base/domain/entity.ts';
+import type { ObjectDelta } from '../../../../src/base/domain/cluster/entity.ts';
 import { podDelta, serviceDelta } from '../../../fixtures/traces/cluster-objects.ts';
 import {
   NOW_MS,

@@ -6,7 +6,7 @@ import {
   traceBytes,
 } from '../../../../src/analysis/graph/graph-store.ts';
 import { traceMetricsText } from '../../../../src/analysis/graph/prometheus-text.ts';
-import type { SpanRows } from '../../../../src/base/domain/telemetry.ts';
+import type { SpanRows } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import {
   edgesOf,
   knowledge,

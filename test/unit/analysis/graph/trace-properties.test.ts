@@ -3,7 +3,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type GraphStore, PAIRING_MS } from '../../../../src/analysis/graph/graph-store.ts';
-import { PEER_KIND, SPAN_KIND, SPAN_STATUS } from '../../../../src/base/domain/telemetry.ts';
+import {
+  PEER_KIND,
+  SPAN_KIND,
+  SPAN_STATUS,
+} from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { edgesOf, knowledge, redOf, unpairedOf } from '../../../fixtures/traces/graph-view.ts';
 import {
   NOW_MS,

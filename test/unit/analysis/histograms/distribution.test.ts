@@ -12,7 +12,7 @@ import type {
   Distribution,
   ExplicitBuckets,
   ExponentialBuckets,
-} from '../../../../src/base/domain/metrics.ts';
+} from '../../../../src/base/domain/telemetry/metrics.ts';
 
 const quantileOf = (parts: readonly Distribution[], share: number) =>
   Histogram.of(parts).percentile(share);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { MIB, play, programNoise } from './simulate.ts';
 
 const LIMIT = 256 * MIB;

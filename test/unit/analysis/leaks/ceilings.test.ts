@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { HeapCeiling } from '../../../../src/base/domain/heap-ceiling.ts';
+import type { HeapCeiling } from '../../../../src/base/domain/cluster/heap-ceiling.ts';
 import { ofLength } from '../../../length.ts';
 import { LIMIT_BYTES, MINUTE_MS, playRuns, type Run } from './replica.ts';
 

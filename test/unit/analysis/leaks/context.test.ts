@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LEAK_CLASSES } from '../../../../src/analysis/leaks/assess.ts';
 import { memoryLeak } from '../../../../src/analysis/leaks/detector.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import type { Random } from '../../../../src/theory/series/random.ts';
 import { ofLength } from '../../../length.ts';
 import { type ContainerSpec, factsOf, gaugeOf, viewOf } from '../view-of.ts';

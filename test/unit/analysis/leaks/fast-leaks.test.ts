@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { urgentFastLeak } from '../../../../src/analysis/leaks/fast-leaks.ts';
 import type { RecentMemory } from '../../../../src/analysis/leaks/pace.ts';
 import { steadyRises } from '../../../../src/analysis/leaks/steady-rise.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { gaugeOf } from '../view-of.ts';
 import { LIMIT, memoryOf } from './recent-memory.ts';
 

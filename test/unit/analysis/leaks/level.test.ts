@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Level, type LevelInput } from '../../../../src/analysis/leaks/level.ts';
 import { within } from '../../../../src/analysis/leaks/urgency.ts';
 import { chooseMemorySource } from '../../../../src/analysis/windows/memory-source.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { factsOf, gaugeOf, viewOf } from '../view-of.ts';
 
 const MIB = 2 ** 20;

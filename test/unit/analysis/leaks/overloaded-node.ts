@@ -5,7 +5,7 @@
  */
 import { createEngine } from '../../../../src/analysis/engine.ts';
 import { memoryLeak } from '../../../../src/analysis/leaks/detector.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 import { requestPoint } from '../../../fixtures/otlp/new-requests.ts';
 import { factsOf } from '../view-of.ts';

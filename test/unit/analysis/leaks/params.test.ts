@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { memoryLeak } from '../../../../src/analysis/leaks/detector.ts';
 import { detectorOf } from '../../../../src/api/healing-policy.ts';
-import { durationMs } from '../../../../src/base/domain/duration.ts';
+import { durationMs } from '../../../../src/base/domain/text/duration.ts';
 import { healingPolicySpecSchema } from '../../../../src/control/registered.ts';
 import { smallPolicy } from '../../../fixtures/api/policies.ts';
 import { factsOf, gaugeOf, viewOf } from '../view-of.ts';

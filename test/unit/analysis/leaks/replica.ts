@@ -3,10 +3,10 @@
 
 import { createEngine } from '../../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../../src/analysis/registry.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
-import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
-import type { Batch, GaugeQuantity } from '../../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
+import type { MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch, GaugeQuantity } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { factsOf } from '../view-of.ts';
 
 export const LIMIT_BYTES = 2 ** 30;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../../src/analysis/registry.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
 import { ofLength } from '../../../length.ts';
 import { factsOf } from '../view-of.ts';
 import { batchOf, isDue, LIMIT_BYTES, MINUTE_MS, TICK_MS, TRIGGER } from './replica.ts';

@@ -3,9 +3,9 @@
 
 import type { GaugeView } from '../../../../src/analysis/core/gauge-view.ts';
 import { memoryLeak } from '../../../../src/analysis/leaks/detector.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
-import type { GaugeQuantity } from '../../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
+import type { GaugeQuantity } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 import { bucketsOf, factsOf, type Samples, sliceBuckets, viewOf } from '../view-of.ts';
 

@@ -2,9 +2,9 @@
 /** What the engine answers when it is asked what the pods of one workload served. */
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
-import type { AnalysisAnswer } from '../../../../src/base/domain/analysis.ts';
-import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
-import type { Batch } from '../../../../src/base/domain/telemetry.ts';
+import type { AnalysisAnswer } from '../../../../src/base/domain/messages/analysis.ts';
+import type { MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { NOW_MS, spanRows, type TestSpan } from '../../../fixtures/traces/span-rows.ts';
 import { facts, series } from '../metrics/one-pod.ts';
 

@@ -2,10 +2,10 @@
 /** What `/telemetry/services` says of requests that come by metrics, by spans, or by both. */
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import type { IdentityClaim } from '../../../../src/base/domain/identity-claim.ts';
-import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
-import type { Batch } from '../../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { IdentityClaim } from '../../../../src/base/domain/telemetry/identity-claim.ts';
+import type { MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { serveTelemetry } from '../../../../src/operator/serve/telemetry.ts';
 import { NOW_MS, spanRows, type TestSpan } from '../../../fixtures/traces/span-rows.ts';
 import { facts, series } from '../metrics/one-pod.ts';

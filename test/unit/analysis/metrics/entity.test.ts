@@ -6,7 +6,7 @@ import {
   serviceEntity,
   workloadEntity,
 } from '../../../../src/analysis/metrics/entity.ts';
-import type { MetricSeries } from '../../../../src/base/domain/metrics.ts';
+import type { MetricSeries } from '../../../../src/base/domain/telemetry/metrics.ts';
 import {
   facts,
   level,

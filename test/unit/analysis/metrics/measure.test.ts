@@ -2,9 +2,9 @@
 /** What the engine answers when it is asked what a metric, or the logs, of some pods say together. */
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
-import type { Batch } from '../../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { facts, series } from './one-pod.ts';
 
 const NOW = 1_800_000_000_000;

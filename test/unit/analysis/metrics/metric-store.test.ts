@@ -7,7 +7,7 @@ import type {
   Distribution,
   MetricPoint,
   MetricSeries,
-} from '../../../../src/base/domain/metrics.ts';
+} from '../../../../src/base/domain/telemetry/metrics.ts';
 import {
   CLAIM,
   facts,

@@ -7,10 +7,10 @@ import {
   type MetricLimits,
 } from '../../../../src/analysis/metrics/metric-store.ts';
 import type { Selector } from '../../../../src/analysis/metrics/metric-view.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import type { IdentityClaim } from '../../../../src/base/domain/identity-claim.ts';
-import type { MetricPoint, MetricSeries } from '../../../../src/base/domain/metrics.ts';
-import type { Batch } from '../../../../src/base/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { IdentityClaim } from '../../../../src/base/domain/telemetry/identity-claim.ts';
+import type { MetricPoint, MetricSeries } from '../../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { TestEngine } from '../test-engine.ts';
 
 /** The time of the tests. */

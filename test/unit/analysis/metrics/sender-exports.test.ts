@@ -3,7 +3,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { redOfEntities } from '../../../../src/analysis/metrics/service-red.ts';
-import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
+import type { MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
 import { Normaliser } from '../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, histogram } from '../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../fixtures/otlp/oracle.ts';

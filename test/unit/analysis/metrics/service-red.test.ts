@@ -3,8 +3,8 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MetricStore } from '../../../../src/analysis/metrics/metric-store.ts';
 import { redByMetrics } from '../../../../src/analysis/metrics/service-red.ts';
-import type { IdentityClaim } from '../../../../src/base/domain/identity-claim.ts';
-import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
+import type { IdentityClaim } from '../../../../src/base/domain/telemetry/identity-claim.ts';
+import type { MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
 import type { TestEngine } from '../test-engine.ts';
 import { CLAIM, NOW, series, storeOf, take } from './one-pod.ts';
 

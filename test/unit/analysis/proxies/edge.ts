@@ -3,14 +3,14 @@
 import { type AnalysisEngine, createEngine } from '../../../../src/analysis/engine.ts';
 import type { SourceOptions } from '../../../../src/analysis/proxies/module.ts';
 import { errorRate } from '../../../../src/analysis/symptoms/error-rate/detector.ts';
-import { type ContainerFacts, containerKey } from '../../../../src/base/domain/entity.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import { type ContainerFacts, containerKey } from '../../../../src/base/domain/cluster/entity.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import {
   type MetricPoint,
   type MetricSeries,
   PROXY_METRIC,
-} from '../../../../src/base/domain/metrics.ts';
-import type { Batch } from '../../../../src/base/domain/telemetry.ts';
+} from '../../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import {
   NOW_MS,
   spanRows,

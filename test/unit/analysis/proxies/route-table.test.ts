@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { bestOf, onlyService, RouteTable } from '../../../../src/analysis/proxies/route-table.ts';
-import { serviceKey } from '../../../../src/base/domain/entity.ts';
+import { serviceKey } from '../../../../src/base/domain/cluster/entity.ts';
 import { rulesOf } from '../../../../src/kubernetes/objects/route-rules.ts';
 
 const ingress = (host: string, path: string, name: string, port: object = { number: 80 }) => ({

@@ -2,11 +2,11 @@
 /** Requests that hang or never arrive, as invariants and the `errorRate` trigger see them. */
 import { describe, expect, it } from 'vitest';
 import { errorRate } from '../../../../src/analysis/symptoms/error-rate/detector.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import { hasCleared } from '../../../../src/base/domain/evidence.ts';
-import type { IdentityClaim } from '../../../../src/base/domain/identity-claim.ts';
-import { CALL_METRIC, type MetricPoint } from '../../../../src/base/domain/metrics.ts';
-import type { OpenFault } from '../../../../src/base/domain/open-fault.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { OpenFault } from '../../../../src/base/domain/diagnosis/open-fault.ts';
+import { hasCleared } from '../../../../src/base/domain/evidence/evidence.ts';
+import type { IdentityClaim } from '../../../../src/base/domain/telemetry/identity-claim.ts';
+import { CALL_METRIC, type MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 import {
   NOW_MS,

@@ -2,7 +2,7 @@
 /** A program that is scraped, or measures its requests, and sends spans too: each request counts once. */
 
 import { describe, expect, it } from 'vitest';
-import type { SignalKind } from '../../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { Normaliser } from '../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, histogram } from '../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../fixtures/otlp/oracle.ts';

@@ -7,8 +7,8 @@ import { Tally } from '../../../../src/analysis/histograms/tally.ts';
 import { servedBy } from '../../../../src/analysis/requests/read-ledger.ts';
 import type { Slice } from '../../../../src/analysis/requests/traffic/slices.ts';
 import { TrafficStore } from '../../../../src/analysis/requests/traffic/traffic-store.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
 import { SMALL } from '../../../fixtures/traces/graph-view.ts';
 import {
   NOW_MS,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { MeasureHistory } from '../../../../src/analysis/series/workload-series.ts';
-import { containerKey } from '../../../../src/base/domain/entity.ts';
+import { containerKey } from '../../../../src/base/domain/cluster/entity.ts';
 import { Fleet, factsOf, workloadOf } from '../../../fixtures/console/fleet.ts';
 import { NOW_MS } from '../../../fixtures/traces/span-rows.ts';
 

@@ -2,9 +2,9 @@
 // `prometheus.trusted` follows the source of each workload's series. Prometheus reports on `web` in the namespace `a`.
 import { describe, expect, it } from 'vitest';
 import type { EngineOptions } from '../../../../src/analysis/engine.ts';
-import type { IdentityClaim } from '../../../../src/base/domain/identity-claim.ts';
-import { type MetricSeries, PROXY_METRIC } from '../../../../src/base/domain/metrics.ts';
-import type { Batch } from '../../../../src/base/domain/telemetry.ts';
+import type { IdentityClaim } from '../../../../src/base/domain/telemetry/identity-claim.ts';
+import { type MetricSeries, PROXY_METRIC } from '../../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { signalDoubts } from '../../../../src/control/safety/signal-trust.ts';
 import { spanRows, type TestSpan, TestSymbols } from '../../../fixtures/traces/span-rows.ts';
 import { Edge, type Signal } from '../proxies/edge.ts';

@@ -6,8 +6,8 @@ import { LivelockWatch } from '../../../../src/analysis/concurrency/livelock/det
 import { race } from '../../../../src/analysis/concurrency/race/detector.ts';
 import { staleRead } from '../../../../src/analysis/concurrency/stale-read/detector.ts';
 import type { Watch } from '../../../../src/analysis/triggers/symptom.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import { type Evidence, hasCleared } from '../../../../src/base/domain/evidence.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import { type Evidence, hasCleared } from '../../../../src/base/domain/evidence/evidence.ts';
 import { podNamed, sendSpans, request as traced } from '../../../fixtures/traces/requests.ts';
 import { NOW_MS } from '../../../fixtures/traces/span-rows.ts';
 import { IS_LONG } from '../../../length.ts';

@@ -8,13 +8,13 @@ import {
   DEFAULT_STORE_LIMITS,
   type StoreLimits,
 } from '../../../../src/analysis/windows/window-store.ts';
-import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
-import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
+import type { MetricPoint } from '../../../../src/base/domain/telemetry/metrics.ts';
 import {
   type Batch,
   type GaugePoint,
   RESOURCE_METRICS,
-} from '../../../../src/base/domain/telemetry.ts';
+} from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { requestPoint } from '../../../fixtures/otlp/new-requests.ts';
 import { TestEngine } from '../test-engine.ts';
 

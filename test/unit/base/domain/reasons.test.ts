@@ -12,7 +12,7 @@ import {
 import type { Repair } from '../../../../src/api/repair.ts';
 import type { ReplicaHoldStatus } from '../../../../src/api/replica-hold.ts';
 import type { Condition } from '../../../../src/api/scalars.ts';
-import type { EventSink } from '../../../../src/base/domain/cluster.ts';
+import type { EventSink } from '../../../../src/base/domain/cluster/cluster.ts';
 import { GUARD_REASONS, RESULT_REASONS } from '../../../../src/base/domain/reasons/actions.ts';
 import {
   QUORUM_REASONS,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { ApiReply } from '../../../../src/base/domain/cluster.ts';
-import type { Charge } from '../../../../src/base/domain/scaling.ts';
+import type { Charge } from '../../../../src/base/domain/actions/scaling.ts';
+import type { ApiReply } from '../../../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../../../src/control/change/budget-ledger.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 

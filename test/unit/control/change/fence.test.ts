@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest, ClusterPort } from '../../../../src/base/domain/cluster.ts';
+import type {
+  ApiReply,
+  ApiRequest,
+  ClusterPort,
+} from '../../../../src/base/domain/cluster/cluster.ts';
 import { fencedPort } from '../../../../src/control/change/fence.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 

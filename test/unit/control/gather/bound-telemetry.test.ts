@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { type Binding, bindingKey } from '../../../../src/api/binding.ts';
-import type { AnalysisQuery } from '../../../../src/base/domain/analysis.ts';
-import { known, unknown } from '../../../../src/base/domain/fact.ts';
+import { known, unknown } from '../../../../src/base/domain/actions/fact.ts';
+import type { AnalysisQuery } from '../../../../src/base/domain/messages/analysis.ts';
 import { readTelemetry } from '../../../../src/control/gather/bound-telemetry.ts';
 import type { ExecutionPorts } from '../../../../src/control/healing/execute/executor-ports.ts';
 import { served } from '../safety/invariant-of.ts';

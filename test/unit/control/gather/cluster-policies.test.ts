@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { clusterPolicySpecSchema } from '../../../../src/api/cluster-healing-policy.ts';
 import { uidIn } from '../../../../src/api/policy-ref.ts';
-import { known } from '../../../../src/base/domain/fact.ts';
+import { known } from '../../../../src/base/domain/actions/fact.ts';
 import { clusterPolicyAmong } from '../../../../src/control/change/controls.ts';
 import { gatherClusterPolicies } from '../../../../src/control/gather/cluster-policies.ts';
 import { registered } from '../../../../src/control/registered.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster.ts';
-import { type Fact, known, unknown } from '../../../../src/base/domain/fact.ts';
-import type { WorkloadFacts } from '../../../../src/base/domain/healing.ts';
+import { type Fact, known, unknown } from '../../../../src/base/domain/actions/fact.ts';
+import type { WorkloadFacts } from '../../../../src/base/domain/actions/healing.ts';
+import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster/cluster.ts';
 import { gatherInvariantInputs } from '../../../../src/control/gather/invariants.ts';
 import type { ExecutionPorts } from '../../../../src/control/healing/execute/executor-ports.ts';
 import type { InvariantInputs } from '../../../../src/control/safety/gathered-facts.ts';

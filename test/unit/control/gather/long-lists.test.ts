@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiReply } from '../../../../src/base/domain/cluster.ts';
+import type { ApiReply } from '../../../../src/base/domain/cluster/cluster.ts';
 import { LongLists } from '../../../../src/control/gather/long-lists.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../../src/api/healing-action.ts';
-import type { PodFacts, WorkloadFacts } from '../../../../src/base/domain/healing.ts';
+import type { PodFacts, WorkloadFacts } from '../../../../src/base/domain/actions/healing.ts';
 import { population as gathered } from '../../../../src/control/gather/population.ts';
 import { activeStorm } from '../../../../src/control/safety/storm-state.ts';
 import { type ObservedPod, observedPod } from '../../../../src/kubernetes/objects/pod-facts.ts';

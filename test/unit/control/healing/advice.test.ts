@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { Suspect } from '../../../../src/base/domain/disturbance.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
-import type { FaultKind } from '../../../../src/base/domain/fault.ts';
+import type { Suspect } from '../../../../src/base/domain/diagnosis/disturbance.ts';
+import type { FaultKind } from '../../../../src/base/domain/diagnosis/fault.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { adviceFor } from '../../../../src/control/healing/diagnose/assessment/advice.ts';
 import { adviceFields } from '../../../../src/control/incidents/text/advice.ts';
 import { type ObservedPod, observedPod } from '../../../../src/kubernetes/objects/pod-facts.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../../src/base/domain/cluster.ts';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { ApiRequest } from '../../../../src/base/domain/cluster/cluster.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { HealingController } from '../../../../src/control/healing/controller.ts';
 import { EvidenceStore } from '../../../../src/control/healing/detect/evidence-store.ts';
 import { Opener } from '../../../../src/control/healing/diagnose/grouping/opener.ts';

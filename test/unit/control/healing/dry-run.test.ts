@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster/cluster.ts';
 import { restart } from '../../../../src/control/healing/actions/restart/action.ts';
 import type { Action } from '../../../../src/control/healing/execute/action.ts';
 import { dryRunAction } from '../../../../src/control/healing/execute/admission.ts';

@@ -2,7 +2,7 @@
 // Endings that claim no more than is known. The inputs have only the fields that the decisions read.
 import { describe, expect, it } from 'vitest';
 import type { Incident } from '../../../../src/api/incident.ts';
-import { timeText } from '../../../../src/base/domain/clock.ts';
+import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import {
   endingOf as faultEndingOf,
   type RecoveryHistory,

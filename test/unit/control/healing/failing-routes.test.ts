@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { Destination } from '../../../../src/base/domain/failing-route.ts';
+import type { Destination } from '../../../../src/base/domain/evidence/failing-route.ts';
 import { FailingRoutes } from '../../../../src/control/healing/detect/failing-routes/failing-routes.ts';
 import { RouteIndex } from '../../../../src/kubernetes/cache/route-index.ts';
 

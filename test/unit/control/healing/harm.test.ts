@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { timeText } from '../../../../src/base/domain/clock.ts';
+import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import { trackedFromStatus } from '../../../../src/control/healing/diagnose/faults/tracked.ts';
 import { harmStatus } from '../../../../src/control/healing/report/harm.ts';
 import { impactLevelOf } from '../../../../src/control/incidents/impact-level.ts';

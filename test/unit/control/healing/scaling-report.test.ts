@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { timeText } from '../../../../src/base/domain/clock.ts';
+import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import { withScaling } from '../../../../src/control/healing/report/scaling.ts';
 import { harmOf } from '../../../../src/control/notifications/harm.ts';
 

@@ -5,7 +5,7 @@ import {
   isSure,
   type Suspect,
   visibleIn,
-} from '../../../../src/base/domain/disturbance.ts';
+} from '../../../../src/base/domain/diagnosis/disturbance.ts';
 import { withSharedPlaces } from '../../../../src/control/healing/diagnose/causes/shared-places.ts';
 import type { ObservedPod } from '../../../../src/kubernetes/objects/pod-facts.ts';
 import { disturbanceAt } from '../../../model/disturbances.ts';

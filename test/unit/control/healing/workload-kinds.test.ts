@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { targetSchema } from '../../../../src/api/target-schema.ts';
 import { isSelected } from '../../../../src/api/workload-selection.ts';
-import { WATCHED_KINDS, WORKLOAD_KINDS } from '../../../../src/base/domain/workload-kinds.ts';
+import {
+  WATCHED_KINDS,
+  WORKLOAD_KINDS,
+} from '../../../../src/base/domain/cluster/workload-kinds.ts';
 import { rollback } from '../../../../src/control/healing/actions/rollback/action.ts';
 import { ClusterIndex } from '../../../../src/kubernetes/cache/cluster-index.ts';
 import { OPTIONAL, WATCHED } from '../../../../src/kubernetes/cache/cluster-state.ts';

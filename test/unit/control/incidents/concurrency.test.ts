@@ -4,7 +4,10 @@ import {
   CONCURRENCY_LIMITS,
   incidentConcurrencySchema,
 } from '../../../../src/api/incident-concurrency.ts';
-import type { ConcurrencyFinding, WaitNode } from '../../../../src/base/domain/concurrency.ts';
+import type {
+  ConcurrencyFinding,
+  WaitNode,
+} from '../../../../src/base/domain/evidence/concurrency.ts';
 import { updateConcurrency } from '../../../../src/control/incidents/concurrency.ts';
 
 const pod = (name: string, more: Partial<WaitNode> = {}): WaitNode => ({

@@ -2,10 +2,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../../src/api/healing-action.ts';
-import type { ObservedChange } from '../../../../src/base/domain/change.ts';
-import { timeText } from '../../../../src/base/domain/clock.ts';
-import { FIELD_MANAGER } from '../../../../src/base/domain/cluster.ts';
-import type { ActionSummary } from '../../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../../src/base/domain/actions/healing.ts';
+import { FIELD_MANAGER } from '../../../../src/base/domain/cluster/cluster.ts';
+import type { ObservedChange } from '../../../../src/base/domain/diagnosis/change.ts';
+import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import { proposal } from '../../../../src/control/healing/actions/restart/propose.ts';
 import type { PlanInput } from '../../../../src/control/healing/plan/remedy.ts';
 import { helpedBefore } from '../../../../src/control/healing/plan/trial-history.ts';

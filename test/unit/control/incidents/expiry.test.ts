@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../../src/api/healing-action.ts';
 import type { Violation } from '../../../../src/api/incident.ts';
-import type { ApiRequest } from '../../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../../src/base/domain/cluster/cluster.ts';
 import { HistoryCleaner } from '../../../../src/control/incidents/expiry.ts';
 import { expiredViolations, MAX_VIOLATIONS } from '../../../../src/control/incidents/retention.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';

@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest';
 import type { Incident } from '../../../../src/api/incident.ts';
 import { decodePlot, type IncidentPlot, PLOT_LIMITS } from '../../../../src/api/incident-plot.ts';
-import type { Analysis } from '../../../../src/base/domain/analysis.ts';
-import { timeText } from '../../../../src/base/domain/clock.ts';
-import type { ApiReply } from '../../../../src/base/domain/cluster.ts';
-import { endOf, type SeriesQuery, timesOf } from '../../../../src/base/domain/series.ts';
+import type { ApiReply } from '../../../../src/base/domain/cluster/cluster.ts';
+import type { Analysis } from '../../../../src/base/domain/messages/analysis.ts';
+import { endOf, type SeriesQuery, timesOf } from '../../../../src/base/domain/messages/series.ts';
+import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import { IncidentPlots } from '../../../../src/control/incidents/plots.ts';
 import type { ClusterState } from '../../../../src/kubernetes/cache/cluster-state.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';

@@ -7,8 +7,8 @@ import {
   type IncidentStatus,
   incidentStatusSchema,
 } from '../../../../src/api/incident.ts';
-import { fieldText } from '../../../../src/base/domain/change.ts';
-import { timeText } from '../../../../src/base/domain/clock.ts';
+import { fieldText } from '../../../../src/base/domain/diagnosis/change.ts';
+import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import { faultLabel, suspectsOf } from '../../../../src/control/incidents/text/diagnosis.ts';
 import type { IncidentFacts } from '../../../../src/control/incidents/text/facts.ts';
 import { furtherEvidence } from '../../../../src/control/incidents/text/further-evidence.ts';

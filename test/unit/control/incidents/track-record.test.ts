@@ -9,9 +9,9 @@ import {
   TRACK_RECORDS,
   trackRecordStatusSchema,
 } from '../../../../src/api/track-record.ts';
-import { timeText } from '../../../../src/base/domain/clock.ts';
-import type { ApiRequest } from '../../../../src/base/domain/cluster.ts';
-import { sumOf } from '../../../../src/base/domain/track-record.ts';
+import { sumOf } from '../../../../src/base/domain/actions/track-record.ts';
+import type { ApiRequest } from '../../../../src/base/domain/cluster/cluster.ts';
+import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import { HistoryCleaner } from '../../../../src/control/incidents/expiry.ts';
 import { type History, withHistory } from '../../../../src/control/incidents/track-record/count.ts';
 import { TrackRecordWriter } from '../../../../src/control/incidents/track-record/writer.ts';

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Incident, IncidentStatus } from '../../../../src/api/incident.ts';
 import type { ReplicaHold } from '../../../../src/api/replica-hold.ts';
-import type { ApiReply } from '../../../../src/base/domain/cluster.ts';
+import type { ApiReply } from '../../../../src/base/domain/cluster/cluster.ts';
 import type { Detection } from '../../../../src/control/incidents/new-incident.ts';
 import type { IncidentPorts } from '../../../../src/control/incidents/ports.ts';
 import type { IncidentReport } from '../../../../src/control/incidents/status.ts';

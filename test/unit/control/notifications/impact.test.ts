@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who is woken by what, with and without `severityFrom: impact`.
 import { afterEach, expect, it } from 'vitest';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { byUrgency, incidentRow } from '../../../../src/console/views/incident-row.ts';
 import { nextProblems } from '../../../../src/control/healing/diagnose/faults/problems.ts';
 import { impactLevelOf } from '../../../../src/control/incidents/impact-level.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // `notify --test`, from the command line through the operator's listener to receivers on this machine.
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import type { Clock } from '../../../../src/base/domain/clock.ts';
+import type { Clock } from '../../../../src/base/domain/runtime/clock.ts';
 import { readConfig } from '../../../../src/operator/config.ts';
 import { createNotifications } from '../../../../src/operator/notifications.ts';
 import type { Probes } from '../../../../src/operator/serve/http.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ActionSummary } from '../../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../../src/base/domain/actions/healing.ts';
 import { type BreakerState, breakerState } from '../../../../src/control/safety/breaker-state.ts';
 import { HOUR, MINUTE, NOW, record } from './valid-input.ts';
 

@@ -2,9 +2,9 @@
 /** InvariantSpecs as the API server would give them back, and states to judge them on. */
 
 import { type InvariantSpec, invariantSpecSchema } from '../../../../src/api/invariant-spec.ts';
-import { known, unknown } from '../../../../src/base/domain/fact.ts';
-import type { NodeFacts, PodFacts } from '../../../../src/base/domain/healing.ts';
-import type { ServedRequests } from '../../../../src/base/domain/measured.ts';
+import { known, unknown } from '../../../../src/base/domain/actions/fact.ts';
+import type { NodeFacts, PodFacts } from '../../../../src/base/domain/actions/healing.ts';
+import type { ServedRequests } from '../../../../src/base/domain/telemetry/measured.ts';
 import { evaluateInvariant } from '../../../../src/control/safety/evaluate-invariants.ts';
 import type { InvariantFacts } from '../../../../src/control/safety/gathered-facts.ts';
 import type { InvariantResult, InvariantState } from '../../../../src/control/safety/invariant.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ActionSummary } from '../../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../../src/base/domain/actions/healing.ts';
 import { lastAncestor } from '../../../../src/control/safety/lineage.ts';
 import { HOUR, MINUTE, NOW, record, recordAged, SECOND } from './valid-input.ts';
 

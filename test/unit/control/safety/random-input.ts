@@ -5,8 +5,8 @@
  */
 
 import fc from 'fast-check';
-import { known, unknown } from '../../../../src/base/domain/fact.ts';
-import type { ActionSummary, PodFacts } from '../../../../src/base/domain/healing.ts';
+import { known, unknown } from '../../../../src/base/domain/actions/fact.ts';
+import type { ActionSummary, PodFacts } from '../../../../src/base/domain/actions/healing.ts';
 import type { GuardInput } from '../../../../src/control/safety/guard.ts';
 import { causeAt } from '../../../model/disturbances.ts';
 import { invariantOf, node, served } from './invariant-of.ts';

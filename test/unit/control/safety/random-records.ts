@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Random records as the protocol leaves them: every phase, with the times that belong to it. */
 import fc from 'fast-check';
-import type { ActionSummary } from '../../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../../src/base/domain/actions/healing.ts';
 import { MINUTE, NOW, record } from './valid-input.ts';
 
 /** Phases by whether the effect may still come, is done, or never came. */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { known } from '../../../../src/base/domain/fact.ts';
+import { known } from '../../../../src/base/domain/actions/fact.ts';
+import type { PodFacts } from '../../../../src/base/domain/actions/healing.ts';
 import type {
   GroupStanding,
   ReplicationStanding,
-} from '../../../../src/base/domain/group-standing.ts';
-import type { PodFacts } from '../../../../src/base/domain/healing.ts';
+} from '../../../../src/base/domain/cluster/group-standing.ts';
 import { quorumRefusal } from '../../../../src/control/safety/quorum-rule.ts';
 import { podsOn, say } from './invariant-of.ts';
 

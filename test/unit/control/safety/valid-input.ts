@@ -5,14 +5,14 @@
  */
 
 import type { HealingPolicy } from '../../../../src/api/healing-policy.ts';
-import { known, unknown } from '../../../../src/base/domain/fact.ts';
+import { known, unknown } from '../../../../src/base/domain/actions/fact.ts';
 import type {
   ActionSummary,
   Plan,
   PodFacts,
   PredictedState,
   WorkloadFacts,
-} from '../../../../src/base/domain/healing.ts';
+} from '../../../../src/base/domain/actions/healing.ts';
 import type { ActionFacts } from '../../../../src/control/healing/execute/action.ts';
 import { healingPolicySpecSchema } from '../../../../src/control/registered.ts';
 import type { Objection } from '../../../../src/control/safety/gathered-facts.ts';

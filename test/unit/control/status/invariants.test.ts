@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import type { InvariantSpec } from '../../../../src/api/invariant-spec.ts';
-import type { ApiRequest } from '../../../../src/base/domain/cluster.ts';
-import { NamespaceQueue } from '../../../../src/base/domain/namespace-queue.ts';
-import { serveTasks } from '../../../../src/base/domain/tasks.ts';
+import type { ApiRequest } from '../../../../src/base/domain/cluster/cluster.ts';
+import { NamespaceQueue } from '../../../../src/base/domain/runtime/namespace-queue.ts';
+import { serveTasks } from '../../../../src/base/domain/runtime/tasks.ts';
 import { InvariantStatuses } from '../../../../src/control/status/invariants.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 import type { LoopPorts } from '../../../../src/operator/manager/ports.ts';

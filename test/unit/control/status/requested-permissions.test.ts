@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import type { HealingPolicy } from '../../../../src/api/healing-policy.ts';
-import type { ClusterPort } from '../../../../src/base/domain/cluster.ts';
+import type { ClusterPort } from '../../../../src/base/domain/cluster/cluster.ts';
 import { RequestedPermissions } from '../../../../src/control/status/requested-permissions.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 

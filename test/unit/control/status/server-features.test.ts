@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { HealingPolicy } from '../../../../src/api/healing-policy.ts';
-import type { ApiReply } from '../../../../src/base/domain/cluster.ts';
+import type { ApiReply } from '../../../../src/base/domain/cluster/cluster.ts';
 import { ServerFeatures } from '../../../../src/control/status/server-features.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
+import type { WorkloadRef } from '../../../../src/base/domain/cluster/entity.ts';
 import {
   COVERAGE_SIGNALS,
   type CoverageSignal,
   type CoverageState,
   SEND_MEMORY,
   type WorkloadCoverage,
-} from '../../../../src/base/domain/coverage.ts';
-import type { WorkloadRef } from '../../../../src/base/domain/entity.ts';
+} from '../../../../src/base/domain/telemetry/coverage.ts';
 import { coverageStatus } from '../../../../src/control/status/telemetry-coverage.ts';
 
 const workload = (name: string): WorkloadRef => ({

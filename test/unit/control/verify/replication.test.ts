@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { SERVING } from '../../../../src/base/domain/marks.ts';
+import { SERVING } from '../../../../src/base/domain/cluster/marks.ts';
 import { configurationFindings } from '../../../../src/control/verify/configuration/findings.ts';
 import { inventoriesOf } from '../../../../src/control/verify/inventory.ts';
 import {

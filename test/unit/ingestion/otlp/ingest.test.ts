@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, it } from 'vitest';
-import type { Batch, SinkAnswer } from '../../../../src/base/domain/telemetry.ts';
+import type { Batch, SinkAnswer } from '../../../../src/base/domain/telemetry/telemetry.ts';
 import { Ingest } from '../../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../../src/ingestion/otlp/semantics/normalise.ts';
 import type { ExportJob } from '../../../../src/ingestion/otlp/server/port-messages.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { changeText } from '../../../../src/base/domain/change.ts';
+import { changeText } from '../../../../src/base/domain/diagnosis/change.ts';
 import { ClusterIndex } from '../../../../src/kubernetes/cache/cluster-index.ts';
 import type { WatchedResource } from '../../../../src/kubernetes/cache/cluster-state.ts';
 import { snapshotOf } from '../../../../src/kubernetes/objects/changes/snapshot.ts';

@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { selectingTarget } from '../../../../src/api/policy-target.ts';
-import type { Analysis, Binding } from '../../../../src/base/domain/analysis.ts';
-import { containerKey, type ObjectDelta } from '../../../../src/base/domain/entity.ts';
+import { containerKey, type ObjectDelta } from '../../../../src/base/domain/cluster/entity.ts';
+import type { Analysis, Binding } from '../../../../src/base/domain/messages/analysis.ts';
 import { healingPolicySpecSchema } from '../../../../src/control/registered.ts';
 import { ClusterIndex } from '../../../../src/kubernetes/cache/cluster-index.ts';
 import type {

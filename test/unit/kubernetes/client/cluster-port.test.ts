@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster/cluster.ts';
 import { ApiError } from '../../../../src/kubernetes/client/api-error.ts';
 import { createClusterPort } from '../../../../src/kubernetes/client/cluster-port.ts';
 import type { ApiRequest as Call } from '../../../../src/kubernetes/client/transport/transport.ts';

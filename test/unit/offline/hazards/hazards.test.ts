@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { TracedRequest } from '../../../../src/base/domain/traced-requests.ts';
+import type { TracedRequest } from '../../../../src/base/domain/messages/traced-requests.ts';
 import { searchHazards } from '../../../../src/offline/hazards/hazards.ts';
 import type { Resource } from '../../../../src/offline/hazards/resource.ts';
 import { learnRoutes } from '../../../../src/offline/hazards/routes.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster/cluster.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 import { backOffForbidden } from '../../../../src/operator/manager/forbidden-backoff.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { HealingPolicy } from '../../../../src/api/healing-policy.ts';
-import type { ApiRequest, EventSink } from '../../../../src/base/domain/cluster.ts';
+import type { ApiRequest, EventSink } from '../../../../src/base/domain/cluster/cluster.ts';
 import type { LongVacancy } from '../../../../src/kubernetes/client/lease/vacancy.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 import { LeaderEvents } from '../../../../src/operator/manager/leader-events.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ServiceFacts } from '../../../../src/base/domain/entity.ts';
+import type { ServiceFacts } from '../../../../src/base/domain/cluster/entity.ts';
 import { ServiceDeltas } from '../../../../src/operator/manager/bindings.ts';
 
 const service = (name: string, ip = '10.96.0.1'): ServiceFacts => ({

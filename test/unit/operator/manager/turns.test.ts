@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who is submitted in a round, and who waits for whom.
 import { describe, expect, it } from 'vitest';
-import type { Evidence } from '../../../../src/base/domain/evidence.ts';
-import type { Plan } from '../../../../src/base/domain/healing.ts';
-import type { BlockReason } from '../../../../src/base/domain/verdict.ts';
+import type { Plan } from '../../../../src/base/domain/actions/healing.ts';
+import type { BlockReason } from '../../../../src/base/domain/actions/verdict.ts';
+import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { noTracer } from '../../../../src/base/instrumentation/trace.ts';
 import { HealingController } from '../../../../src/control/healing/controller.ts';
 import { EvidenceStore } from '../../../../src/control/healing/detect/evidence-store.ts';

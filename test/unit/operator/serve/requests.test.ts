@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { RecentRequests } from '../../../../src/base/domain/traced-requests.ts';
+import type { RecentRequests } from '../../../../src/base/domain/messages/traced-requests.ts';
 import { inProcessAnalysis } from '../../../../src/offline/simulate/in-process-analysis.ts';
 import { serveRequests } from '../../../../src/operator/serve/requests.ts';
 import { NOW_MS } from '../../../fixtures/traces/span-rows.ts';

@@ -8,7 +8,7 @@ import {
   PLOT_LIMITS,
 } from '../../../../src/api/incident-plot.ts';
 import type { ReplicaHold } from '../../../../src/api/replica-hold.ts';
-import { endOf, gridOver, type Series } from '../../../../src/base/domain/series.ts';
+import { endOf, gridOver, type Series } from '../../../../src/base/domain/messages/series.ts';
 import { inProcessAnalysis } from '../../../../src/offline/simulate/in-process-analysis.ts';
 import { ScalingHistory } from '../../../../src/operator/serve/scaling-history.ts';
 import { serveSeries } from '../../../../src/operator/serve/series.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { ApiReply } from '../../../../src/base/domain/cluster.ts';
+import type { ApiReply } from '../../../../src/base/domain/cluster/cluster.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 import { finish } from '../../../../src/operator/uninstall/finish.ts';
 import { silentLog } from '../../../rig/silent-log.ts';

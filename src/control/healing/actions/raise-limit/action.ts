@@ -4,7 +4,7 @@ import {
   collectionOf,
   isUndoneByAbort,
   WORKLOAD_KINDS,
-} from '../../../../base/domain/workload-kinds.ts';
+} from '../../../../base/domain/cluster/workload-kinds.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { eviction } from '../../../change/eviction.ts';
 import { templateOf } from '../../diagnose/limits/edit.ts';

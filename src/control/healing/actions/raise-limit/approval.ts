@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Why a higher limit asks for approval. Pure. */
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { nodeUsage } from '../../diagnose/limits/bounds.ts';
 import { heapDoubt } from '../../diagnose/limits/objections.ts';

@@ -6,8 +6,8 @@
  * was, so the container is killed as before (kubernetes#138760). Such a container first gets one MiB less than it is
  * to have, and the rest once it runs, which updates that cgroup too.
  */
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { settingFields } from '../../diagnose/limits/edit.ts';
 import {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Chooses between a resize in place and a change of the template. */
-import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Objection } from '../../../safety/gathered-facts.ts';
 import { ownerOf } from '../../diagnose/limits/edit.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a higher limit has helped. A new template has no trial pod, so all its pods have to survive. */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
-import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import { collectionOf } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { observedPods } from '../../../../kubernetes/objects/ownership.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';

@@ -3,7 +3,7 @@
  * The kubelet reports `OOMKilled` also when the node has run out of memory, or when files in memory fill the limit. A
  * higher limit makes the first worse and only delays the second, so it runs alone only if both are ruled out. Pure.
  */
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { at, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { bestEffort } from '../../../gather/reads.ts';
 import { NODE_SHARE, nodeUsage } from '../../diagnose/limits/bounds.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { lacksRoom } from '../../diagnose/limits/bounds.ts';
 import {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { actionOf } from '../../../../api/healing-policy.ts';
-import { isRestartOnly } from '../../../../base/domain/change.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
+import type { Plan, PlanStep } from '../../../../base/domain/actions/healing.ts';
+import { isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import { isLeak } from '../../diagnose/faults/problems.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { Shortage } from '../../diagnose/limits/shortage.ts';

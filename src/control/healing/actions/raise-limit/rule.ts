@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A higher limit because a rule's trigger fires: every pod gets it, without a comparison. */
 
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import { changesTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/target.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The new limit: as much as is wanted, within everything that bounds it. */
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { templateEdit } from '../../diagnose/limits/advice.ts';
 import { highestLimit } from '../../diagnose/limits/bounds.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The higher limit as a change of the pod template, which the workload's controller rolls out. */
-import { MAX_PODS_TO_COME, type PredictedState, serves } from '../../../../base/domain/healing.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
-import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import {
+  MAX_PODS_TO_COME,
+  type PredictedState,
+  serves,
+} from '../../../../base/domain/actions/healing.ts';
+import { collectionOf } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { settingFields } from '../../diagnose/limits/edit.ts';

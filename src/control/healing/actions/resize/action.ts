@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { guards } from './guards.ts';

@@ -4,8 +4,8 @@
  * the same container run. Nothing is watched after that, because the leak is known to continue.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { changeIn } from './size.ts';

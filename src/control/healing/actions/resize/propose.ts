@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isStopgap } from '../../../../base/domain/action-traits.ts';
-import type { ActionSummary } from '../../../../base/domain/healing.ts';
+import { isStopgap } from '../../../../base/domain/actions/action-traits.ts';
+import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
 import { isDisturbing, stopgapOn } from '../../../safety/counted-records.ts';
 import { isTestedByResize, leaksFor } from '../../plan/leaks.ts';
 import type { PlanInput, PlannedLeak, Remedy } from '../../plan/remedy.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The current and the new memory limit of a container. */
 import { z } from 'zod';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Intent } from '../../execute/action.ts';
 

@@ -2,17 +2,17 @@
 
 import { z } from 'zod';
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
-import type { ErrorClass } from '../../../../base/domain/fault.ts';
-import { serves } from '../../../../base/domain/healing.ts';
-import { ERROR_TRAITS } from '../../../../base/domain/logs/error-traits.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
 import {
   comparesAfterwards,
   FAILS_ALL,
   replacesOnePod,
   WORTH_A_RESTART,
-} from '../../../../base/domain/trial.ts';
+} from '../../../../base/domain/actions/trial.ts';
+import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { isNotReadyYet } from '../../../../base/domain/healing.ts';
-import { comparesAfterwards, FAILS_ALL, isByRequests } from '../../../../base/domain/trial.ts';
+import { isNotReadyYet } from '../../../../base/domain/actions/healing.ts';
+import {
+  comparesAfterwards,
+  FAILS_ALL,
+  isByRequests,
+} from '../../../../base/domain/actions/trial.ts';
 import { hasStoppedServing, isCrashing } from '../../diagnose/restart/pods.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { noFailedImage } from '../../execute/images/known.ts';

@@ -2,10 +2,14 @@
 /** Replaces the pods of a workload one by one. Where it can, a pod stays until its replacement has done well. Pure. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { comparesAfterwards, isByRequests, replacesOnePod } from '../../../../base/domain/trial.ts';
-import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import {
+  comparesAfterwards,
+  isByRequests,
+  replacesOnePod,
+} from '../../../../base/domain/actions/trial.ts';
+import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';

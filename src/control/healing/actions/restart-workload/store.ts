@@ -4,8 +4,8 @@
  * may not know what the backend holds. Pure.
  */
 
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import { isNamedMigration } from '../../../../base/domain/migration.ts';
+import { isNamedMigration } from '../../../../base/domain/diagnosis/migration.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import { runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';

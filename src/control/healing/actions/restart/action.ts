@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { because } from '../../../../base/domain/approval-case.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { because } from '../../../../base/domain/actions/approval-case.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { DEADLOCK } from '../../../../base/domain/evidence/deadlock.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../execute/action.ts';
 import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';

@@ -4,8 +4,8 @@
  * replicas are still stuck the callers cannot recover, and the new pod alone decides whether the next may follow.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { blocksReplacement, isLasting } from '../../../../base/domain/deadlock.ts';
-import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
+import { blocksReplacement, isLasting } from '../../../../base/domain/evidence/deadlock.ts';
+import { type Evidence, hasCleared } from '../../../../base/domain/evidence/evidence.ts';
 import { otherPartsOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { VerifyInput, VerifyRequest, VerifyResult } from '../../execute/action.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Collects the data for verifying a restart: the replacement pod, then its samples since the restart. */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { humanDuration } from '../../../../base/domain/duration.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import { type ObservedPod, observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type {
   VerifyInput,

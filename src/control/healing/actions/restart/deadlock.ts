@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a restart does differently for a deadlock. */
-import { isLasting } from '../../../../base/domain/deadlock.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import { isLasting } from '../../../../base/domain/evidence/deadlock.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';

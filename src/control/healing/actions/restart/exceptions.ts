@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The exceptions that the restart of a leaking pod asks for, because the OOM kill would come first. Pure. */
-import type { RestartException } from '../../../../base/domain/healing.ts';
+import type { RestartException } from '../../../../base/domain/actions/healing.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { isExcepted } from '../../../safety/leak-exceptions.ts';
 import type { ActionFacts } from '../../execute/action.ts';

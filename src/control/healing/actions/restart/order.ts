@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import { blocksReplacement } from '../../../../base/domain/deadlock.ts';
+import { blocksReplacement } from '../../../../base/domain/evidence/deadlock.ts';
 import type { Objection } from '../../../safety/gathered-facts.ts';
 import { isZero } from '../../../safety/second-pod.ts';
 import type { ActionFacts, ActionVariant } from '../../execute/action.ts';

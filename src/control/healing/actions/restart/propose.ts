@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { verifiedPhase } from '../../../../base/domain/action-result.ts';
-import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
+import { verifiedPhase } from '../../../../base/domain/actions/action-result.ts';
+import type { Plan, PlanStep } from '../../../../base/domain/actions/healing.ts';
 import { attemptsOf, deadlockIn, planForCause, planOn } from '../../plan/candidates.ts';
 import { planForLeaks } from '../../plan/leaks.ts';
 import type { CandidatePlan, PlanInput, Remedy, Steps } from '../../plan/remedy.ts';

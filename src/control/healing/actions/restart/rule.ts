@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The restart of the one pod that a rule's trigger names. */
-import { because } from '../../../../base/domain/approval-case.ts';
+import { because } from '../../../../base/domain/actions/approval-case.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';

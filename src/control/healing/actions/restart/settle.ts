@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { getsTraffic } from '../../../../base/domain/healing.ts';
-import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
+import { getsTraffic } from '../../../../base/domain/actions/healing.ts';
+import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { DEADLOCK } from '../../../../base/domain/evidence/deadlock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A restart that only one source speaks for asks for approval. Each check returns what the approver has to weigh. */
-import { isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
-import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
+import { isConcurrencyDetector } from '../../../../base/domain/evidence/deadlock.ts';
+import { RESOURCE_METRICS } from '../../../../base/domain/telemetry/telemetry.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 

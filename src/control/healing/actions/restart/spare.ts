@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Keeps a pod beside its Ready replacement while that may show that its memory levels off. Pure. */
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { serves } from '../../../../base/domain/healing.ts';
+
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import type { SettleInput, SettleQuery, SettleResult } from '../../execute/action.ts';
 import { triggerOf } from '../../execute/protocol/plan-of-record.ts';
 import { releaseAnnotationOf } from '../../execute/shared/replacement/release.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { EXPECTED_MEMORY } from '../../../../base/domain/marks.ts';
+import { EXPECTED_MEMORY } from '../../../../base/domain/cluster/marks.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
 /** What an approver has to weigh when many restarts in a row have not shown whether the memory would reach its limit. */

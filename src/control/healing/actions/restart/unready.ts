@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The restart of one pod that has stopped being Ready among Ready ones. The live pods are all its evidence. Pure. */
-import { isOnlyUnready } from '../../../../base/domain/healing.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { isOnlyUnready } from '../../../../base/domain/actions/healing.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { notBusyWorker } from '../../execute/shared/busy-worker.ts';

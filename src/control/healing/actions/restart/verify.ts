@@ -8,9 +8,9 @@
  * verification. Too few samples never count as success.
  */
 import type { HealingActionSpec } from '../../../../api/healing-action.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { durationMs, humanDuration } from '../../../../base/domain/duration.ts';
-import { wholeMib } from '../../../../base/domain/format.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { durationMs, humanDuration } from '../../../../base/domain/text/duration.ts';
+import { wholeMib } from '../../../../base/domain/text/format.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 
 /** A signal is fresh within this many ms, or three observed intervals if that is more. */

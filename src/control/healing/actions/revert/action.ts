@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readyReplicasIn } from '../../../../base/domain/healing.ts';
+import { readyReplicasIn } from '../../../../base/domain/actions/healing.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { bestEffort } from '../../../gather/reads.ts';

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One adapter for each kind of change that can be reverted. Nothing else is ever written. */
 
-import type { ChangeKind, ObjectName, ObservedChange } from '../../../../base/domain/change.ts';
-import { collectionOf, isHealable } from '../../../../base/domain/workload-kinds.ts';
+import { collectionOf, isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type {
+  ChangeKind,
+  ObjectName,
+  ObservedChange,
+} from '../../../../base/domain/diagnosis/change.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a revert needs to run without approval, once its step waives UndoesDeploy. Pure. */
 
-import { isUndo } from '../../../../base/domain/action-traits.ts';
-import { because, type Clause, type Clauses } from '../../../../base/domain/approval-case.ts';
-import { isOwnChange, isRestartOnly } from '../../../../base/domain/change.ts';
-import { isDeployTool } from '../../../../base/domain/deploy.ts';
-import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
-import { serves } from '../../../../base/domain/healing.ts';
-import { RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
-import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/trial.ts';
+import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
+import {
+  because,
+  type Clause,
+  type Clauses,
+} from '../../../../base/domain/actions/approval-case.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/actions/trial.ts';
+import { isOwnChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import { isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
+import { RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';

@@ -8,10 +8,10 @@ import {
   clausesText,
   note,
   present,
-} from '../../../../base/domain/approval-case.ts';
-import { readyReplicasIn, serves } from '../../../../base/domain/healing.ts';
-import { AUTO_REVERT, RESTARTED_BY } from '../../../../base/domain/marks.ts';
-import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+} from '../../../../base/domain/actions/approval-case.ts';
+import { readyReplicasIn, serves } from '../../../../base/domain/actions/healing.ts';
+import { AUTO_REVERT, RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
+import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';

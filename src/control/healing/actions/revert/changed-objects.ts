@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides, for each object in the scope of a revert, what is restored and what stays. No I/O. */
 
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
-import { isOwnChange, isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
-import { addedReplicas } from '../../../../base/domain/changes/outage-fit.ts';
-import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/deploy.ts';
-import { serves, type WorkloadFacts } from '../../../../base/domain/healing.ts';
-import type { ChangedObject } from '../../../../base/domain/revert.ts';
-import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
+import { serves, type WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { ChangedObject } from '../../../../base/domain/actions/revert.ts';
+import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
+import {
+  isOwnChange,
+  isRestartOnly,
+  type ObservedChange,
+} from '../../../../base/domain/diagnosis/change.ts';
+import { addedReplicas } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
+import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';

@@ -4,9 +4,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { diffLines, structuredPatch } from 'diff';
 import { stringify } from 'yaml';
-import { hasCredential, redact } from '../../../../base/domain/redact.ts';
-import type { FieldDifference, ObjectDifference } from '../../../../base/domain/revert.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import type { FieldDifference, ObjectDifference } from '../../../../base/domain/actions/revert.ts';
+import { hasCredential, redact } from '../../../../base/domain/text/redact.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { placeOf } from './adapters.ts';
 import { isDeleted, type ObjectEdit, patchOf, type Side } from './edits.ts';

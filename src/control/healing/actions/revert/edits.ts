@@ -3,9 +3,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
-import { isDeployTool } from '../../../../base/domain/deploy.ts';
-import { isRecord, parseJson } from '../../../../base/domain/json.ts';
-import type { ChangedObject, RevertProposal } from '../../../../base/domain/revert.ts';
+import type { ChangedObject, RevertProposal } from '../../../../base/domain/actions/revert.ts';
+import { isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
+import { isRecord, parseJson } from '../../../../base/domain/runtime/json.ts';
 import {
   type PreviousManager,
   previousManagers,

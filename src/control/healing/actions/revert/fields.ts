@@ -2,10 +2,10 @@
 /** The names of the fields that a revert writes, and digests by which their values are recognized later. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_FIELDS, type WrittenField } from '../../../../api/revert.ts';
-import type { ObjectName } from '../../../../base/domain/change.ts';
-import { checksumOf } from '../../../../base/domain/deploy.ts';
-import { digestWith } from '../../../../base/domain/hash-name.ts';
-import { isRecord } from '../../../../base/domain/json.ts';
+import type { ObjectName } from '../../../../base/domain/diagnosis/change.ts';
+import { checksumOf } from '../../../../base/domain/diagnosis/deploy.ts';
+import { digestWith } from '../../../../base/domain/runtime/hash-name.ts';
+import { isRecord } from '../../../../base/domain/runtime/json.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isDeleted, type ObjectEdit } from './edits.ts';
 

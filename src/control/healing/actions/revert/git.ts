@@ -2,9 +2,9 @@
 /** A revert of what Flux or Argo CD has deployed: when it is refused, and what it suspends. Pure. */
 
 import type { GitBaseline } from '../../../../api/suspension.ts';
-import { because, hasReason } from '../../../../base/domain/approval-case.ts';
-import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
-import { SUSPENDED_BY } from '../../../../base/domain/marks.ts';
+import { because, hasReason } from '../../../../base/domain/actions/approval-case.ts';
+import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
+import { SUSPENDED_BY } from '../../../../base/domain/cluster/marks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';

@@ -4,13 +4,13 @@
  * values, so each such version is read once. Every replica has them in memory, and `SavedDeploys` outlasts them all.
  */
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
-import type { ObjectName, ObservedChange } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { subjectKey } from '../../../../base/domain/evidence.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { selectorMatches } from '../../../../base/domain/label-selector.ts';
-import type { HealthyVersion } from '../../../../base/domain/revert.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { HealthyVersion } from '../../../../base/domain/actions/revert.ts';
+import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import type { ObjectName, ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';

@@ -4,10 +4,10 @@
  * revert runs alone only in the situations of `TAKES_BACK_NOTHING_IN_USE`. Pure.
  */
 
-import { because, type Clause } from '../../../../base/domain/approval-case.ts';
-import { isOwnChange } from '../../../../base/domain/change.ts';
-import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { because, type Clause } from '../../../../base/domain/actions/approval-case.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isBookkeeping } from '../../execute/shared/deploy/settings.ts';
 import { isDeleted, type ObjectEdit } from './edits.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds a revert that would start the same containers once more, and change nothing that they can notice. Pure. */
 
-import { serves } from '../../../../base/domain/healing.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { afterRestart, couldBeCause } from '../../diagnose/release/relevance.ts';
 import type { Templates } from '../../diagnose/release/undo.ts';

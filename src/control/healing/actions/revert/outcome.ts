@@ -5,9 +5,9 @@
  */
 
 import { type IncidentProblem, problemsSchema } from '../../../../api/incident-problems.ts';
-import { MOUNT_DELAY_MS } from '../../../../base/domain/change.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { serves } from '../../../../base/domain/healing.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import { MOUNT_DELAY_MS } from '../../../../base/domain/diagnosis/change.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isLiving } from '../../../gather/population.ts';

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
-import { AUTO_REVERT } from '../../../../base/domain/marks.ts';
+import { AUTO_REVERT } from '../../../../base/domain/cluster/marks.ts';
 import { SUSPEND_FOR } from '../../execute/shared/suspend.ts';
 
 /** Longer than the kubelet takes to update a mounted ConfigMap, and a detector to notice the result. */

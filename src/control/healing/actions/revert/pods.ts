@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a revert does to the pods of each of its workloads. Pure. */
 
-import type { ObservedChange } from '../../../../base/domain/change.ts';
 import {
   MAX_PODS_TO_COME,
   type PodFacts,
   type PredictedState,
   serves,
-} from '../../../../base/domain/healing.ts';
+} from '../../../../base/domain/actions/healing.ts';
+import type { ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';

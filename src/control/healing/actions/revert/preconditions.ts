@@ -2,14 +2,14 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_FIELDS } from '../../../../api/revert.ts';
-import { isOwnChange, isRestartOnly } from '../../../../base/domain/change.ts';
-import { isSameDeploy } from '../../../../base/domain/deploy.ts';
 import {
   DOWNSCALER_SAVED,
   isMarked,
   NO_ROLLBACK,
   protectingMark,
-} from '../../../../base/domain/marks.ts';
+} from '../../../../base/domain/cluster/marks.ts';
+import { isOwnChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import { isSameDeploy } from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';

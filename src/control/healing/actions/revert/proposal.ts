@@ -2,25 +2,25 @@
 /** Turns the scope of a revert into its proposal, or into the reason why there is no way back. No I/O. */
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
-import { because, present } from '../../../../base/domain/approval-case.ts';
+import { because, present } from '../../../../base/domain/actions/approval-case.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import {
+  type ChangedObject,
+  MAX_REVERTED,
+  type RevertProposal,
+} from '../../../../base/domain/actions/revert.ts';
+import { protectingMark } from '../../../../base/domain/cluster/marks.ts';
 import {
   changeClause,
   changeText,
   isRemoval,
   type ObservedChange,
-} from '../../../../base/domain/change.ts';
-import { addedReplicas } from '../../../../base/domain/changes/outage-fit.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { deployName, isDeployTool } from '../../../../base/domain/deploy.ts';
-import { subjectKey } from '../../../../base/domain/evidence.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { protectingMark } from '../../../../base/domain/marks.ts';
-import { hasLostPages, type Outage } from '../../../../base/domain/outage.ts';
-import {
-  type ChangedObject,
-  MAX_REVERTED,
-  type RevertProposal,
-} from '../../../../base/domain/revert.ts';
+} from '../../../../base/domain/diagnosis/change.ts';
+import { addedReplicas } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
+import { deployName, isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
+import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { hasLostPages, type Outage } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';

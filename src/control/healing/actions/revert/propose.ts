@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../../api/policy-target.ts';
-import { isOwnChange } from '../../../../base/domain/change.ts';
-import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
-import { containerKey } from '../../../../base/domain/entity.ts';
-import { beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
 import {
   diagnosisOf,
   type Plan,
   type PlanStep,
   type WorkloadFacts,
-} from '../../../../base/domain/healing.ts';
-import type { RevertProposal } from '../../../../base/domain/revert.ts';
-import { isWarmingUp } from '../../../../base/domain/warm-up.ts';
+} from '../../../../base/domain/actions/healing.ts';
+import type { RevertProposal } from '../../../../base/domain/actions/revert.ts';
+import { containerKey } from '../../../../base/domain/cluster/entity.ts';
+import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { isWarmingUp } from '../../../../base/domain/evidence/warm-up.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { planOn, wasTried } from '../../plan/candidates.ts';

@@ -2,9 +2,9 @@
 /** The writes of a revert: for each object its values and then its field managers, and at last the restarts. */
 
 import type { WrittenObject } from '../../../../api/revert.ts';
-import type { ObjectName } from '../../../../base/domain/change.ts';
-import { RESTARTED_BY } from '../../../../base/domain/marks.ts';
-import { WORKLOAD_KINDS } from '../../../../base/domain/workload-kinds.ts';
+import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
+import { WORKLOAD_KINDS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { ObjectName } from '../../../../base/domain/diagnosis/change.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';

@@ -5,8 +5,8 @@
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { WrittenField } from '../../../../api/revert.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
-import type { Task } from '../../../../base/domain/tasks.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
+import type { Task } from '../../../../base/domain/runtime/tasks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { readObject } from '../../../gather/reads.ts';

@@ -4,10 +4,10 @@
  * versions. A bad deploy can overload the API server, so that both replicas lose the Lease and exit just then.
  */
 import { isActingMode } from '../../../../api/healing-policy.ts';
-import { isEdit, type ObservedChange } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { SeenJob } from '../../../../base/domain/migration.ts';
-import type { Task } from '../../../../base/domain/tasks.ts';
+import { isEdit, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import type { SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import type { Task } from '../../../../base/domain/runtime/tasks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { ScopedChange } from '../../../../kubernetes/objects/changes/snapshot.ts';

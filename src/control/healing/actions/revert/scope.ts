@@ -4,14 +4,16 @@
  * before and after it that were never healthy, and the workloads that take part. An edit by hand is a deploy of one
  * change. No I/O.
  */
+
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import {
   isEdit,
   isOwnChange,
   isRestartOnly,
   type ObservedChange,
-} from '../../../../base/domain/change.ts';
-import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
+} from '../../../../base/domain/diagnosis/change.ts';
+import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { WeighedChange } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import {
   alone,
   changesSamePart,
@@ -20,10 +22,9 @@ import {
   isDeployTool,
   isDuring,
   isSameDeployer,
-} from '../../../../base/domain/deploy.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
+} from '../../../../base/domain/diagnosis/deploy.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';

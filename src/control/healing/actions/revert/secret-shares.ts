@@ -4,8 +4,8 @@
  * history gets the space that is left. Pure.
  */
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isRecord, parseJson } from '../../../../base/domain/json.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { isRecord, parseJson } from '../../../../base/domain/runtime/json.ts';
 
 /**
  * In base64, of which a Secret can hold a third more. Once open requests take more than `shared`, those of a namespace

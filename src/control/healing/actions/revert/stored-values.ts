@@ -2,8 +2,8 @@
 /** The life of a revert's values: stored before its record, loaded to drive it, and kept as history for a day. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { Task } from '../../../../base/domain/tasks.ts';
-import type { ManualRemedy } from '../../../../base/domain/verdict.ts';
+import type { ManualRemedy } from '../../../../base/domain/actions/verdict.ts';
+import type { Task } from '../../../../base/domain/runtime/tasks.ts';
 import { isOpen, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { admissionPlace, FIRST_OBJECTS } from '../../../change/approval/admission-policy.ts';
 import { readPermissionPolicies } from '../../../change/approval/read-decision.ts';

@@ -5,18 +5,18 @@
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
-import type { Cause } from '../../../../base/domain/cause.ts';
+import type { RevertProposal } from '../../../../base/domain/actions/revert.ts';
+import type { ComparedStep, Outcomes } from '../../../../base/domain/actions/trial.ts';
+import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
+import type { Cause } from '../../../../base/domain/diagnosis/cause.ts';
 import {
   isOwnChange,
   MOUNT_DELAY_MS,
   type ObservedChange,
-} from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
-import { deploysIn } from '../../../../base/domain/deploy.ts';
-import { subjectKey } from '../../../../base/domain/evidence.ts';
-import type { RevertProposal } from '../../../../base/domain/revert.ts';
-import type { ComparedStep, Outcomes } from '../../../../base/domain/trial.ts';
+} from '../../../../base/domain/diagnosis/change.ts';
+import { deploysIn } from '../../../../base/domain/diagnosis/deploy.ts';
+import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a revert would take back that only an approver can judge, however the new pods have fared. Pure. */
 
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { loggedMigrationWarning } from '../../execute/shared/deploy/migration.ts';
 import { sensitiveSettings } from '../../execute/shared/deploy/sensitive-settings.ts';
 import {

@@ -3,19 +3,19 @@
 
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
-import { isInverse } from '../../../../base/domain/changes/program-fit.ts';
-import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { changesSamePart } from '../../../../base/domain/deploy.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { RevertProposal } from '../../../../base/domain/actions/revert.ts';
+import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
+import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
+import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { changesSamePart } from '../../../../base/domain/diagnosis/deploy.ts';
 import {
   beganAtMs,
   isReportedByCallers,
   outlastedMs,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import type { RevertProposal } from '../../../../base/domain/revert.ts';
-import { FAILS_ALL } from '../../../../base/domain/trial.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';

@@ -5,8 +5,8 @@
  * or writes.
  */
 
-import { type Fact, unknown } from '../../../../base/domain/fact.ts';
-import { digestWith, newDigestKey } from '../../../../base/domain/hash-name.ts';
+import { type Fact, unknown } from '../../../../base/domain/actions/fact.ts';
+import { digestWith, newDigestKey } from '../../../../base/domain/runtime/hash-name.ts';
 import { textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../../../gather/reads.ts';
 import type { Reversal } from './edits.ts';

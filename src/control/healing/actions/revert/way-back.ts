@@ -2,10 +2,10 @@
 /** Whether the previous state can still run, and what its owner does if it cannot. Pure. */
 
 import type { ManualStep } from '../../../../api/replication.ts';
-import { isDuring, isSameDeployer } from '../../../../base/domain/deploy.ts';
-import { FIELDS_BEHIND, sharedWaitOf } from '../../../../base/domain/pod-wait.ts';
-import { MAX_REVERTED } from '../../../../base/domain/revert.ts';
-import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+import { MAX_REVERTED } from '../../../../base/domain/actions/revert.ts';
+import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { isDuring, isSameDeployer } from '../../../../base/domain/diagnosis/deploy.ts';
+import { FIELDS_BEHIND, sharedWaitOf } from '../../../../base/domain/diagnosis/pod-wait.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { workloadText } from '../../../safety/object-names.ts';
 import { dependentsText, forwardStep } from '../../diagnose/changes/dependents.ts';

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { because, type Clause, type Clauses } from '../../../../base/domain/approval-case.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import {
+  because,
+  type Clause,
+  type Clauses,
+} from '../../../../base/domain/actions/approval-case.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import {
   collectionOf,
   hasOrdinals,
   isUndoneByAbort,
   WORKLOAD_KINDS,
-} from '../../../../base/domain/workload-kinds.ts';
-import { DEPLOYMENTS } from '../../../../base/domain/workloads/deployment.ts';
+} from '../../../../base/domain/cluster/workload-kinds.ts';
+import { DEPLOYMENTS } from '../../../../base/domain/cluster/workloads/deployment.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { eviction } from '../../../change/eviction.ts';
 import { bestEffort } from '../../../gather/reads.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the rollback of an Argo Rollout needs beyond that of a Deployment. */
-import { because, type Clause } from '../../../../base/domain/approval-case.ts';
-import type { ApiRequest } from '../../../../base/domain/cluster.ts';
-import { parseJson } from '../../../../base/domain/json.ts';
-import { protectingMark } from '../../../../base/domain/marks.ts';
+import { because, type Clause } from '../../../../base/domain/actions/approval-case.ts';
+import type { ApiRequest } from '../../../../base/domain/cluster/cluster.ts';
+import { protectingMark } from '../../../../base/domain/cluster/marks.ts';
+import { parseJson } from '../../../../base/domain/runtime/json.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a user makes the rollback that Homeostat does not. Pure. */
 import type { ManualStep } from '../../../../api/replication.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { templateCommand } from '../../../../kubernetes/objects/helm-fields.ts';
 import { originOf } from '../../../../kubernetes/objects/origin.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';

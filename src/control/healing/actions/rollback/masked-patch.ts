@@ -5,7 +5,7 @@
  * it as it is, such as an earlier release that takes over, and an outdated CRD cannot drop the name.
  */
 
-import { MASK } from '../../../../base/domain/redaction/rule.ts';
+import { MASK } from '../../../../base/domain/text/redaction/rule.ts';
 import {
   maskedChangeCause,
   maskedTemplate,

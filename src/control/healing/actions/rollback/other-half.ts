@@ -3,9 +3,14 @@
  * Finds what else belongs to the deploy of a release: a rollback restores only the template. Pure.
  */
 
-import { isOwnChange } from '../../../../base/domain/change.ts';
-import { checksumOf, DEPLOY_MS, isSameDeploy, type Write } from '../../../../base/domain/deploy.ts';
-import { serves } from '../../../../base/domain/healing.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import {
+  checksumOf,
+  DEPLOY_MS,
+  isSameDeploy,
+  type Write,
+} from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configurationOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { at, textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';

@@ -5,8 +5,8 @@
  * So they keep the new checksum annotations, which also say truly what they have read. Pure.
  */
 
-import { checksumOf } from '../../../../base/domain/deploy.ts';
-import { serves } from '../../../../base/domain/healing.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import { checksumOf } from '../../../../base/domain/diagnosis/deploy.ts';
 import { at, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { undoWhole } from '../../diagnose/changes/owner-command.ts';
 import { difference, type PatchOperation } from '../../diagnose/release/difference.ts';

@@ -8,11 +8,11 @@ import {
   named,
   note,
   present,
-} from '../../../../base/domain/approval-case.ts';
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
-import { EARLY_ALARM } from '../../../../base/domain/warm-up.ts';
-import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
+} from '../../../../base/domain/actions/approval-case.ts';
+import { isMarked, NO_ROLLBACK } from '../../../../base/domain/cluster/marks.ts';
+import { isSuspendable } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { EARLY_ALARM } from '../../../../base/domain/evidence/warm-up.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import { templateCommand } from '../../../../kubernetes/objects/helm-fields.ts';
 import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';

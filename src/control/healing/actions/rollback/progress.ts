@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The progress of a rollback: predicted beforehand, and observed while it settles. */
 
-import { percent } from '../../../../base/domain/format.ts';
 import {
   MAX_PODS_TO_COME,
   type PredictedState,
   readyReplicasIn,
   serves,
-} from '../../../../base/domain/healing.ts';
+} from '../../../../base/domain/actions/healing.ts';
+import { percent } from '../../../../base/domain/text/format.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { servesBadly, WORTH_A_GAP } from '../../../safety/failing-pods.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Revisions that follow an undo. After a suspension, the first bad one is rolled back like any other; then a user decides. Pure. */
 
-import { isOwnChange } from '../../../../base/domain/change.ts';
-import type { ActionSummary } from '../../../../base/domain/healing.ts';
+import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
+import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { planRollback, type RollbackPlan } from '../../diagnose/release/revisions.ts';
 import type { ActionFacts } from '../../execute/action.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A rollback past several revisions. Each check returns a clause about the workload. Pure. */
 
-import { outlastedRolloutMs } from '../../../../base/domain/warm-up.ts';
+import { outlastedRolloutMs } from '../../../../base/domain/evidence/warm-up.ts';
 import { mayHideRelease } from '../../../safety/cures.ts';
 import { allCrash } from '../../../safety/failing-pods.ts';
 import { nameList } from '../../../safety/object-names.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Approvers agree to nearly everything, so nobody is asked while something shows that the new pods may yet start. Pure. */
 
-import { serves } from '../../../../base/domain/healing.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerdictFacts } from '../../diagnose/release/facts.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a rollback suspends with `git: Suspend`: its workload, or the Application of that. */
-import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
+import { isSuspendable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { templateHashOf, unlabelledHashOf } from '../../../gitops/suspension.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a rollback would take back that only an approver can judge. Pure. */
 
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { planRollback, skippedBy, undoOf } from '../../diagnose/release/revisions.ts';
 import { hasNotRun, verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';

@@ -1,4 +1,4 @@
-import { durationMs } from '../../../../base/domain/duration.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from '../../execute/action.ts';

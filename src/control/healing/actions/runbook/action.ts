@@ -2,10 +2,10 @@
 
 import { z } from 'zod';
 import { objectNameSchema } from '../../../../api/scalars.ts';
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
-import { RUNBOOK, STARTED_BY } from '../../../../base/domain/marks.ts';
-import { isOnlyWatched } from '../../../../base/domain/workload-kinds.ts';
-import { CRON_JOBS, JOBS } from '../../../../base/domain/workloads/batch.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
+import { RUNBOOK, STARTED_BY } from '../../../../base/domain/cluster/marks.ts';
+import { isOnlyWatched } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { CRON_JOBS, JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import {
   type Action,

@@ -2,11 +2,11 @@
 /** What makes a CronJob a runbook, and the Job that is made from it. Pure. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { AlertObject } from '../../../../base/domain/alert.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { digestWith } from '../../../../base/domain/hash-name.ts';
-import { RUNBOOK, STARTED_BY } from '../../../../base/domain/marks.ts';
-import { CRON_JOBS, JOBS } from '../../../../base/domain/workloads/batch.ts';
+import { RUNBOOK, STARTED_BY } from '../../../../base/domain/cluster/marks.ts';
+import { CRON_JOBS, JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
+import type { AlertObject } from '../../../../base/domain/evidence/alert.ts';
+import { digestWith } from '../../../../base/domain/runtime/hash-name.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 

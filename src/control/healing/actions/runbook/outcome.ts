@@ -3,10 +3,15 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { JOB_LIMITS, type JobResult } from '../../../../api/remediation-rule.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { classOfLine, endingLine, maskedLines, quoteOf } from '../../../../base/domain/log-text.ts';
-import { forbidsLogQuotes } from '../../../../base/domain/marks.ts';
-import { JOBS } from '../../../../base/domain/workloads/batch.ts';
+import { forbidsLogQuotes } from '../../../../base/domain/cluster/marks.ts';
+import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
+import {
+  classOfLine,
+  endingLine,
+  maskedLines,
+  quoteOf,
+} from '../../../../base/domain/telemetry/log-text.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';

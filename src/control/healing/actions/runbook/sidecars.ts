@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A sidecar that is an ordinary container keeps a Job running until its deadline. This finds the end of its work. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { at, countAt, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 
 const DEFAULT_CONTAINER = 'kubectl.kubernetes.io/default-container';

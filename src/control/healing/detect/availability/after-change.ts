@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides when `afterChange` applies: a total outage just after a change will not pass by itself. Pure. */
-import { isOwnChange, type WorkloadChange } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { isOwnChange, type WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 
 /** How long before an outage a change counts. */
 export const CHANGED_MS = 180_000;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A scanner or a queue makes a Job for each item, and one cause fails them all. Pure. */
 
-import { counted } from '../../../../base/domain/format.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { someOf } from '../../../../base/domain/platform.ts';
-import { JOBS } from '../../../../base/domain/workloads/batch.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
+import { someOf } from '../../../../base/domain/evidence/platform.ts';
+import { counted } from '../../../../base/domain/text/format.ts';
 import type { Finding } from './finding.ts';
 
 /** A number, or a suffix as Kubernetes generates them, without vowels. */

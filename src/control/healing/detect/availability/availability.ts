@@ -4,18 +4,18 @@
 import { detectorOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { OUTAGE_LIMITS, UNAVAILABLE_DEFAULTS, unavailable } from '../../../../api/unavailable.ts';
-import { type MonoMs, timeText, type UnixMs } from '../../../../base/domain/clock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
 import {
   beganAtMs,
   type Evidence,
   subjectKey,
   type TriggerRef,
-} from '../../../../base/domain/evidence.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import { type Outage, UNAVAILABLE } from '../../../../base/domain/outage.ts';
-import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import { type Outage, UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import { type MonoMs, timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { DELAY_DETECTORS } from '../../../incidents/credit.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which containers keep a pod in a crash loop. The last one to terminate may be a sidecar that did so once. Pure. */
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 
 type Container = PodFacts['containers'][number];

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
 

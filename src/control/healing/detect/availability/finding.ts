@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Advice } from '../../../../base/domain/advice.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ServiceFacts } from '../../../../base/domain/entity.ts';
-import type { NodeFacts, PodFacts } from '../../../../base/domain/healing.ts';
-import type { Outage } from '../../../../base/domain/outage.ts';
+import type { NodeFacts, PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
+import type { Advice } from '../../../../base/domain/diagnosis/advice.ts';
+import type { Outage } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 
 /** One reason for which a workload is unavailable, and has been for long enough. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { MonoMs } from '../../../../base/domain/clock.ts';
-import type { NodeFacts } from '../../../../base/domain/healing.ts';
+import type { NodeFacts } from '../../../../base/domain/actions/healing.ts';
+import type { MonoMs } from '../../../../base/domain/runtime/clock.ts';
 import { messageOf } from '../../../../kubernetes/objects/message.ts';
 import { nodeFacts } from '../../../../kubernetes/objects/placement.ts';
 import { type ObservedPod, observedPod } from '../../../../kubernetes/objects/pod-facts.ts';

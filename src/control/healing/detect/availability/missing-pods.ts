@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says why the controller of a workload does not create its pods. Pure. */
 
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { workloadKind } from '../../../../base/domain/workload-kinds.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { workloadKind } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { type Evaluation, type Finding, obstacleIn, saying } from './finding.ts';
 

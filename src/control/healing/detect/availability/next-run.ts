@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When the CronJob controller starts the next run. Pure. */
 import { nearestMinute, type Schedule, scheduleOf } from '../../../../api/schedule.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { zoneOffsetMs } from '../../../../base/domain/time-zone.ts';
-import type { CronFacts } from '../../../../base/domain/workloads/batch.ts';
+import type { CronFacts } from '../../../../base/domain/cluster/workloads/batch.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { zoneOffsetMs } from '../../../../base/domain/runtime/time-zone.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
 const FIRST_VALUES = [0, 0, 1, 1, 0];

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says why one pod is not Ready, once that has lasted longer than its start may take. Pure. */
 
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { NODE_DELETION } from '../../../../base/domain/platform.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { NODE_DELETION } from '../../../../base/domain/evidence/platform.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
 import { crashingContainers } from './crashing-containers.ts';

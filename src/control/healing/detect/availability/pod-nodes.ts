@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the nodes say about the failing pods of one workload. They are read only if the pods point to them. Pure. */
 
-import { counted } from '../../../../base/domain/format.ts';
-import { type PodFacts, serves, type WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { someOf } from '../../../../base/domain/platform.ts';
-import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
+import {
+  type PodFacts,
+  serves,
+  type WorkloadFacts,
+} from '../../../../base/domain/actions/healing.ts';
+import { isOnEachNode } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { someOf } from '../../../../base/domain/evidence/platform.ts';
+import { counted } from '../../../../base/domain/text/format.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Evaluation, Finding } from './finding.ts';
 

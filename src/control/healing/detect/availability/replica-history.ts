@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Ready replicas over time, which no object of Kubernetes keeps. Only changes are recorded. Pure. */
 import { type IncidentOutage, OUTAGE_LIMITS } from '../../../../api/unavailable.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 
 type ReplicaHistory = NonNullable<Evidence['replicas']>;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the route that is meant for a workload, and names a Service or a port that does not exist. */
-import { AT_ONCE_MS } from '../../../../base/domain/changes/timing.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { AT_ONCE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { BrokenBackend } from '../../../../kubernetes/cache/route-index.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { isPartOf, type ServiceContext, stemOf } from './services.ts';

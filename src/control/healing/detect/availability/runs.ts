@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says what is wrong with the runs of a CronJob, or with a Job. Pure: it reads only objects and their timestamps. */
-import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
-import type { CronFacts, Run } from '../../../../base/domain/workloads/batch.ts';
+
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { CronFacts, Run } from '../../../../base/domain/cluster/workloads/batch.ts';
+import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { hasEnded } from './evictions.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';

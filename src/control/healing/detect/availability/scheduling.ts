@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the scheduler's verdict on a pod, and decides whether its wait for a node is ordinary. Pure. */
 
-import type { NodeFacts, PodFacts } from '../../../../base/domain/healing.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import type { OutageReason } from '../../../../base/domain/outage.ts';
+import type { NodeFacts, PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { OutageReason } from '../../../../base/domain/evidence/outage.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { isControlPlane } from '../../../../kubernetes/objects/placement.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isSelectedNode, isTolerated } from '../../../safety/spread.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the Services that are meant for a workload, and no longer lead to its pods. */
 
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ServiceFacts } from '../../../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';

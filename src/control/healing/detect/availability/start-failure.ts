@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What keeps the kubelet from starting a pod, whose status says only `ContainerCreating`. Pure. */
 
-import { type PodFacts, serves } from '../../../../base/domain/healing.ts';
+import { type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
 import type { ObjectEvent } from './finding.ts';
 
 const START_FAILURES = ['FailedMount', 'FailedAttachVolume', 'FailedCreatePodSandBox'];

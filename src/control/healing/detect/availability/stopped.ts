@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A scaling to zero is taken as intended, unless requests keep arriving. No detector sees those: there is no pod. */
-import type { WorkloadChange } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { DOWNSCALER_SAVED } from '../../../../base/domain/marks.ts';
-import type { StoppedRoute } from '../../../../base/domain/stopped-route.ts';
+
+import { DOWNSCALER_SAVED } from '../../../../base/domain/cluster/marks.ts';
+import type { WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import type { StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { fitsLabels, type ServiceContext, selectedBy } from './services.ts';
 

@@ -2,12 +2,15 @@
 /** Decides whether one workload is unavailable. It reads no clock and does no I/O. */
 
 import { type IncidentOutage, OUTAGE_LIMITS } from '../../../../api/unavailable.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { getsTraffic } from '../../../../base/domain/healing.ts';
-import { isProgramFailure } from '../../../../base/domain/outage.ts';
-import { isOnEachNode, PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
-import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { getsTraffic } from '../../../../base/domain/actions/healing.ts';
+import {
+  isOnEachNode,
+  PROGRESS_DEADLINE_MS,
+} from '../../../../base/domain/cluster/workload-kinds.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
+import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';

@@ -2,14 +2,14 @@
 /** Reports the lasting server errors at a proxy for which no workload has a symptom. Nothing acts on them. */
 
 import { detectorOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { serviceKey } from '../../../../base/domain/entity.ts';
-import { type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { FailingRoute } from '../../../../base/domain/failing-route.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { isAtLeast, outageLevel } from '../../../../base/domain/impact-level.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { serviceKey } from '../../../../base/domain/cluster/entity.ts';
+import { isAtLeast, outageLevel } from '../../../../base/domain/diagnosis/impact-level.ts';
+import { type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import type { FailingRoute } from '../../../../base/domain/evidence/failing-route.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { fitsLabels, selectedBy } from '../availability/services.ts';

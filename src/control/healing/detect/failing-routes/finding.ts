@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes the server errors of a route, or of a proxy, that are no workload's. Pure. */
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { Destination, FailingRoute } from '../../../../base/domain/failing-route.ts';
-import { someOf } from '../../../../base/domain/platform.ts';
-import { redact } from '../../../../base/domain/redact.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { Destination, FailingRoute } from '../../../../base/domain/evidence/failing-route.ts';
+import { someOf } from '../../../../base/domain/evidence/platform.ts';
+import { redact } from '../../../../base/domain/text/redact.ts';
 import { type ClusterState, LOGGED } from '../../../../kubernetes/cache/cluster-state.ts';
 import { kubectl, type PlatformFinding } from '../platform/finding.ts';
 

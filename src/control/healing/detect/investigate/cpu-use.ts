@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A frozen process logs nothing, and still accepts connections. But its CPU time stands still. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { CpuClue } from '../../../../base/domain/clue.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { CpuHistory } from '../../../../base/domain/telemetry.ts';
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { CpuClue } from '../../../../base/domain/diagnosis/clue.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import type { CpuHistory } from '../../../../base/domain/telemetry/telemetry.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { podRefOf } from './pod-logs.ts';
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** With `quoteCrashLogs` alone, the line that an Incident quotes is all that is read. Only its class goes any further. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ErrorClue } from '../../../../base/domain/clue.ts';
-import { loggedErrors } from '../../../../base/domain/logs/records.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
+
+import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
+import { loggedErrors } from '../../../../base/domain/telemetry/logs/records.ts';
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { Inquiry } from './dependencies.ts';
 import { podRefOf } from './pod-logs.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the backends of a workload without traces, and what the API server says about each. No I/O. */
 import type { CrashLog } from '../../../../api/incident-crash.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { DependencyClue, ErrorClue } from '../../../../base/domain/clue.ts';
+import type { DependencyClue, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { hasEnded } from '../availability/evictions.ts';

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The kubelet stops reporting the usage of a claim when its pod crashes. The error and the mounts still name it. Pure. */
-import { type ErrorClue, textOfError, type VolumeClue } from '../../../../base/domain/clue.ts';
+import {
+  type ErrorClue,
+  textOfError,
+  type VolumeClue,
+} from '../../../../base/domain/diagnosis/clue.ts';
 import type { Mount } from './settings.ts';
 
 /** The kernel gives the same error number for these limits. */

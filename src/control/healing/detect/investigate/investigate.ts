@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Examines a failing workload, its backends, and theirs. The operator and `scan` differ only in how they read. */
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type {
   Checked,
   DependencyClue,
   ErrorClue,
   Investigation,
-} from '../../../../base/domain/clue.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+} from '../../../../base/domain/diagnosis/clue.ts';
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import { cpuClues } from './cpu-use.ts';
 import { crashLineClues } from './crash-line.ts';

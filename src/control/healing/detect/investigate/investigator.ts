@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Investigates workloads while their symptoms fire. No pass waits for it: a node may be unreachable. */
-import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
-import type { CluesOf, Investigation, LogRequest } from '../../../../base/domain/clue.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
-import { stackOf } from '../../../../base/domain/tasks.ts';
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { CluesOf, Investigation, LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
+import { beganAtMs, type Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import type { MonoMs, UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { stackOf } from '../../../../base/domain/runtime/tasks.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type Place, readIfPermitted } from '../../../gather/reads.ts';
 import type { HealingPorts } from '../../ports.ts';

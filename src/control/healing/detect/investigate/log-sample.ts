@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reduces a part of a log to its distinct errors and their times. The text itself is not kept. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { LOG_PART, type LogRequest, textOfError } from '../../../../base/domain/clue.ts';
-import { type LoggedError, readLog } from '../../../../base/domain/logs/records.ts';
+
+import { LOG_PART, type LogRequest, textOfError } from '../../../../base/domain/diagnosis/clue.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { type LoggedError, readLog } from '../../../../base/domain/telemetry/logs/records.ts';
 
 /** Of the most frequent errors, and again of the newest. */
 const MAX_ERRORS = 12;

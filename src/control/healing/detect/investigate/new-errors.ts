@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Healthy programs log errors too. This compares logs with the time before a fault, and with each other. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ErrorClue, ResponseClue } from '../../../../base/domain/clue.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { ErrorClue, ResponseClue } from '../../../../base/domain/diagnosis/clue.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { SampledError } from './log-sample.ts';
 import type { RunLog } from './pod-logs.ts';
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The workloads of one namespace as possible backends of each other: what a host leads to, and what they share. No I/O. */
-import type { LinkSource } from '../../../../base/domain/clue.ts';
-import type { ServiceFacts } from '../../../../base/domain/entity.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+
+import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
+import type { LinkSource } from '../../../../base/domain/diagnosis/clue.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { fitsLabels, isPartOf } from '../availability/services.ts';

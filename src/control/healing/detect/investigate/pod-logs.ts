@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Chooses which pods and which parts of their logs to read. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { PodRef } from '../../../../base/domain/entity.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { PodRef } from '../../../../base/domain/cluster/entity.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { crashingContainers } from '../availability/crashing-containers.ts';
 import type { LogSample } from './log-sample.ts';

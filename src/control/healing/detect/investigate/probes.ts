@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the results of probes from the kubelet's Events, which have no fields for them. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ProbeClue } from '../../../../base/domain/clue.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { maskedLines, quoteOf } from '../../../../base/domain/log-text.ts';
-import { classifyError } from '../../../../base/domain/logs/error-classes.ts';
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { ProbeClue } from '../../../../base/domain/diagnosis/clue.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { maskedLines, quoteOf } from '../../../../base/domain/telemetry/log-text.ts';
+import { classifyError } from '../../../../base/domain/telemetry/logs/error-classes.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { ObjectEvent } from '../availability/finding.ts';
 import { podRefOf } from './pod-logs.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Caches reads that nobody waits for. It limits their number and rate, in all and for each namespace. */
-import type { Clock, MonoMs } from '../../../../base/domain/clock.ts';
+import type { Clock, MonoMs } from '../../../../base/domain/runtime/clock.ts';
 import { isRead, type Read } from './reader.ts';
 
 interface Limit {

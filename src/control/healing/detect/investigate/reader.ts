@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Checked, LogRequest } from '../../../../base/domain/clue.ts';
-import type { PodRef, WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { CpuHistory } from '../../../../base/domain/telemetry.ts';
+
+import type { PodRef, WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { Checked, LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import type { CpuHistory } from '../../../../base/domain/telemetry/telemetry.ts';
 import type { ObjectEvent } from '../availability/finding.ts';
 import type { LogSample } from './log-sample.ts';
 import type { PodSettings, SettingHost } from './settings.ts';

@@ -5,17 +5,17 @@ import {
   type IncidentInvestigation,
   INVESTIGATION_LIMITS as MAX,
 } from '../../../../api/incident-investigation.ts';
-import { isEdit } from '../../../../base/domain/change.ts';
-import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { isEdit } from '../../../../base/domain/diagnosis/change.ts';
 import type {
   Clue,
   CluesOf,
   DependencyClue,
   ErrorClue,
   Investigation,
-} from '../../../../base/domain/clue.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
+} from '../../../../base/domain/diagnosis/clue.ts';
+import { beganAtMs, type Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { withholdsIn, withoutWithheldText } from './withheld.ts';
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Applies the mark with which a namespace or a workload asks for the class of its errors, and none of their text. */
 import type { IncidentInvestigation } from '../../../../api/incident-investigation.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { forbidsLogQuotes, type Marks } from '../../../../base/domain/marks.ts';
-import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { forbidsLogQuotes, type Marks } from '../../../../base/domain/cluster/marks.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 
 type State = Pick<ClusterState, 'allWorkloads' | 'podsOf' | 'runsOf'> & {

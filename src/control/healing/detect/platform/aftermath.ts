@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether what a workload shows is still due to a fault of the platform that has let go of it. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ExaminedWorkload } from './finding.ts';
 
 /** The kubelet waits up to five minutes before it restarts a container, and a crash counts for ten. */

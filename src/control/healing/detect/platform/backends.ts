@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says whether a Service has a pod to answer, and which workloads should provide one. Pure. */
-import type { ObjectName } from '../../../../base/domain/change.ts';
-import type { ServiceFacts } from '../../../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import { objectText } from '../../../../base/domain/platform.ts';
-import { hasReplicas } from '../../../../base/domain/workload-kinds.ts';
+
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
+import { hasReplicas } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { ObjectName } from '../../../../base/domain/diagnosis/change.ts';
+import { objectText } from '../../../../base/domain/evidence/platform.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { fitsLabels, selectedBy } from '../availability/services.ts';
 import { describe, kubectl, type PlatformFinding, targetOf, type View } from './finding.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds deletions that do not end, and says what holds each. Pure. */
-import { objectText, someOf } from '../../../../base/domain/platform.ts';
+import { objectText, someOf } from '../../../../base/domain/evidence/platform.ts';
 import type { PlatformObject } from '../../../../kubernetes/objects/platform/platform-object.ts';
 import { describe, type PlatformFinding, PROGRESS_MS, type View } from './finding.ts';
 

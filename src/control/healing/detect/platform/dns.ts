@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds that the cluster's DNS has no server. Pure. */
 
-import { isProgramFailure } from '../../../../base/domain/outage.ts';
-import { hasReplicas } from '../../../../base/domain/workload-kinds.ts';
+import { hasReplicas } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
 import { hasEnded } from '../availability/evictions.ts';
 import { absenceOf, backendOf } from './backends.ts';
 import { explained, type PlatformFinding, type View } from './finding.ts';

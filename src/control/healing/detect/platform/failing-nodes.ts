@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds a node that is Ready, and on which the pods of several workloads fail. It takes a contrast with other nodes. Pure. */
-import { counted } from '../../../../base/domain/format.ts';
+import { counted } from '../../../../base/domain/text/format.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { quoted } from '../availability/finding.ts';
 import {

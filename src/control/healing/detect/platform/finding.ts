@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { NamespaceFacts } from '../../../../api/cluster-healing-policy.ts';
-import type { ObjectName } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import type { ImpactLevel } from '../../../../base/domain/impact-level.ts';
-import type { PlatformReason } from '../../../../base/domain/platform.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { ObjectName } from '../../../../base/domain/diagnosis/change.ts';
+import type { ImpactLevel } from '../../../../base/domain/diagnosis/impact-level.ts';
+import type { PlatformReason } from '../../../../base/domain/evidence/platform.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import type { PlatformObject } from '../../../../kubernetes/objects/platform/platform-object.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';

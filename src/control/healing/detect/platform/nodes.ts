@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Nodes that say that they are not well, and drains that cannot end. Pure. */
 
-import { selectorMatches } from '../../../../base/domain/label-selector.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import { NODE_DELETION, objectText, someOf } from '../../../../base/domain/platform.ts';
-import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
-import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import { isOnEachNode } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
+import { NODE_DELETION, objectText, someOf } from '../../../../base/domain/evidence/platform.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type {
   NodeState,
   PlatformObject,

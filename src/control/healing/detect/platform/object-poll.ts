@@ -4,9 +4,9 @@
  * connection for each kind and namespace of a shard.
  */
 
-import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
-import type { ApiReply } from '../../../../base/domain/cluster.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { ApiReply } from '../../../../base/domain/cluster/cluster.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { MonoMs, UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import { BUILT_IN } from '../../../../kubernetes/client/resource.ts';
 import { PLATFORM_KINDS } from '../../../../kubernetes/objects/platform/kinds.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What one object shows by itself: a condition that has lasted, an overdue renewal, or a missing address or volume. Pure. */
-import { timeText } from '../../../../base/domain/clock.ts';
-import { objectText } from '../../../../base/domain/platform.ts';
+
+import { objectText } from '../../../../base/domain/evidence/platform.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import type { PlatformObject } from '../../../../kubernetes/objects/platform/platform-object.ts';
 import { quoted } from '../availability/finding.ts';
 import { backendOf } from './backends.ts';

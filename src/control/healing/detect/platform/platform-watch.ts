@@ -4,8 +4,8 @@
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { Violation } from '../../../../api/incident.ts';
 import { UNAVAILABLE_DEFAULTS } from '../../../../api/unavailable.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import type { HealingOptions, HealingPorts } from '../../ports.ts';

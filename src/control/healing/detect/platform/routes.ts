@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds routes to a Service that no workload serves any more. One that is scaled to zero is taken to rest on purpose. Pure. */
-import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { LOGGED } from '../../../../kubernetes/cache/cluster-state.ts';
 import { fitsLabels, selectedBy } from '../availability/services.ts';
 import { serviceOf } from './backends.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The rules of the platform, which `scan` and the operator share. They are documented in docs/reference/platform.md. Pure. */
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { objectText } from '../../../../base/domain/platform.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { objectText } from '../../../../base/domain/evidence/platform.ts';
 import { stuckDeletions } from './deletions.ts';
 import { deadDns } from './dns.ts';
 import { failingNodes } from './failing-nodes.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ServiceFacts } from '../../../../base/domain/entity.ts';
+import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
 import { isPartOf } from '../availability/services.ts';
 import { serviceOf } from './backends.ts';
 import type { ExaminedWorkload, View } from './finding.ts';

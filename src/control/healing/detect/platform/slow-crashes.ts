@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds a container that runs now, but keeps being killed at intervals that are too long for a back-off. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Finding } from '../availability/finding.ts';
 

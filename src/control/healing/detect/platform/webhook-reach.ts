@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says whether the API server has anything to call a webhook for. Pure. */
-import { type Selector, selectorMatches } from '../../../../base/domain/label-selector.ts';
+import { type Selector, selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
 import type { Webhook } from '../../../../kubernetes/objects/platform/platform-object.ts';
 import type { View } from './finding.ts';
 

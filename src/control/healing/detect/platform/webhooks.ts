@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds admission webhooks that cannot answer: by their backend, or by the pods that the API server refuses. Pure. */
 
-import { objectText, someOf } from '../../../../base/domain/platform.ts';
+import { objectText, someOf } from '../../../../base/domain/evidence/platform.ts';
 import type {
   PlatformObject,
   Webhook,

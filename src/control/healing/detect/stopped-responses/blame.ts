@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the change after which the good responses of a route have stopped, and whose it is. Pure. */
-import { isRestartOnly, type WorkloadChange } from '../../../../base/domain/change.ts';
-import { touches } from '../../../../base/domain/changes/outage-fit.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { StoppedRoute } from '../../../../base/domain/stopped-route.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { isRestartOnly, type WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import { touches } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
+import type { StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { CHANGED_MS, mayBreak } from '../availability/after-change.ts';
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import { changeClause, type WorkloadChange } from '../../../../base/domain/change.ts';
-import { serves } from '../../../../base/domain/healing.ts';
-import { isRedirect, RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
-import { redact } from '../../../../base/domain/redact.ts';
-import type { StoppedRoute } from '../../../../base/domain/stopped-route.ts';
+
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import { changeClause, type WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isRedirect, RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
+import type { StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
+import { redact } from '../../../../base/domain/text/redact.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
 import { probeClues } from '../investigate/probes.ts';

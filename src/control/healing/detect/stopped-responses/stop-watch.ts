@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the analysis for routes whose good responses have stopped, and keeps a finding for each that a change explains or a probe confirms. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
-import type { StoppedRoute } from '../../../../base/domain/stopped-route.ts';
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
+import type { StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
 import type { Recalled } from '../availability/workload-watch.ts';

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a user should do about a diagnosis, given what the API server says of the suspect's pods. Pure. */
 
-import type { Advice } from '../../../../base/domain/advice.ts';
-import { restsOnLead } from '../../../../base/domain/cause.ts';
-import type { Suspect } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { Advice } from '../../../../base/domain/diagnosis/advice.ts';
+import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
+import type { Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   type Evidence,
   isRefusedToCallers,
   isReportedByCallers,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import type { FaultKind } from '../../../../base/domain/fault.ts';
-import { ERROR_TRAITS } from '../../../../base/domain/logs/error-traits.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { failsSoundProbe, podOfLead } from '../causes/leads.ts';

@@ -8,17 +8,21 @@ import {
   type IncidentDiagnosis,
   DIAGNOSIS_LIMITS as MAX,
 } from '../../../../api/incident-diagnosis.ts';
-import type { Advice } from '../../../../base/domain/advice.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
+import type { Advice } from '../../../../base/domain/diagnosis/advice.ts';
 import {
   type Disturbance,
   isSure,
   percentOf,
   type Suspect,
-} from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence, observationIn } from '../../../../base/domain/evidence.ts';
-import { SURE } from '../../../../base/domain/fault.ts';
-import type { CauseVerdict } from '../../../../base/domain/release.ts';
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { SURE } from '../../../../base/domain/diagnosis/fault.ts';
+import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  observationIn,
+} from '../../../../base/domain/evidence/evidence.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import { adviceFields } from '../../../incidents/text/advice.ts';
 import { podOfLead } from '../causes/leads.ts';

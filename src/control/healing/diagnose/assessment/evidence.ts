@@ -4,9 +4,9 @@ import {
   type IncidentDiagnosis,
   DIAGNOSIS_LIMITS as MAX,
 } from '../../../../api/incident-diagnosis.ts';
-import type { Sign, Suspect } from '../../../../base/domain/disturbance.ts';
-import { type Evidence, observationIn } from '../../../../base/domain/evidence.ts';
-import { asClause } from '../../../../base/domain/format.ts';
+import type { Sign, Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { type Evidence, observationIn } from '../../../../base/domain/evidence/evidence.ts';
+import { asClause } from '../../../../base/domain/text/format.ts';
 import { observationRow } from '../../../incidents/evidence.ts';
 
 type Row = IncidentDiagnosis['evidence'][number];

@@ -7,9 +7,9 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
-import { restsOnLead } from '../../../../base/domain/cause.ts';
-import { isRefuted } from '../../../../base/domain/changes/verdict.ts';
-import { isCausedByChange, isShared } from '../../../../base/domain/fault.ts';
+import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
+import { isRefuted } from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
 import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from '../../../incidents/text/action.ts';
 import { type ChangeLead, verdictsOnLeads } from '../changes/leads.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the worst harm that a fault has done to users. Pure. */
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
-import { type Evidence, observationIn } from '../../../../base/domain/evidence.ts';
+import { type Evidence, observationIn } from '../../../../base/domain/evidence/evidence.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import { clause } from './evidence.ts';
 
 type Impact = NonNullable<IncidentDiagnosis['impact']>;

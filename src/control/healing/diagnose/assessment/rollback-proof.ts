@@ -6,7 +6,7 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
-import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
+import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
 import { actionIdOf, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { adviceFields } from '../../../incidents/text/advice.ts';
 import { REVERT } from './advice.ts';

@@ -3,8 +3,8 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
-import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
-import { beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
+import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
+import { beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import {
   actionIdOf,
   isAwaitingApproval,

@@ -6,7 +6,12 @@
 
 import type { Incident, Violation } from '../../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
-import { isRootOf, isSure, type Suspect, visibleIn } from '../../../../base/domain/disturbance.ts';
+import {
+  isRootOf,
+  isSure,
+  type Suspect,
+  visibleIn,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { adviceFields } from '../../../incidents/text/advice.ts';
 import { isOpenedByTrigger } from '../../../incidents/text/facts.ts';

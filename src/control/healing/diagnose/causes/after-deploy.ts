@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A deploy just before a fault is the likeliest cause, so its Incident need not wait for another to show. Pure. */
-import { isDeploy, isPlainRestart, type ObservedChange } from '../../../../base/domain/change.ts';
-import { AT_ONCE_MS, BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import {
+  isDeploy,
+  isPlainRestart,
+  type ObservedChange,
+} from '../../../../base/domain/diagnosis/change.ts';
+import { AT_ONCE_MS, BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { Fault, Surroundings } from '../model.ts';
 import { backendsOf, clientOf, livingPods, onsetOf } from './surroundings.ts';
 

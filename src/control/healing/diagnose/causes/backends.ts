@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The checks in which the pods of a backend explain its client. They read objects only, so they may merge Incidents. Pure. */
 
-import { isEdit, isOwnChange, isRestartOnly } from '../../../../base/domain/change.ts';
-import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { type Disturbance, isSure, type Suspect } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { AFTERMATH_MS, beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
-import { type FaultKind, isCausedByChange } from '../../../../base/domain/fault.ts';
-import { isProgramFailure } from '../../../../base/domain/outage.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { isEdit, isOwnChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import {
+  type Disturbance,
+  isSure,
+  type Suspect,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { type FaultKind, isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
+import { AFTERMATH_MS, beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { detectsRequestFaults, isFinding, isLeaking } from '../faults/cases.ts';
 import type { Backend, Fault, Surroundings } from '../model.ts';

@@ -4,10 +4,10 @@ import {
   type CauseCheck,
   type LeadCheck,
   restsOnLead,
-} from '../../../../base/domain/cause.ts';
-import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
-import { type Disturbance, isRootOf } from '../../../../base/domain/disturbance.ts';
-import { subjectKey } from '../../../../base/domain/evidence.ts';
+} from '../../../../base/domain/diagnosis/cause.ts';
+import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { type Disturbance, isRootOf } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { blameChange } from '../changes/concluded.ts';
 import { detectsFailures, namespaceOf } from '../faults/cases.ts';
 import { outageCause, outagesIn } from '../faults/outages.ts';

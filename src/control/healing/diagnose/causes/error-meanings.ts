@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What each class of errors says about where a fault is, and what to do about it. */
 
-import { type ErrorClue, textOfError } from '../../../../base/domain/clue.ts';
-import { ERROR_TRAITS, type ErrorOrigin } from '../../../../base/domain/logs/error-traits.ts';
+import { type ErrorClue, textOfError } from '../../../../base/domain/diagnosis/clue.ts';
+import {
+  ERROR_TRAITS,
+  type ErrorOrigin,
+} from '../../../../base/domain/telemetry/logs/error-traits.ts';
 
 const EMBEDDED =
   /sqlite|no such (?:table|column)|has no column named|database (?:table )?is locked|readonly database|disk image|not a database|database or disk/i;

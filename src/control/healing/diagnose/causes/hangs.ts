@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The checks for requests that wait. What hangs seldom logs anything, so they go by CPU time and probes. Pure. */
 
-import type { CpuClue, ErrorClue } from '../../../../base/domain/clue.ts';
+import type { CpuClue, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { Leads } from '../model.ts';
 import { isStatementTimeout, originOf, wasGivenUp } from './error-meanings.ts';
 import {

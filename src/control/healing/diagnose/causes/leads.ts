@@ -4,16 +4,20 @@
  * Clients can write into logs, so they run last: they confirm nothing, and neither grouping nor an undo waits for them. Pure.
  */
 
-import { restsOnLead } from '../../../../base/domain/cause.ts';
-import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Clue, ErrorClue } from '../../../../base/domain/clue.ts';
-import { type Disturbance, isSure, type Suspect } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { subjectKey } from '../../../../base/domain/evidence.ts';
-import type { FaultKind } from '../../../../base/domain/fault.ts';
-import { rankOfClass } from '../../../../base/domain/logs/error-classes.ts';
-import { ERROR_TRAITS } from '../../../../base/domain/logs/error-traits.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
+import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { Clue, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
+import {
+  type Disturbance,
+  isSure,
+  type Suspect,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
+import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { rankOfClass } from '../../../../base/domain/telemetry/logs/error-classes.ts';
+import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { isLeftOver } from '../../../incidents/text/diagnosis.ts';
 import { detectsDelay } from '../faults/cases.ts';
 import type { Decision, Fault, Leads, Surroundings } from '../model.ts';

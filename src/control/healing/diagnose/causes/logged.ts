@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The checks that follow what a workload and its backends log. Pure. */
 
-import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
-import type { ErrorClue } from '../../../../base/domain/clue.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { FaultKind } from '../../../../base/domain/fault.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
+import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
 import type { Leads } from '../model.ts';
 import { isNear } from './backends.ts';
 import { originOf, repeats } from './error-meanings.ts';

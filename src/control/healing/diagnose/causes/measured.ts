@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The checks that complete a ranked fault with what the analysis cannot see. Pure. */
 
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Disturbance } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { Disturbance } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Surroundings } from '../model.ts';
 import { suspectAt, withFirst } from './surroundings.ts';
 export interface MeasuredInput {

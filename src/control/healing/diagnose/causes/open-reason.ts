@@ -5,10 +5,10 @@
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { beganWithPods, cameWith } from '../../../../base/domain/changes/timing.ts';
-import { isSure } from '../../../../base/domain/disturbance.ts';
-import { isCausedByChange } from '../../../../base/domain/fault.ts';
-import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import { beganWithPods, cameWith } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
+import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import { detectsFailures } from '../faults/cases.ts';
 import { hasOwnReason } from '../faults/outages.ts';

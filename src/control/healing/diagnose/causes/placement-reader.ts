@@ -4,9 +4,9 @@
  * are not watched, so they are listed only when a zone is in question.
  */
 
-import type { Disturbance } from '../../../../base/domain/disturbance.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import { ReadCache } from '../../../../base/domain/read-cache.ts';
+import type { Disturbance } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { ReadCache } from '../../../../base/domain/runtime/read-cache.ts';
 import { readNodes } from '../../../gather/invariants.ts';
 import { ZONE } from '../../../safety/invariants/no-single-zone.ts';
 import type { HealingPorts } from '../../ports.ts';

@@ -4,13 +4,13 @@
  * brings the change log up to date, because the ranking depends on what was edited.
  */
 
-import type { Disturbance } from '../../../../base/domain/disturbance.ts';
+import type { Disturbance } from '../../../../base/domain/diagnosis/disturbance.ts';
 import {
   beganAtMs,
   type Evidence,
   isReportedByCallers,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { ChangeTracker } from '../changes/tracker.ts';
 import { isOutage } from '../faults/outages.ts';

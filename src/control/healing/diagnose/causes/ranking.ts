@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a ranked fault into the `Cause` that remedies and guards may know. Pure. */
 
-import type { Cause } from '../../../../base/domain/cause.ts';
+import type { Plan } from '../../../../base/domain/actions/healing.ts';
+import type { Cause } from '../../../../base/domain/diagnosis/cause.ts';
 import {
   type Disturbance,
   disturbanceOf,
   isRootOf,
   isSure,
   visibleIn,
-} from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
-import { isShared } from '../../../../base/domain/fault.ts';
-import type { Plan } from '../../../../base/domain/healing.ts';
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isShared } from '../../../../base/domain/diagnosis/fault.ts';
+import { beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { unloggedErrorsIn } from '../changes/fault.ts';
 import type { Fault, Surroundings } from '../model.ts';
 import { declaredBackendsOf } from './surroundings.ts';

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The check for a fault that only one of several replicas has. Pure. */
 
-import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
-import type { ErrorClue, ResponseClue } from '../../../../base/domain/clue.ts';
-import type { PodRef } from '../../../../base/domain/entity.ts';
-import type { ErrorClass } from '../../../../base/domain/fault.ts';
-import { counted } from '../../../../base/domain/format.ts';
-import { FAILS_ALL, FAILS_ALONE } from '../../../../base/domain/trial.ts';
+import { FAILS_ALL, FAILS_ALONE } from '../../../../base/domain/actions/trial.ts';
+import type { PodRef } from '../../../../base/domain/cluster/entity.ts';
+import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { ErrorClue, ResponseClue } from '../../../../base/domain/diagnosis/clue.ts';
+import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
+import { counted } from '../../../../base/domain/text/format.ts';
 import type { Leads } from '../model.ts';
 import { originOf } from './error-meanings.ts';
 import { type Check, cluesAt, LIKELY, named, only, whatOf } from './leads.ts';

@@ -3,17 +3,18 @@
  * Joins the faults that several workloads have because of one node or zone. Only the pods and the telemetry of one
  * namespace are compared. The cause then has no workload, so this can prevent an action, but never start one. Pure.
  */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import {
   type Disturbance,
   isSure,
   type Sign,
   type Victim,
-} from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { isCausedByChange, type Party } from '../../../../base/domain/fault.ts';
-import { counted } from '../../../../base/domain/format.ts';
-import { stated } from '../../../../base/domain/observation.ts';
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange, type Party } from '../../../../base/domain/diagnosis/fault.ts';
+import { stated } from '../../../../base/domain/evidence/observation.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { counted } from '../../../../base/domain/text/format.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 
 /** Faults that begin within this time are simultaneous. A lost node is reported a minute after its calls began to fail. */

@@ -3,13 +3,14 @@
  * A node that is short of CPU, disk or network makes everything on it slow, which each namespace would put down to a
  * query or a callee of its own. The cause has no workload, so this can prevent an action, but never start one. Pure.
  */
-import type { Disturbance } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { FaultKind } from '../../../../base/domain/fault.ts';
-import { serves } from '../../../../base/domain/healing.ts';
-import { someOf } from '../../../../base/domain/platform.ts';
-import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
+
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { isOnEachNode } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { Disturbance } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
+import { type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { someOf } from '../../../../base/domain/evidence/platform.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { unloggedErrorsIn } from '../changes/fault.ts';
 import { detectsFailures } from '../faults/cases.ts';

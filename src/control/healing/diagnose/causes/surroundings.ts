@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the checks may look up besides the telemetry, and the helpers that they share. No I/O. */
 
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { CluesOf, Investigation } from '../../../../base/domain/clue.ts';
-import { type Disturbance, isRootOf, type Suspect } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { FaultKind } from '../../../../base/domain/fault.ts';
-import { stated } from '../../../../base/domain/observation.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { CluesOf, Investigation } from '../../../../base/domain/diagnosis/clue.ts';
+import {
+  type Disturbance,
+  isRootOf,
+  type Suspect,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { stated } from '../../../../base/domain/evidence/observation.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { Backend, Fault, Surroundings } from '../model.ts';

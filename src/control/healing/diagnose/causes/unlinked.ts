@@ -4,8 +4,12 @@
  * largest rise. This step splits off those that nothing but the time links to that suspect. Pure.
  */
 
-import type { Disturbance, Suspect, Victim } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
+import type {
+  Disturbance,
+  Suspect,
+  Victim,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { detectsFailures } from '../faults/cases.ts';
 import type { RankedFault, Surroundings } from '../model.ts';
 import { areLinked } from './surroundings.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a workload depended on when it was healthy. Traces miss the calls of many clients, but their settings name the host. No I/O. */
 
-import type { ObjectName } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { selectorMatches } from '../../../../base/domain/label-selector.ts';
-import type { Versions } from '../../../../base/domain/revert.ts';
+import type { Versions } from '../../../../base/domain/actions/revert.ts';
+import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import type { ObjectName } from '../../../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import {
   configMapsOf,

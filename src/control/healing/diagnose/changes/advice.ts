@@ -3,11 +3,11 @@
 
 import type { IncidentDeploy } from '../../../../api/deploy.ts';
 import type { ManualStep } from '../../../../api/replication.ts';
-import type { Advice } from '../../../../base/domain/advice.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
-import type { Dependent } from '../../../../base/domain/revert.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
-import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+import type { Dependent } from '../../../../base/domain/actions/revert.ts';
+import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { Advice } from '../../../../base/domain/diagnosis/advice.ts';
+import type { WeighedChange } from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { IncidentReport } from '../../../incidents/status.ts';
 import { adviceFields } from '../../../incidents/text/advice.ts';

@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the changes of some workloads from the log, each with what the pods that have it show. No I/O. */
 
+import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
 import {
   isEdit,
   isOwnChange,
   isRestartOnly,
   type WorkloadChange,
-} from '../../../../base/domain/change.ts';
-import type { Candidate, FaultFacts } from '../../../../base/domain/changes/facts.ts';
-import { isInverse } from '../../../../base/domain/changes/program-fit.ts';
-import { AT_ONCE_MS, BEFORE_MS, POD_CLOCK_MS } from '../../../../base/domain/changes/timing.ts';
-import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
-import type { Suspect } from '../../../../base/domain/disturbance.ts';
+} from '../../../../base/domain/diagnosis/change.ts';
+import type { Candidate, FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
+import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
+import {
+  AT_ONCE_MS,
+  BEFORE_MS,
+  POD_CLOCK_MS,
+} from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { restoredConfigMaps } from '../../../../kubernetes/objects/healing-action.ts';

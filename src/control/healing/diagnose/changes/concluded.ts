@@ -5,15 +5,15 @@
  * `overruleRanking` are steps of pass.ts. Pure.
  */
 
-import { changeText } from '../../../../base/domain/change.ts';
-import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
+import { changeText } from '../../../../base/domain/diagnosis/change.ts';
+import type { FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
 import {
   isRefuted,
   isUndone,
   type WeighedChange,
-} from '../../../../base/domain/changes/verdict.ts';
-import type { Disturbance, Sign, Suspect } from '../../../../base/domain/disturbance.ts';
-import { stated } from '../../../../base/domain/observation.ts';
+} from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import type { Disturbance, Sign, Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { stated } from '../../../../base/domain/evidence/observation.ts';
 import { type Conclusion, type Doubt, objectsOf } from './conclusion.ts';
 import type { Weighing } from './weighing.ts';
 

@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides what the cause of a fault is, from the analysis and the verdicts on its changes. Pure. */
 
-import { hasError } from '../../../../base/domain/changes/call-fit.ts';
-import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
-import { hasExactReason } from '../../../../base/domain/changes/outage-fit.ts';
-import { hasBadStatements, migrationOf } from '../../../../base/domain/changes/program-fit.ts';
+import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { hasError } from '../../../../base/domain/diagnosis/changes/call-fit.ts';
+import type { FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
+import { hasExactReason } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
+import {
+  hasBadStatements,
+  migrationOf,
+} from '../../../../base/domain/diagnosis/changes/program-fit.ts';
 import {
   isRefuted,
   isUndone,
   type WeighedChange,
-} from '../../../../base/domain/changes/verdict.ts';
-import type { FaultKind } from '../../../../base/domain/fault.ts';
-import { isNamedMigration } from '../../../../base/domain/migration.ts';
-import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+} from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
+import { isNamedMigration } from '../../../../base/domain/diagnosis/migration.ts';
 import { callersIn, type Observed } from './fault.ts';
 import type { SecretsToCheck } from './secrets.ts';
 

@@ -4,18 +4,22 @@
 import type { Incident } from '../../../../api/incident.ts';
 import type { ManualStep } from '../../../../api/replication.ts';
 import {
+  type Dependent,
+  NOT_ALONE,
+  type Versions,
+} from '../../../../base/domain/actions/revert.ts';
+import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
+import {
   isEdit,
   isOwnChange,
   isRestartOnly,
   type ObjectName,
   type ObservedChange,
-} from '../../../../base/domain/change.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
-import { type Dependent, NOT_ALONE, type Versions } from '../../../../base/domain/revert.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
-import { JOBS } from '../../../../base/domain/workloads/batch.ts';
+} from '../../../../base/domain/diagnosis/change.ts';
+import type { WeighedChange } from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import { DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import type { ChangeLog } from '../../../../kubernetes/cache/changes/change-log.ts';
 import { type Consumer, keyOf, usesOfChange } from '../../../../kubernetes/cache/changes/reach.ts';
 import { addressDigest } from '../../../../kubernetes/objects/changes/adapters.ts';

@@ -2,11 +2,11 @@
 /** Builds `status.deploy`. Pure. */
 import { type IncidentDeploy, MAX_DEPLOY_OBJECTS } from '../../../../api/deploy.ts';
 import { CHANGE_LIMITS, type IncidentChange } from '../../../../api/incident-changes.ts';
-import { imagesIn, type ObservedChange } from '../../../../base/domain/change.ts';
-import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
-import { type Deploy, isSameDeployer } from '../../../../base/domain/deploy.ts';
-import { migrationAmong, type SeenJob } from '../../../../base/domain/migration.ts';
+import { imagesIn, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { type Deploy, isSameDeployer } from '../../../../base/domain/diagnosis/deploy.ts';
+import { migrationAmong, type SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { afterMigration, undoStep, withRestart } from './owner-command.ts';
 import { isRowOf } from './rows.ts';

@@ -1,15 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Collects the fields of a case that its changes are weighed against. Pure. */
 
-import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
-import { AFTER_MS, latestMs } from '../../../../base/domain/changes/timing.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ServingHistory } from '../../../../base/domain/deploy.ts';
-import { type Disturbance, isSure, type Quote } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence, outlastedMs } from '../../../../base/domain/evidence.ts';
-import { isRecentAt, type SeenJob } from '../../../../base/domain/migration.ts';
-import { sharedWaitOf } from '../../../../base/domain/pod-wait.ts';
-import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import type { FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
+import { AFTER_MS, latestMs } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { ServingHistory } from '../../../../base/domain/diagnosis/deploy.ts';
+import {
+  type Disturbance,
+  isSure,
+  type Quote,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isRecentAt, type SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
+import { sharedWaitOf } from '../../../../base/domain/diagnosis/pod-wait.ts';
+import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  outlastedMs,
+} from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { outagesIn } from '../faults/outages.ts';
 

@@ -2,10 +2,10 @@
 /** Brings the change log up to date for the fault of an Incident, and weighs its changes. */
 
 import type { Incident } from '../../../../api/incident.ts';
-import { FairMap } from '../../../../base/domain/bounded-cache.ts';
-import { visibleIn } from '../../../../base/domain/disturbance.ts';
-import type { CauseVerdict } from '../../../../base/domain/release.ts';
-import type { Versions } from '../../../../base/domain/revert.ts';
+import type { Versions } from '../../../../base/domain/actions/revert.ts';
+import { visibleIn } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
+import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isFinding } from '../faults/cases.ts';

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the workloads whose changes may matter for an Incident. Only its own namespace is considered. No I/O. */
 import type { Incident } from '../../../../api/incident.ts';
-import type { Role } from '../../../../base/domain/changes/facts.ts';
-import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Disturbance, Victim } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { Party } from '../../../../base/domain/fault.ts';
-import { isHealable, isOnlyWatched } from '../../../../base/domain/workload-kinds.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { isHealable, isOnlyWatched } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { Role } from '../../../../base/domain/diagnosis/changes/facts.ts';
+import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { WeighedChange } from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import type { Disturbance, Victim } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { Party } from '../../../../base/domain/diagnosis/fault.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { callersIn } from './fault.ts';
 

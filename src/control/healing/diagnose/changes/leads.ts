@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
-import { isRestartOnly } from '../../../../base/domain/change.ts';
-import { isRefuted, type WeighedChange } from '../../../../base/domain/changes/verdict.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import {
+  isRefuted,
+  type WeighedChange,
+} from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 
 /** Two replicas see the same change at about the same time. */
 const SAME_MS = 2_000;

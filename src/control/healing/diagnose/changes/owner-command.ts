@@ -2,9 +2,9 @@
 /** The command with which the tool that made a deploy undoes all of it. Pure. */
 
 import type { ManualStep } from '../../../../api/replication.ts';
-import type { ChangeKind, ObservedChange } from '../../../../base/domain/change.ts';
-import { type Deployer, isDeployTool } from '../../../../base/domain/deploy.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import type { ChangeKind, ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import { type Deployer, isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import { ARGOCD, originOf } from '../../../../kubernetes/objects/origin.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 

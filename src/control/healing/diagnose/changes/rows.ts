@@ -2,10 +2,10 @@
 /** Builds `status.changes`. Pure. */
 
 import { type IncidentChange, CHANGE_LIMITS as MAX } from '../../../../api/incident-changes.ts';
-import { fieldText, type ObservedChange } from '../../../../base/domain/change.ts';
-import type { Candidate, FaultFacts } from '../../../../base/domain/changes/facts.ts';
-import { BEFORE_MS, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
+import { fieldText, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import type { Candidate, FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
+import { BEFORE_MS, isAfterOnset } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import type { Involved } from './involved.ts';
 import { idOf, isSameWrite } from './leads.ts';
 import type { SecretsToCheck } from './secrets.ts';

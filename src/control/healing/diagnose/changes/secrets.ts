@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the Secrets that are worth a look. Homeostat reads none, so they get no verdict. No I/O. */
-import { isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
-import { hasError, isKnownOnlyByCalls } from '../../../../base/domain/changes/call-fit.ts';
-import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
-import { isJustBefore } from '../../../../base/domain/changes/timing.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
+import { isRestartOnly, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import {
+  hasError,
+  isKnownOnlyByCalls,
+} from '../../../../base/domain/diagnosis/changes/call-fit.ts';
+import type { FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
+import { isJustBefore } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { WeighedChange } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';

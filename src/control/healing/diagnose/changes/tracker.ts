@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Keeps the change log up to date for the workloads of a fault, and exchanges changes with the analysis. */
 
-import { FairMap } from '../../../../base/domain/bounded-cache.ts';
-import { isEdit } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Disturbance } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { Party } from '../../../../base/domain/fault.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { isEdit } from '../../../../base/domain/diagnosis/change.ts';
+import type { Disturbance } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { Party } from '../../../../base/domain/diagnosis/fault.ts';
+import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { ConfigMapPoll } from '../../detect/config-map-poll.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { Involved } from './involved.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The command with which a user can undo the change of a control, which Homeostat never loosens itself. Pure. */
 
-import type { ChangedField, ObservedChange } from '../../../../base/domain/change.ts';
-import { hasCredential } from '../../../../base/domain/redact.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import type { ChangedField, ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import { hasCredential } from '../../../../base/domain/text/redact.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 
 const below = (prefix: string, fields: readonly ChangedField[]): readonly ChangedField[] =>
   fields.every(({ path }) => path.startsWith(prefix))

@@ -3,30 +3,30 @@
 
 import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
-import { isPlainRestart } from '../../../../base/domain/change.ts';
-import { competes } from '../../../../base/domain/changes/call-fit.ts';
-import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
-import { touches } from '../../../../base/domain/changes/outage-fit.ts';
+import type { Dependent } from '../../../../base/domain/actions/revert.ts';
+import { isPlainRestart } from '../../../../base/domain/diagnosis/change.ts';
+import { competes } from '../../../../base/domain/diagnosis/changes/call-fit.ts';
+import type { FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
+import { touches } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
 import {
   AFTER_MS,
   BEFORE_MS,
   cameWith,
   isAfterOnset,
   isJustBefore,
-} from '../../../../base/domain/changes/timing.ts';
+} from '../../../../base/domain/diagnosis/changes/timing.ts';
 import {
   suspectsAmong,
   verdictsOn,
   type WeighedChange,
-} from '../../../../base/domain/changes/verdict.ts';
+} from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import {
   DEPLOY_MS,
   deploysIn,
   isSameDeployer,
   type ServingHistory,
-} from '../../../../base/domain/deploy.ts';
-import { isCausedByChange } from '../../../../base/domain/fault.ts';
-import type { Dependent } from '../../../../base/domain/revert.ts';
+} from '../../../../base/domain/diagnosis/deploy.ts';
+import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import { candidatesOf, type LoggedState } from './candidates.ts';
 import { type Conclusion, conclusionOf } from './conclusion.ts';
 import type { Deployed } from './deploy.ts';

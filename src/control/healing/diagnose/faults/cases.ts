@@ -2,17 +2,20 @@
 /** Questions about a fault and its symptoms, which several steps ask. Pure. */
 
 import type { Incident, Violation } from '../../../../api/incident.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { blockingWorkloads, isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
-import { isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
+import { isRootOf, isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
+import {
+  blockingWorkloads,
+  isConcurrencyDetector,
+} from '../../../../base/domain/evidence/deadlock.ts';
 import {
   type Evidence,
   isRefusedToCallers,
   isReportedByCallers,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import { isCausedByChange } from '../../../../base/domain/fault.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Fault } from '../model.ts';
 
 /** Affected workloads recover a little later than the root cause does. */

@@ -3,18 +3,18 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident, IncidentOutcome, IncidentStatus } from '../../../../api/incident.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
 import {
   CHANGE_KINDS,
   type ChangeKind,
   changeText,
   isOwnChange,
   type WorkloadChange,
-} from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { FROM_OUTSIDE, isCausedByChange } from '../../../../base/domain/fault.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { RESTARTED_BY } from '../../../../base/domain/marks.ts';
-import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+} from '../../../../base/domain/diagnosis/change.ts';
+import { FROM_OUTSIDE, isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import {
   actedOn,
   hasNotLasted,

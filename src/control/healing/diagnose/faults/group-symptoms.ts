@@ -4,20 +4,20 @@
  * outages that Kubernetes reports. `doubtSlightDelay` then withdraws a delay that cannot explain failures. Pure.
  */
 
-import { isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
 import {
   type Disturbance,
   disturbanceOf,
   isRootOf,
   isSure,
-} from '../../../../base/domain/disturbance.ts';
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
+import { isConcurrencyDetector } from '../../../../base/domain/evidence/deadlock.ts';
 import {
   AFTERMATH_MS,
   beganAtMs,
   type Evidence,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import { isCausedByChange } from '../../../../base/domain/fault.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
 import type { Fault } from '../model.ts';
 import { blockersOf, detectsFailures, isFinding } from './cases.ts';
 import { isOutage, placeOf, withOutages } from './outages.ts';

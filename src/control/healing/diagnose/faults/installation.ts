@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Many programs exit until their database is up, and an installation starts all of them at once. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { subjectKey } from '../../../../base/domain/evidence.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Fault } from '../model.ts';
 import { namespaceOf } from './cases.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Incident } from '../../../../api/incident.ts';
 import { COURSE_LIMITS, type ManualFix } from '../../../../api/incident-course.ts';
-import { isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { isRestartOnly, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 
 const RESOURCE_FIELD = /\.resources\.(requests|limits)\./;
 

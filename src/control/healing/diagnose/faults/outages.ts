@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Merges what the trigger `unavailable` finds with the other symptoms of the same fault. Pure. */
 import type { IncidentOutage } from '../../../../api/unavailable.ts';
-import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
-import { type Disturbance, isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
+import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import {
+  type Disturbance,
+  isRootOf,
+  isSure,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { type FaultKind, isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   type Evidence,
   isReportedByCallers,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import { type FaultKind, isCausedByChange } from '../../../../base/domain/fault.ts';
-import { isProgramFailure, isTotal, type Outage } from '../../../../base/domain/outage.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import { isProgramFailure, isTotal, type Outage } from '../../../../base/domain/evidence/outage.ts';
 
 /** Symptoms of one fault, the first of which is at the workload that its Incident is about. */
 interface Group {

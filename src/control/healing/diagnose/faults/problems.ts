@@ -4,16 +4,20 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { type IncidentProblem, MAX_PROBLEMS } from '../../../../api/incident-problems.ts';
-import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
-import { type Evidence, hasCleared, subjectKey } from '../../../../base/domain/evidence.ts';
-import { outageLevel } from '../../../../base/domain/impact-level.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import { relearned } from '../../../../base/domain/relearned.ts';
+import { outageLevel } from '../../../../base/domain/diagnosis/impact-level.ts';
+import {
+  type Evidence,
+  hasCleared,
+  subjectKey,
+} from '../../../../base/domain/evidence/evidence.ts';
+import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { isOpen } from '../../../../kubernetes/objects/healing-action.ts';
 import { workloadOfEvidence } from '../../../../kubernetes/objects/released-text.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
+import { relearned } from '../../detect/relearned.ts';
 import { RECOVERY_LAG_MS } from './cases.ts';
 
 /** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */

@@ -2,7 +2,7 @@
 /** What the leader knows about an Incident between two passes. The status shows it, and a new leader starts from there. */
 import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { detectsDelay } from './cases.ts';
 import { firstKeyOf, problemKey, problemsOf } from './problems.ts';

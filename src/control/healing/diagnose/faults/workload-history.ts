@@ -4,10 +4,10 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import type { ReplicaHold } from '../../../../api/replica-hold.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
-import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { alsoRestores } from '../../../../kubernetes/objects/healing-action.ts';
 import type { PodContainer } from '../../../incidents/occurrences.ts';

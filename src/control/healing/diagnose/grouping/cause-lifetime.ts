@@ -5,10 +5,10 @@
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
-import { isUndo } from '../../../../base/domain/action-traits.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isShared } from '../../../../base/domain/fault.ts';
-import { isProgramFailure, UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
+import { isShared } from '../../../../base/domain/diagnosis/fault.ts';
+import { isProgramFailure, UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import {
   actionIdOf,
   hasNotLasted,

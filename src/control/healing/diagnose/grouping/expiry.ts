@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the times of a fault with those of a cause. These limits hold for every rule of explanation. Pure. */
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
-import { isOwnChange } from '../../../../base/domain/change.ts';
-import { isInverse } from '../../../../base/domain/changes/program-fit.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isSure } from '../../../../base/domain/disturbance.ts';
+import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
+import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   AFTERMATH_MS,
   beganAtMs,
   outlastedMs,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import { isCausedByChange } from '../../../../base/domain/fault.ts';
-import { isProgramFailure, isTotal } from '../../../../base/domain/outage.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import { isProgramFailure, isTotal } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { isUnresolved } from '../../../incidents/status.ts';

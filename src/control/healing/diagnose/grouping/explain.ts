@@ -2,11 +2,11 @@
 /** Explains a fault by the first rule that links it to a live cause. No explanation is kept for the next pass. Pure. */
 import type { Incident, Violation } from '../../../../api/incident.ts';
 import { GROUP_TRIGGERS } from '../../../../api/quorum.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isConcurrencyDetector, isLasting } from '../../../../base/domain/deadlock.ts';
-import { isSure } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { Party } from '../../../../base/domain/fault.ts';
+import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { Party } from '../../../../base/domain/diagnosis/fault.ts';
+import { isConcurrencyDetector, isLasting } from '../../../../base/domain/evidence/deadlock.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
 import { blockersOf, closedAtMs, isLeaking, namespaceOf, workloadUidOf } from '../faults/cases.ts';

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident, Violation } from '../../../../api/incident.ts';
-import type { WorkloadChange } from '../../../../base/domain/change.ts';
-import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
-import type { Disturbance } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import type { Disturbance } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import type { MonoMs, UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { Workloads } from '../faults/installation.ts';
 import { firstKeyOf, problemKey } from '../faults/problems.ts';
 import type { Tracked } from '../faults/tracked.ts';

@@ -7,9 +7,9 @@
 import { actionOf } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { policyUidOf } from '../../../../api/policy-ref.ts';
-import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
+import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import type { EvidenceStore } from '../../detect/evidence-store.ts';

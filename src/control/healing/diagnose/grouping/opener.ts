@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
-import { isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import { hashName } from '../../../../base/domain/hash-name.ts';
-import { diagnosisOf } from '../../../../base/domain/healing.ts';
+import { diagnosisOf } from '../../../../base/domain/actions/healing.ts';
+import { isConcurrencyDetector } from '../../../../base/domain/evidence/deadlock.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { hashName } from '../../../../base/domain/runtime/hash-name.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { IncidentPorts } from '../../../incidents/ports.ts';
 import { isUnresolved } from '../../../incidents/status.ts';

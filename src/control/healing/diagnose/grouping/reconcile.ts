@@ -6,16 +6,16 @@
  */
 
 import type { Incident, Violation } from '../../../../api/incident.ts';
-import { blamesBackend } from '../../../../base/domain/cause.ts';
-import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
+import { blamesBackend } from '../../../../base/domain/diagnosis/cause.ts';
+import { SURE } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   type Evidence,
   isReportedByCallers,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import { SURE } from '../../../../base/domain/fault.ts';
-import { isTotal } from '../../../../base/domain/outage.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import { isTotal } from '../../../../base/domain/evidence/outage.ts';
+import type { MonoMs, UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { outlastsDeploy } from '../causes/after-deploy.ts';
 import {

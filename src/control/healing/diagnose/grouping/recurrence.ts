@@ -3,10 +3,10 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
-import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
-import { isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
-import { isSure } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
+import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isConcurrencyDetector } from '../../../../base/domain/evidence/deadlock.ts';
+import { beganAtMs, type Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isOpen, isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
 import { evidenceRow } from '../../../incidents/evidence.ts';
 import { isLeftToUser } from '../../../incidents/left-to-user.ts';

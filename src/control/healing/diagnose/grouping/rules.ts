@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The ways in which the cause of an Incident can explain a fault. No rule decides for how long: `explain` does. Pure. */
 import type { Incident } from '../../../../api/incident.ts';
-import { isUndo } from '../../../../base/domain/action-traits.ts';
-import { isOwnChange } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
+import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isRootOf, isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange, isShared, SURE } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   type Evidence,
   isReportedByCallers,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import { isCausedByChange, isShared, SURE } from '../../../../base/domain/fault.ts';
-import { isProgramFailure, UNAVAILABLE } from '../../../../base/domain/outage.ts';
-import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import { isProgramFailure, UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { actionIdOf, isOpen } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { hasActed, occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';

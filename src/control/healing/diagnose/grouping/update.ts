@@ -2,10 +2,10 @@
 /** Decides which problems one unresolved Incident has now, and whether it ends. Pure. */
 import type { Incident } from '../../../../api/incident.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isRootOf } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { isRootOf } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { isOpen, isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';

@@ -3,9 +3,9 @@
 import type { Refusal } from '../../../../api/container-decision.ts';
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../../api/incident.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import { isOnlyWatched, whyOnlyWatched } from '../../../../base/domain/workload-kinds.ts';
+import { isOnlyWatched, whyOnlyWatched } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import {
   isAwaitingApproval,
   isOpen,

@@ -7,8 +7,8 @@
  */
 import { LEAK_CLASSES } from '../../../../analysis/leaks/assess.ts';
 import type { IncidentStatus } from '../../../../api/incident.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
+import { type Evidence, hasCleared } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { measuresOf } from '../../../incidents/evidence.ts';
 import { periodMs } from '../../../incidents/recurrence.ts';
 

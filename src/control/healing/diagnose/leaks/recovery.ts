@@ -5,9 +5,9 @@ import { LEAK_CLASSES } from '../../../../analysis/leaks/assess.ts';
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { Occurrences } from '../../../../api/incident-occurrences.ts';
-import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import {
   isLeakRule,
   isOpen,

@@ -3,10 +3,10 @@
 import { detectorOf, MODES } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { policyUidOf } from '../../../../api/policy-ref.ts';
-import { containerKey } from '../../../../base/domain/entity.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { containerKey } from '../../../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { EvidenceStore } from '../../detect/evidence-store.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The edit that raises a memory or CPU limit by hand. It passes the checks of `raiseLimit` on a template. Pure. */
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import { highestLimit, lacksRoom } from './bounds.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { countAt, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isKedasOwn, SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How high a limit may be before the API server refuses the pods, or their node lacks room. Pure. */
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';

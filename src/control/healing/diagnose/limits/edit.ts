@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes the edit that raises a limit, for whoever owns the field. Pure. */
 import { MAX_LIMIT_WARNING, type ReachedLimit } from '../../../../api/reached-limit.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import { applyingRelease, HELM_CONFLICT } from '../../../../kubernetes/objects/helm-fields.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';

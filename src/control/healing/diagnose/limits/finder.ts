@@ -2,23 +2,23 @@
 /** Gathers what shows that the workload of an Incident has run into a limit. */
 
 import type { Incident } from '../../../../api/incident.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { collectionOf, isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import {
   type Disturbance,
   isRootOf,
   isSure,
   visibleIn,
-} from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   type Evidence,
   isRefusedToCallers,
   isReportedByCallers,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import { isCausedByChange } from '../../../../base/domain/fault.ts';
-import type { CpuReading } from '../../../../base/domain/telemetry.ts';
-import { collectionOf, isHealable } from '../../../../base/domain/workload-kinds.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import type { CpuReading } from '../../../../base/domain/telemetry/telemetry.ts';
 import { workloadFacts } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isKedasOwn, SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { type Place, readIfPermitted, readList, readObject } from '../../../gather/reads.ts';

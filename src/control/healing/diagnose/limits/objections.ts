@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Why a higher limit would not last, not help, or do harm. Each returns a clause, or `null`. Pure. */
-import { HEAP_RUNTIMES } from '../../../../base/domain/heap-ceiling.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { HEAP_RUNTIMES } from '../../../../base/domain/cluster/heap-ceiling.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { declaredCeilings } from '../../../../kubernetes/objects/heap-ceiling.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';

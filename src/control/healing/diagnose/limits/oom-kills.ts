@@ -4,8 +4,8 @@ import type {
   ResourceMetrics,
   ResourceSample,
 } from '../../../../analysis/windows/resource-metrics.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 
 /** A kill this long before a symptom began may have caused it. */
 const KILL_LEAD_MS = 900_000;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What differs between memory and CPU. */
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 
 export type Resource = 'memory' | 'cpu';
 

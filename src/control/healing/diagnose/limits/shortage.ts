@@ -2,10 +2,10 @@
 /** Finds the container of a workload that lacks memory or CPU. Pure. */
 
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
-import { AT_ONCE_MS } from '../../../../base/domain/changes/timing.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import type { CpuReading } from '../../../../base/domain/telemetry.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { AT_ONCE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import type { CpuReading } from '../../../../base/domain/telemetry/telemetry.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { amountText, limitOf, type Resource } from './resources.ts';
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is read about the container whose limit is raised. */
-import type { PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
-import type { TrialSpec } from '../../../../base/domain/trial.ts';
-import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { TrialSpec } from '../../../../base/domain/actions/trial.ts';
+import { collectionOf } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
-import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
+import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { editorOf, reachedLimit } from './edit.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Keeps one Incident for each fault of an object: in the object's namespace or, if it is shared, in the operator's. */
 import { NOT_WATCHED, type Violation } from '../../../../api/incident.ts';
-import type { MonoMs } from '../../../../base/domain/clock.ts';
-import type { Task } from '../../../../base/domain/tasks.ts';
+import type { MonoMs } from '../../../../base/domain/runtime/clock.ts';
+import type { Task } from '../../../../base/domain/runtime/tasks.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { IncidentPorts } from '../../../incidents/ports.ts';
 import { type IncidentReport, isUnresolved } from '../../../incidents/status.ts';

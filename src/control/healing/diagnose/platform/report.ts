@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides which findings get an Incident, and what that says. Pure. */
 import { type IncidentPlatform, PLATFORM_LIMITS } from '../../../../api/platform-incident.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
-import { worstImpactFirst, worstLevel } from '../../../../base/domain/impact-level.ts';
-import { objectText, PLATFORM, someOf } from '../../../../base/domain/platform.ts';
+import { worstImpactFirst, worstLevel } from '../../../../base/domain/diagnosis/impact-level.ts';
+import { objectText, PLATFORM, someOf } from '../../../../base/domain/evidence/platform.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import type { IncidentReport } from '../../../incidents/status.ts';
 import { describe } from '../../detect/platform/finding.ts';
 import { type DatedFinding, isShared } from '../../detect/platform/platform-watch.ts';

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { WorkloadChange } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
-import type { ActionSummary, PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
+import type {
+  ActionSummary,
+  PodFacts,
+  WorkloadFacts,
+} from '../../../../base/domain/actions/healing.ts';
+import type { WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { JobFacts } from '../../../../kubernetes/objects/job-facts.ts';
 import type { Undo } from './undo.ts';
 

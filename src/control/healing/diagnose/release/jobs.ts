@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the Jobs of a namespace. Hooks are often deleted the moment they succeed, so those that ran are remembered. */
-import { FairMap } from '../../../../base/domain/bounded-cache.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
+
+import { type Fact, known, unknown } from '../../../../base/domain/actions/fact.ts';
+import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { type JobFacts, jobFacts, jobOfPod } from '../../../../kubernetes/objects/job-facts.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { mapFact, type ReadPorts, readList } from '../../../gather/reads.ts';

@@ -4,10 +4,10 @@
  * previous revision may have the fault too. Pure.
  */
 
-import { isUndo } from '../../../../base/domain/action-traits.ts';
-import { AFTER_MS, BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
+import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
+import { AFTER_MS, BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { VerdictFacts } from './facts.ts';

@@ -5,9 +5,9 @@
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { hasHelped } from '../../../../base/domain/action-result.ts';
-import { type PodFacts, serves } from '../../../../base/domain/healing.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { hasHelped } from '../../../../base/domain/actions/action-result.ts';
+import { type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { amountText, limitOf, RESOURCES, type Resource } from '../limits/resources.ts';

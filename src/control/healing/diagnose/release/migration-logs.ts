@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Searches the start of the new pods' logs for a migration. A node keeps only two runs of a container, so a find is remembered. */
-import { FairMap } from '../../../../base/domain/bounded-cache.ts';
-import type { Clock, UnixMs } from '../../../../base/domain/clock.ts';
-import type { LogRequest } from '../../../../base/domain/clue.ts';
-import type { PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { showsMigration } from '../../../../base/domain/logs/migrations.ts';
-import { ReadCache } from '../../../../base/domain/read-cache.ts';
+
+import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
+import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
+import type { Clock, UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { ReadCache } from '../../../../base/domain/runtime/read-cache.ts';
+import { showsMigration } from '../../../../base/domain/telemetry/logs/migrations.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 
 /** The first pod to start usually migrates, but any of those that start together may get the lock. */

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the change of a template explains why its pod is not Ready. Pure. */
 
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { externalWaitOf, FIELDS_BEHIND, sharedWaitOf } from '../../../../base/domain/pod-wait.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import {
+  externalWaitOf,
+  FIELDS_BEHIND,
+  sharedWaitOf,
+} from '../../../../base/domain/diagnosis/pod-wait.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import { isImageMissing, isPullError } from '../../../../kubernetes/objects/image-pull.ts';
 import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isStuck, podCondition, startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';

@@ -2,11 +2,11 @@
 /** Gathers the facts for the verdict on a release where it is only reported. A rollback reads the same ones live. */
 
 import { actionOf } from '../../../../api/healing-policy.ts';
-import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
-import type { Fact } from '../../../../base/domain/fact.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { ReadCache } from '../../../../base/domain/read-cache.ts';
-import type { CauseVerdict, ReleaseSuspicion } from '../../../../base/domain/release.ts';
+import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { CauseVerdict, ReleaseSuspicion } from '../../../../base/domain/diagnosis/release.ts';
+import { ReadCache } from '../../../../base/domain/runtime/read-cache.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The templates that a workload has had, and the one to return to. */
 
-import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import {
   collectionOf,
   hasOrdinals,
   isUndoneByAbort,
   workloadKind,
-} from '../../../../base/domain/workload-kinds.ts';
-import { DEPLOYMENTS } from '../../../../base/domain/workloads/deployment.ts';
+} from '../../../../base/domain/cluster/workload-kinds.ts';
+import { DEPLOYMENTS } from '../../../../base/domain/cluster/workloads/deployment.ts';
 import { ARGO_HASH, argoTemplateOf } from '../../../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import {

@@ -4,11 +4,11 @@
  * leaves the previous code on the new schema. Pure.
  */
 
-import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { isNotReadyYet, type PodFacts, serves } from '../../../../base/domain/healing.ts';
-import { buildOf, JOB_LEAD_MS } from '../../../../base/domain/migration.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+import { isNotReadyYet, type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { buildOf, JOB_LEAD_MS } from '../../../../base/domain/diagnosis/migration.ts';
+import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';

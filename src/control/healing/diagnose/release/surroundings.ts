@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Faults of new pods that come from their volume or their node. Only their Events and the Nodes show these. Pure. */
 
-import { type PodFacts, serves } from '../../../../base/domain/healing.ts';
-import { someOf } from '../../../../base/domain/platform.ts';
+import { type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
+import { someOf } from '../../../../base/domain/evidence/platform.ts';
 import { at, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { ObjectEvent } from '../../detect/availability/finding.ts';

@@ -2,7 +2,7 @@
 /** Whether a failure began at a time that fits a rollout. Each check returns a clause about the workload. Pure. */
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
-import { durationMs, humanDuration } from '../../../../base/domain/duration.ts';
+import { durationMs, humanDuration } from '../../../../base/domain/text/duration.ts';
 import type { VerdictFacts } from './facts.ts';
 import type { RollbackPlan } from './revisions.ts';
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
-import type { WorkloadChange } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Write } from '../../../../base/domain/deploy.ts';
-import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
-import type { PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
-import type { SeenJob } from '../../../../base/domain/migration.ts';
+import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import type { Write } from '../../../../base/domain/diagnosis/deploy.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
+import type { SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Resource } from '../limits/resources.ts';
 
 export interface DeployFacts {

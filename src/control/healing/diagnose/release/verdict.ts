@@ -4,11 +4,15 @@
  * documented in docs/reference/rollback.md. Pure.
  */
 
-import { changeText, isRemoval, type WorkloadChange } from '../../../../base/domain/change.ts';
-import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
-import { isNotCleared, verdictsOn } from '../../../../base/domain/changes/verdict.ts';
-import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
-import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import {
+  changeText,
+  isRemoval,
+  type WorkloadChange,
+} from '../../../../base/domain/diagnosis/change.ts';
+import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { isNotCleared, verdictsOn } from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
+import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
 import type { VerdictFacts } from './facts.ts';
 import { lostLimit } from './lost-limit.ts';
 import { type ReleaseDecision, unrelatedWait, whyNotReady } from './not-ready.ts';

@@ -5,13 +5,13 @@
  * client's recovery measures each of these trials. Pure.
  */
 
-import { restsOnLead } from '../../../../base/domain/cause.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { ErrorClass } from '../../../../base/domain/fault.ts';
-import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
-import { RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
-import { FAILS_ALL } from '../../../../base/domain/trial.ts';
+import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
+import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
+import { type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
+import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { fitsLabels } from '../../detect/availability/services.ts';
 import { originOf } from '../causes/error-meanings.ts';

@@ -4,19 +4,24 @@
  * One that is only likely delays it, until it has had the time to show or to be fixed. Pure.
  */
 
-import { type RestartCheck, restsOnLead } from '../../../../base/domain/cause.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isSure } from '../../../../base/domain/disturbance.ts';
+import {
+  FAILS_ALL,
+  FAILS_ALONE,
+  isByRequests,
+  NOT_BY_POD,
+} from '../../../../base/domain/actions/trial.ts';
+import { type RestartCheck, restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
+import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   isRefusedToCallers,
   isReportedByCallers,
   outlastedMs,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import { isCausedByChange, isShared } from '../../../../base/domain/fault.ts';
-import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
-import { FAILS_ALL, FAILS_ALONE, isByRequests, NOT_BY_POD } from '../../../../base/domain/trial.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';

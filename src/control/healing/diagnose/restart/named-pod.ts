@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A restart goes to the pod that the cause names, or to none. Pure. */
 
-import { restsOnLead } from '../../../../base/domain/cause.ts';
-import { isSure } from '../../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/trial.ts';
+import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/actions/trial.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
+import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import type { Decision } from '../model.ts';
 
 /** Returns the uid of the one replica of a workload that a lead, or a confirmed cause, names. That pod may be gone. */

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the other workloads of a namespace say about a fault, since any of them may be a dependency. Pure. */
 import type { Incident } from '../../../../api/incident.ts';
-import { isEdit } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isRootOf } from '../../../../base/domain/disturbance.ts';
-import { type Evidence, outlastedMs, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { ErrorClass } from '../../../../base/domain/fault.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { isHealable } from '../../../../base/domain/workload-kinds.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { isEdit } from '../../../../base/domain/diagnosis/change.ts';
+import { isRootOf } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
+import {
+  type Evidence,
+  outlastedMs,
+  subjectKey,
+} from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { errorsIn } from '../changes/fault.ts';
 import { hasStoppedServing } from './pods.ts';

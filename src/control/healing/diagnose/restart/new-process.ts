@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the restart of a workload has been tried since its fault began, by a trial, the kubelet or a person. Pure. */
 
-import type { ErrorClue } from '../../../../base/domain/clue.ts';
+import { isNotReadyYet, type PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
+import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import {
   isRefusedToCallers,
   isReportedByCallers,
   outlastedMs,
-} from '../../../../base/domain/evidence.ts';
-import { isNotReadyYet, type PodFacts } from '../../../../base/domain/healing.ts';
-import { FAILS_ALL } from '../../../../base/domain/trial.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { DOUBT_MS, type Input } from './neighbors.ts';

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The states of pods that a restart may end, as the kubelet and the controllers report them. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+
 import {
   isNotReadyYet,
   type PodFacts,
   type WorkloadFacts,
-} from '../../../../base/domain/healing.ts';
-import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
+} from '../../../../base/domain/actions/healing.ts';
+import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 
 /** A container that has run for this long is out of its crash loop. */
 const STABLE_MS = 60_000;

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which workload of a fault new pods may cure, and why. Pure. */
 
+import { isOnlyUnready, type PodFacts } from '../../../../base/domain/actions/healing.ts';
+import { FAILS_ALONE, replacesOnePod } from '../../../../base/domain/actions/trial.ts';
 import {
   RESTART_CHECKS,
   type RestartCheck,
   type RestartVerdict,
   restsOnLead,
-} from '../../../../base/domain/cause.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isSure } from '../../../../base/domain/disturbance.ts';
+} from '../../../../base/domain/diagnosis/cause.ts';
+import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   type Evidence,
   isReportedByCallers,
   subjectKey,
-} from '../../../../base/domain/evidence.ts';
-import type { FaultKind } from '../../../../base/domain/fault.ts';
-import { isOnlyUnready, type PodFacts } from '../../../../base/domain/healing.ts';
-import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
-import { FAILS_ALONE, replacesOnePod } from '../../../../base/domain/trial.ts';
+} from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt, only } from '../causes/leads.ts';

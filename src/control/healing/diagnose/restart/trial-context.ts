@@ -1,15 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads from the watches what the remedies that are tried on one pod need to know about a fault. */
 
-import { restsOnLead } from '../../../../base/domain/cause.ts';
-import { isEdit, isRestartOnly } from '../../../../base/domain/change.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
-import { type Disturbance, type Suspect, visibleIn } from '../../../../base/domain/disturbance.ts';
-import { containerKey, type WorkloadRef } from '../../../../base/domain/entity.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import { isCausedByChange as isKindOfChange } from '../../../../base/domain/fault.ts';
-import type { ActionSummary, PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { comparesAfterwards, FAILS_ALL, type TrialSpec } from '../../../../base/domain/trial.ts';
+import type {
+  ActionSummary,
+  PodFacts,
+  WorkloadFacts,
+} from '../../../../base/domain/actions/healing.ts';
+import {
+  comparesAfterwards,
+  FAILS_ALL,
+  type TrialSpec,
+} from '../../../../base/domain/actions/trial.ts';
+import { containerKey, type WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
+import { isEdit, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import type { WeighedChange } from '../../../../base/domain/diagnosis/changes/verdict.ts';
+import {
+  type Disturbance,
+  type Suspect,
+  visibleIn,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isCausedByChange as isKindOfChange } from '../../../../base/domain/diagnosis/fault.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { healableIn, type WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { isTrial, summarise } from '../../../../kubernetes/objects/healing-action.ts';

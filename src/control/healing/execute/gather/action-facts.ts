@@ -3,11 +3,11 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
 import { asksByDefault } from '../../../../api/step-mode.ts';
-import { isUndo } from '../../../../base/domain/action-traits.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { beganAtMs } from '../../../../base/domain/evidence.ts';
-import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
-import type { Plan, PodSurroundings } from '../../../../base/domain/healing.ts';
+import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
+import { type Fact, known, unknown } from '../../../../base/domain/actions/fact.ts';
+import type { Plan, PodSurroundings } from '../../../../base/domain/actions/healing.ts';
+import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { alsoRestores, summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import {
   bothFacts,

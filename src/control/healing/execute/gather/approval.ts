@@ -11,9 +11,9 @@ import {
   present,
   reasonText,
   withReasons,
-} from '../../../../base/domain/approval-case.ts';
-import { ADVISORY_TEXT } from '../../../../base/domain/evidence.ts';
-import type { Fact } from '../../../../base/domain/fact.ts';
+} from '../../../../base/domain/actions/approval-case.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
+import { ADVISORY_TEXT } from '../../../../base/domain/evidence/evidence.ts';
 import { isWaivable } from '../../../../base/domain/reasons/approval.ts';
 import { mapFact } from '../../../gather/reads.ts';
 import type { GatheredFacts, Objection } from '../../../safety/gathered-facts.ts';

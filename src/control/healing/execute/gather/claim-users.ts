@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads who else uses the volume claims on which an action would start pods. */
-import type { Fact } from '../../../../base/domain/fact.ts';
-import { JOBS } from '../../../../base/domain/workloads/batch.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
+import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
 import { claimsOfPod, includesClaim } from '../../../../kubernetes/objects/claims.ts';
 import { endOfJob } from '../../../../kubernetes/objects/job-facts.ts';
 import { controllerOf, runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';

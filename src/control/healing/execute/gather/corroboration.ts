@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
-import type { CorroborationSeries, Plan, PodFacts } from '../../../../base/domain/healing.ts';
-import type { GaugeQuantity } from '../../../../base/domain/telemetry.ts';
+
+import { type Fact, known, unknown } from '../../../../base/domain/actions/fact.ts';
+import type {
+  CorroborationSeries,
+  Plan,
+  PodFacts,
+} from '../../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import type { GaugeQuantity } from '../../../../base/domain/telemetry/telemetry.ts';
 import { MIN_POINTS, requiredSpanMs } from '../../../safety/memory-agreement.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Cause } from '../../../../base/domain/cause.ts';
-import type { Fact } from '../../../../base/domain/fact.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { Cause } from '../../../../base/domain/diagnosis/cause.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';

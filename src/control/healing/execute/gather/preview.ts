@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Computes what an action would do for a plan, without I/O. */
 
-import type { Fact } from '../../../../base/domain/fact.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { mapFact } from '../../../gather/reads.ts';
 import type { GatheredFacts, Objection } from '../../../safety/gathered-facts.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what a revert needs besides the common facts: its values, its objects as they are now, and its Incident. */
 
-import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
-import type { ChangedObject, RevertProposal } from '../../../../base/domain/revert.ts';
+import { type Fact, known, unknown } from '../../../../base/domain/actions/fact.ts';
+import type { ChangedObject, RevertProposal } from '../../../../base/domain/actions/revert.ts';
 import { snapshotOf } from '../../../../kubernetes/objects/changes/snapshot.ts';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';

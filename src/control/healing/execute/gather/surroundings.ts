@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type Fact, known } from '../../../../base/domain/fact.ts';
-import type { PodFacts, PodSurroundings } from '../../../../base/domain/healing.ts';
+import { type Fact, known } from '../../../../base/domain/actions/fact.ts';
+import type { PodFacts, PodSurroundings } from '../../../../base/domain/actions/healing.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import {
   selectingBudget,

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Before an action replaces pods: which images are known to work, and what earlier actions found under their tags. Pure. */
 import { MAX_IMAGES, type RecordedImages } from '../../../../api/new-image.ts';
-import { type ActionSummary, type PodFacts, serves } from '../../../../base/domain/healing.ts';
+import {
+  type ActionSummary,
+  type PodFacts,
+  serves,
+} from '../../../../base/domain/actions/healing.ts';
 import { runningImages } from '../../../../kubernetes/objects/pod-images.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts, Precondition } from '../action.ts';

@@ -4,14 +4,14 @@
  * recorded before anything follows from it, so a new leader and later actions know it. Pure.
  */
 import { MAX_IMAGES, type NewImage, type RecordedImages } from '../../../../api/new-image.ts';
-import type { AnalysisQuery } from '../../../../base/domain/analysis.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { serves } from '../../../../base/domain/healing.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
 import {
   type ComparedRequests,
   comparesAfterwards,
   type Outcomes,
-} from '../../../../base/domain/trial.ts';
+} from '../../../../base/domain/actions/trial.ts';
+import type { AnalysisQuery } from '../../../../base/domain/messages/analysis.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { runningImages } from '../../../../kubernetes/objects/pod-images.ts';
 import { evidenceOfChange } from '../../../../theory/inference/shift.ts';

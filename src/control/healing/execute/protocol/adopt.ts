@@ -4,7 +4,7 @@
  * fails, because its resourceVersion is outdated.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { ClusterPort } from '../../../../base/domain/cluster.ts';
+import type { ClusterPort } from '../../../../base/domain/cluster/cluster.ts';
 import { isOpen, phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../../kubernetes/objects/parse-kinds.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';

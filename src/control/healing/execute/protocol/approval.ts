@@ -6,9 +6,9 @@
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { type BlockReason, PASS, type Verdict } from '../../../../base/domain/verdict.ts';
+import { type BlockReason, PASS, type Verdict } from '../../../../base/domain/actions/verdict.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { pluginCommand, requestOf } from '../../../../kubernetes/objects/approval-request.ts';
 import {
   actedOn,

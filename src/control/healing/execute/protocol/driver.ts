@@ -5,16 +5,20 @@
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { Analysis, AnalysisAnswer, AnalysisQuery } from '../../../../base/domain/analysis.ts';
-import type { Clock, MonoMs } from '../../../../base/domain/clock.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
 import type {
   ApiReply,
   ApiRequest,
   ClusterPort,
   Leadership,
-} from '../../../../base/domain/cluster.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { Fact } from '../../../../base/domain/fact.ts';
+} from '../../../../base/domain/cluster/cluster.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type {
+  Analysis,
+  AnalysisAnswer,
+  AnalysisQuery,
+} from '../../../../base/domain/messages/analysis.ts';
+import type { Clock, MonoMs } from '../../../../base/domain/runtime/clock.ts';
 import {
   otherPartsOf,
   phaseOf,

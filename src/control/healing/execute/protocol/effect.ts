@@ -7,10 +7,10 @@
  * record returns to its waiting phase, so Executing always means that an outcome is unknown.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { backoffMs } from '../../../../base/domain/backoff.ts';
-import type { ApiReply, ApiRequest } from '../../../../base/domain/cluster.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { refusalCause, refusalText } from '../../../../base/domain/refusal-cause.ts';
+import type { ApiReply, ApiRequest } from '../../../../base/domain/cluster/cluster.ts';
+import { refusalCause, refusalText } from '../../../../base/domain/cluster/refusal-cause.ts';
+import { backoffMs } from '../../../../base/domain/runtime/backoff.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isFailedTest } from '../../../change/dry-run.ts';

@@ -2,10 +2,10 @@
 /** Notices that another field manager has restored what an action replaced. Going on would only fight it. */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Suspension } from '../../../../api/suspension.ts';
-import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
-import { type ObservedChange, OVERWRITE_MS } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
+import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
+import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
+import { type ObservedChange, OVERWRITE_MS } from '../../../../base/domain/diagnosis/change.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../../../gather/reads.ts';

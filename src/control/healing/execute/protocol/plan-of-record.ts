@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { CLUSTER_POLICY, policyUidOf } from '../../../../api/policy-ref.ts';
-import type { Evidence, TriggerRef } from '../../../../base/domain/evidence.ts';
-import type { Plan } from '../../../../base/domain/healing.ts';
+import type { Plan } from '../../../../base/domain/actions/healing.ts';
+import type { Evidence, TriggerRef } from '../../../../base/domain/evidence/evidence.ts';
 import { actionIdOf } from '../../../../kubernetes/objects/healing-action.ts';
 
 /** The trigger that a record came from. */

@@ -26,7 +26,7 @@
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { ApiReply } from '../../../../base/domain/cluster.ts';
+import type { ApiReply } from '../../../../base/domain/cluster/cluster.ts';
 import { isOpen, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../../kubernetes/objects/parse-kinds.ts';
 import type { ApprovalDecision } from '../../../change/approval/decision.ts';

@@ -15,18 +15,18 @@ import {
 import { limitsFor } from '../../../../api/limits.ts';
 import { policyRefOf, policyUidOf } from '../../../../api/policy-ref.ts';
 import { API_VERSION } from '../../../../api/scalars.ts';
-import type { ApiRequest } from '../../../../base/domain/cluster.ts';
-import { durationText } from '../../../../base/domain/duration.ts';
-import { beganAtMs } from '../../../../base/domain/evidence.ts';
-import { hashName } from '../../../../base/domain/hash-name.ts';
 import {
   isDisruptive,
   modeOfPlan,
   type Plan,
   type PredictedState,
   readyReplicasIn,
-} from '../../../../base/domain/healing.ts';
-import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
+} from '../../../../base/domain/actions/healing.ts';
+import type { ApiRequest } from '../../../../base/domain/cluster/cluster.ts';
+import { isOnEachNode } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
+import { hashName } from '../../../../base/domain/runtime/hash-name.ts';
+import { durationText } from '../../../../base/domain/text/duration.ts';
 import { isOpen, phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import type { Action, ActionFacts, Intent } from '../action.ts';

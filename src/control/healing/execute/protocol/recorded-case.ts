@@ -10,7 +10,7 @@ import {
   note,
   present,
   withReasons,
-} from '../../../../base/domain/approval-case.ts';
+} from '../../../../base/domain/actions/approval-case.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { helpedText } from '../../plan/trial-history.ts';
 import type { Action, ActionFacts } from '../action.ts';

@@ -12,11 +12,11 @@ import {
   OPEN_PHASES,
   type TERMINAL_PHASES,
 } from '../../../../api/healing-action.ts';
-import type { AnalysisAnswer, AnalysisQuery } from '../../../../base/domain/analysis.ts';
-import { backoffMs } from '../../../../base/domain/backoff.ts';
-import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
-import type { ApiReply, ApiRequest } from '../../../../base/domain/cluster.ts';
-import type { Fact } from '../../../../base/domain/fact.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
+import type { ApiReply, ApiRequest } from '../../../../base/domain/cluster/cluster.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../../../base/domain/messages/analysis.ts';
+import { backoffMs } from '../../../../base/domain/runtime/backoff.ts';
+import type { MonoMs, UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDecision } from '../../../change/approval/decision.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The part of the protocol that carries out the moves of a trial. All of them happen in the phase Settling. */
-import type { AnalysisAnswer } from '../../../../base/domain/analysis.ts';
-import type { Verdict } from '../../../../base/domain/verdict.ts';
+
+import type { Verdict } from '../../../../base/domain/actions/verdict.ts';
+import type { AnalysisAnswer } from '../../../../base/domain/messages/analysis.ts';
 import { nextMove } from '../trial/stages.ts';
 import { announceExtra } from './effect.ts';
 import {

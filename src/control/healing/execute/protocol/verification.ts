@@ -5,10 +5,10 @@
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { AnalysisAnswer } from '../../../../base/domain/analysis.ts';
-import type { ApiReply } from '../../../../base/domain/cluster.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import type { Fact } from '../../../../base/domain/fact.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
+import type { ApiReply } from '../../../../base/domain/cluster/cluster.ts';
+import type { AnalysisAnswer } from '../../../../base/domain/messages/analysis.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { isStopgapRecord, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { SettleInput, SettleResult, VerifyResponse, VerifyResult } from '../action.ts';

@@ -2,13 +2,13 @@
 /** How a rule answers each guard, whatever its action. */
 
 import { limitsFor } from '../../../../api/limits.ts';
-import { blockingWorkloads } from '../../../../base/domain/deadlock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
-import { unknown } from '../../../../base/domain/fact.ts';
-import type { ActionSummary } from '../../../../base/domain/healing.ts';
-import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
-import { PASS, type Verdict } from '../../../../base/domain/verdict.ts';
+import { unknown } from '../../../../base/domain/actions/fact.ts';
+import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
+import { PASS, type Verdict } from '../../../../base/domain/actions/verdict.ts';
+import { blockingWorkloads } from '../../../../base/domain/evidence/deadlock.ts';
+import { beganAtMs, type Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { RESOURCE_METRICS } from '../../../../base/domain/telemetry/telemetry.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { mapFact } from '../../../gather/reads.ts';
 import { chargedAtMs, countedRecords } from '../../../safety/counted-records.ts';
 import type { GuardInput } from '../../../safety/guard.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What differs when a rule acts on a memory leak. Its trigger stops firing with any new pod, so that proves nothing. */
 
-import { isUndo } from '../../../../base/domain/action-traits.ts';
-import { because } from '../../../../base/domain/approval-case.ts';
-import type { Evidence, TriggerRef } from '../../../../base/domain/evidence.ts';
-import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
+import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
+import { because } from '../../../../base/domain/actions/approval-case.ts';
+import type { Evidence, TriggerRef } from '../../../../base/domain/evidence/evidence.ts';
+import { RESOURCE_METRICS } from '../../../../base/domain/telemetry/telemetry.ts';
 import { fillingMs, isFreeOf } from '../../diagnose/leaks/growth.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
 import { triggerOf } from '../protocol/plan-of-record.ts';

@@ -2,10 +2,10 @@
 /** Turns an action into what it is when a rule takes it: when it asks, which limits apply, and when it has helped. */
 
 import { ASKS_BY_DEFAULT } from '../../../../api/step-mode.ts';
-import { ALERT, unknownAlertText } from '../../../../base/domain/alert.ts';
-import { because, hasReason, named } from '../../../../base/domain/approval-case.ts';
-import { type Evidence, LOG_TEXT } from '../../../../base/domain/evidence.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { because, hasReason, named } from '../../../../base/domain/actions/approval-case.ts';
+import { ALERT, unknownAlertText } from '../../../../base/domain/evidence/alert.ts';
+import { type Evidence, LOG_TEXT } from '../../../../base/domain/evidence/evidence.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { BACK_OFF_MS, keepsPods } from '../../../incidents/credit.ts';
 import { isCrashing } from '../../../incidents/no-recovery.ts';
 import { API_SERVER_DETECTORS, signalDoubts } from '../../../safety/signal-trust.ts';

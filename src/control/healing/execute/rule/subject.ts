@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Checks on live objects that what an alert names belongs to the workload. Pure. */
-import type { AlertObject } from '../../../../base/domain/alert.ts';
-import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+
+import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import type { AlertObject } from '../../../../base/domain/evidence/alert.ts';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { ActionFacts } from '../action.ts';

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Checks that an approver would make, for an action that a waiver lets run without one. Pure. */
-import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import {
   type ActionSummary,
   type PredictedState,
   readyReplicasIn,
-} from '../../../../base/domain/healing.ts';
+} from '../../../../base/domain/actions/healing.ts';
 import { healthyFloor } from '../../../safety/healthy-floor.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';

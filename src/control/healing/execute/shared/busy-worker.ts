@@ -3,9 +3,9 @@
  * A worker may fail its readiness probe for as long as a job takes. A new pod has no job, so it stays Ready, and that
  * proves nothing. Only its CPU usage tells such a worker from one that hangs. Pure.
  */
-import { isNotReadyYet } from '../../../../base/domain/healing.ts';
-import { selectorMatches } from '../../../../base/domain/label-selector.ts';
-import { BUSY_CORES } from '../../../../base/domain/telemetry.ts';
+import { isNotReadyYet } from '../../../../base/domain/actions/healing.ts';
+import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import { BUSY_CORES } from '../../../../base/domain/telemetry/telemetry.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
 

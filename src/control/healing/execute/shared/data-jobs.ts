@@ -3,9 +3,9 @@
  * Which running Jobs the restart of a store would cut off. A backup also holds locks, so it may be the reason why the
  * store looks stuck. Pure.
  */
-import { because, type Clause, note } from '../../../../base/domain/approval-case.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { type Selector, selectorMatches } from '../../../../base/domain/label-selector.ts';
+import { because, type Clause, note } from '../../../../base/domain/actions/approval-case.ts';
+import { type Selector, selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { claimsOfPod } from '../../../../kubernetes/objects/claims.ts';
 import {
   configMapsOf,

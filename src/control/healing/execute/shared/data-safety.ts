@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When stopping or starting a pod may corrupt its data. No approval overrides this. Pure. */
 
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { isOnEachNode } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { hasHostAccess, isCritical } from '../../../../kubernetes/objects/host-access.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../action.ts';

@@ -4,9 +4,9 @@
  * step's `timeout`. `settle` counts from their start. Pure.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { externalWaitOf } from '../../../../base/domain/pod-wait.ts';
+import { externalWaitOf } from '../../../../base/domain/diagnosis/pod-wait.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { isImageMissing, isPullError } from '../../../../kubernetes/objects/image-pull.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isLiving } from '../../../gather/population.ts';

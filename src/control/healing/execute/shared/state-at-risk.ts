@@ -2,7 +2,7 @@
 /** Which restarts may lose state. No list of programs is complete, so only the way in which a pod is deployed counts. */
 
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
-import { isReplacement } from '../../../../base/domain/action-traits.ts';
+import { isReplacement } from '../../../../base/domain/actions/action-traits.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';

@@ -6,9 +6,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { GitBaseline, Suspension } from '../../../../api/suspension.ts';
-import type { ApiRequest } from '../../../../base/domain/cluster.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { SUSPENDED_BY } from '../../../../base/domain/marks.ts';
+import type { ApiRequest } from '../../../../base/domain/cluster/cluster.ts';
+import { SUSPENDED_BY } from '../../../../base/domain/cluster/marks.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { actionIdOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';
 import { at, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';

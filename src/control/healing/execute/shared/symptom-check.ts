@@ -2,14 +2,14 @@
 /** Verifies an action against a symptom: telemetry from after the action must show that the symptom has ended. */
 
 import { type IncidentProblem, problemsSchema } from '../../../../api/incident-problems.ts';
-import { isUndo } from '../../../../base/domain/action-traits.ts';
-import { timeText } from '../../../../base/domain/clock.ts';
-import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
-import { relearned } from '../../../../base/domain/relearned.ts';
-import { isWarmingUp, WARM_UP } from '../../../../base/domain/warm-up.ts';
+import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
+import { type Evidence, hasCleared } from '../../../../base/domain/evidence/evidence.ts';
+import { isWarmingUp, WARM_UP } from '../../../../base/domain/evidence/warm-up.ts';
+import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import { actionIdOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { noCreditText, whyNoCredit } from '../../../incidents/credit.ts';
+import { relearned } from '../../detect/relearned.ts';
 import { type FaultRanking, lastingEvidence } from '../../diagnose/causes/ranking.ts';
 import type { VerifyInput, VerifyResult } from '../action.ts';
 import { symptomUidOf, triggerOf } from '../protocol/plan-of-record.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Writes that several actions make. */
-import type { ApiRequest } from '../../../../base/domain/cluster.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
+
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
+import type { ApiRequest } from '../../../../base/domain/cluster/cluster.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { ActionFacts, Intent, ObjectPreconditions, ProbeResult } from '../action.ts';

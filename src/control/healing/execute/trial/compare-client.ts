@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the pods of a client say about the restart of its backend. Their probes often fail with the backend. Pure. */
 
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import { serves } from '../../../../base/domain/healing.ts';
+import { serves } from '../../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Compared, Comparison } from './comparison.ts';
 

@@ -6,13 +6,14 @@
  * rules out chance. It assumes independent requests, which a burst is not, so the difference must also show in each
  * third of the time.
  */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+
 import type {
   ComparedRequests,
   ComparedStep,
   Outcomes,
   TrialVerdict,
-} from '../../../../base/domain/trial.ts';
+} from '../../../../base/domain/actions/trial.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { evidenceOfChange } from '../../../../theory/inference/shift.ts';
 
 /** In nats. Over all checks of one trial, chance reaches `proof` about once in a thousand trials. */

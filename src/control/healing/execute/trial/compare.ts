@@ -2,10 +2,10 @@
 /** Compares the trial pod with the others, by their requests or by what the kubelet reports. Pure. */
 
 import { MAX_TRIAL_POINTS } from '../../../../api/trial.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { humanDuration } from '../../../../base/domain/duration.ts';
-import type { ComparedRequests, Outcomes } from '../../../../base/domain/trial.ts';
-import { comparesAfterwards, isByRequests } from '../../../../base/domain/trial.ts';
+import type { ComparedRequests, Outcomes } from '../../../../base/domain/actions/trial.ts';
+import { comparesAfterwards, isByRequests } from '../../../../base/domain/actions/trial.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import { BACK_OFF_MS } from '../../../incidents/credit.ts';
 import { byClientPods, servesSinceMs } from './compare-client.ts';
 import {

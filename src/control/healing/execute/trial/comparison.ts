@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { TrialStatus } from '../../../../api/trial.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ComparedRequests, TrialSpec, TrialVerdict } from '../../../../base/domain/trial.ts';
+import type {
+  ComparedRequests,
+  TrialSpec,
+  TrialVerdict,
+} from '../../../../base/domain/actions/trial.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 
 export type Points = NonNullable<TrialStatus['points']>;

@@ -2,15 +2,15 @@
 /** How a trial answers each guard. It needs no known cause, so other rules take the place of those about the cause. */
 
 import { limitsFor } from '../../../../api/limits.ts';
-import { hasHelped } from '../../../../base/domain/action-result.ts';
-import { traitsOf } from '../../../../base/domain/action-traits.ts';
-import { type Cause, isCauseIn, RESTART_CHECKS } from '../../../../base/domain/cause.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { beganAtMs } from '../../../../base/domain/evidence.ts';
-import { isShared } from '../../../../base/domain/fault.ts';
-import type { Plan } from '../../../../base/domain/healing.ts';
-import { comparesAfterwards, isByRequests } from '../../../../base/domain/trial.ts';
-import { PASS, type Verdict } from '../../../../base/domain/verdict.ts';
+import { hasHelped } from '../../../../base/domain/actions/action-result.ts';
+import { traitsOf } from '../../../../base/domain/actions/action-traits.ts';
+import type { Plan } from '../../../../base/domain/actions/healing.ts';
+import { comparesAfterwards, isByRequests } from '../../../../base/domain/actions/trial.ts';
+import { PASS, type Verdict } from '../../../../base/domain/actions/verdict.ts';
+import { type Cause, isCauseIn, RESTART_CHECKS } from '../../../../base/domain/diagnosis/cause.ts';
+import { isShared } from '../../../../base/domain/diagnosis/fault.ts';
+import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { countedRecords } from '../../../safety/counted-records.ts';
 import type { GuardInput } from '../../../safety/guard.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';

@@ -13,10 +13,6 @@
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { TrialStatus } from '../../../../api/trial.ts';
-import type { AnalysisQuery } from '../../../../base/domain/analysis.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
-import { refusalCause } from '../../../../base/domain/refusal-cause.ts';
 import {
   type ComparedRequests,
   comparesAfterwards,
@@ -24,8 +20,12 @@ import {
   MIN_TRIAL_SECONDS,
   type TrialSpec,
   type TrialVerdict,
-} from '../../../../base/domain/trial.ts';
-import type { Verdict } from '../../../../base/domain/verdict.ts';
+} from '../../../../base/domain/actions/trial.ts';
+import type { Verdict } from '../../../../base/domain/actions/verdict.ts';
+import { refusalCause } from '../../../../base/domain/cluster/refusal-cause.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import type { AnalysisQuery } from '../../../../base/domain/messages/analysis.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Intent, SettleInput } from '../action.ts';
 import { iso, stepsOf, type TerminalStatus, truncate } from '../protocol/state.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a pod has failed, and whether that says anything about its remedy. Pure. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { startObstacle } from '../shared/pod-start.ts';
 

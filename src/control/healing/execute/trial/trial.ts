@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a remedy into the parts of an action that all trials share. */
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
 import { verifyTrigger } from '../rule/rule.ts';

@@ -14,7 +14,7 @@ import type {
   MemberView,
   PeerMetrics,
   QuorumAdapter,
-} from '../../../../base/domain/quorum.ts';
+} from '../../../../base/domain/evidence/quorum.ts';
 import { withAdvice } from './advice.ts';
 import {
   authenticate,

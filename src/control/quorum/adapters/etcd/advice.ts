@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Answer } from '../../../../base/domain/quorum.ts';
+import type { Answer } from '../../../../base/domain/evidence/quorum.ts';
 
 const CREDENTIALS = "the Secret of the chart's `quorum.existingSecret`";
 

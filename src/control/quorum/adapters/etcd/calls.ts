@@ -9,7 +9,7 @@ import type {
   Membership,
   MemberView,
   PeerMetrics,
-} from '../../../../base/domain/quorum.ts';
+} from '../../../../base/domain/evidence/quorum.ts';
 import type { EtcdCall } from './gateway.ts';
 
 const uint64 = z

@@ -4,9 +4,13 @@
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { z } from 'zod';
-import { parseJson } from '../../../../base/domain/json.ts';
-import type { Answer, GroupAccess, MemberAddress } from '../../../../base/domain/quorum.ts';
-import { redact } from '../../../../base/domain/redact.ts';
+import type {
+  Answer,
+  GroupAccess,
+  MemberAddress,
+} from '../../../../base/domain/evidence/quorum.ts';
+import { parseJson } from '../../../../base/domain/runtime/json.ts';
+import { redact } from '../../../../base/domain/text/redact.ts';
 
 const MAX_ANSWER_BYTES = 256 * 1024;
 const MAX_REASON_LENGTH = 200;

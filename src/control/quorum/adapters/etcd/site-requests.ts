@@ -5,9 +5,9 @@
  * out-of-service taint confirms it.
  */
 import type { Repair } from '../../../../api/repair.ts';
-import type { ApiRequest } from '../../../../base/domain/cluster.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { FORCE, joinMapOf, type RepairSite } from '../../../../base/domain/repair-site.ts';
+import type { ApiRequest } from '../../../../base/domain/cluster/cluster.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { FORCE, joinMapOf, type RepairSite } from '../../../../base/domain/cluster/repair-site.ts';
 
 /** Builds the requests of one step: none for a step that is sent to the database. */
 export const requestsOf = (

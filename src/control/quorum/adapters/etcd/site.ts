@@ -2,14 +2,14 @@
 /** Reads what a repair of etcd in a StatefulSet would touch. One read that fails makes all of it unknown. */
 import { posix } from 'node:path';
 import type { Repair } from '../../../../api/repair.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { Fact } from '../../../../base/domain/fact.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import {
   FORCE,
   joinMapOf,
   type Lodging,
   type RepairSite,
-} from '../../../../base/domain/repair-site.ts';
+} from '../../../../base/domain/cluster/repair-site.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readList, readObject } from '../../../gather/reads.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads whether a member of etcd would come back from an eviction with its data, and as the same member. */
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { FORCE } from '../../../../base/domain/cluster/repair-site.ts';
 import type { Why } from '../../../../base/domain/reasons/controllers.ts';
-import { FORCE } from '../../../../base/domain/repair-site.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readIfPermitted, readObject } from '../../../gather/reads.ts';
 import { hasActiveHook } from '../containers.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** PostgreSQL under Patroni. Before each change, the members and the store are read again. */
-import type { ChangeOutcome, GroupAccess } from '../../../../base/domain/quorum.ts';
+import type { ChangeOutcome, GroupAccess } from '../../../../base/domain/evidence/quorum.ts';
 import { newlyAtStake } from '../../../../theory/replication/at-stake.ts';
 import type { ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { MemberCall, ReplicatedGroup, ReplicationAdapter } from '../replication.ts';

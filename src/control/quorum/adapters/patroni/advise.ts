@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The commands that users are given. `patronictl` asks before it changes anything. */
 import { MAX_ADVICE, type ManualStep, manualStepsSchema } from '../../../../api/replication.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import { layoutOf } from '../../../../kubernetes/objects/stores/patroni-layout.ts';
 import { atStakeFor } from '../../../../theory/replication/at-stake.ts';
 import type { MemberReport, ReplicationProbe } from '../../../../theory/replication/probe.ts';

@@ -5,7 +5,7 @@ import type {
   ChangeOutcome,
   GroupAccess,
   MemberAddress,
-} from '../../../../base/domain/quorum.ts';
+} from '../../../../base/domain/evidence/quorum.ts';
 import { type Layout, layoutOf } from '../../../../kubernetes/objects/stores/patroni-layout.ts';
 import type { MemberPod, ReplicatedGroup } from '../replication.ts';
 import { type Lease, LeaseReader } from './lease.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Who holds Patroni's lease: by its record where that can be read, else by what the members have read in their store. */
-import type { Answer } from '../../../../base/domain/quorum.ts';
+import type { Answer } from '../../../../base/domain/evidence/quorum.ts';
 import type { Authority } from '../../../../theory/replication/probe.ts';
 import type { MemberPod } from '../replication.ts';
 import type { PatroniAnswers } from './answers.ts';

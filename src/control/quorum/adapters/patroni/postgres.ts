@@ -7,7 +7,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { SqlLogin } from '../../../../base/domain/quorum.ts';
+import type { SqlLogin } from '../../../../base/domain/evidence/quorum.ts';
 import { finalMessages, formsOf } from './scram.ts';
 
 const MAX_BYTES = 64 * 1024;

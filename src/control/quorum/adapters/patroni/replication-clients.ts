@@ -3,8 +3,8 @@
  * Replication clients that are no members: change data capture, subscribers, WAL archivers, backups and standbys elsewhere.
  * PostgreSQL does not finish a shutdown until each has confirmed all WAL, and Patroni does not show which are logical.
  */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { redact } from '../../../../base/domain/redact.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { redact } from '../../../../base/domain/text/redact.ts';
 import { someOf } from '../../../../theory/replication/at-stake.ts';
 import type { ReplicatedGroup } from '../replication.ts';
 import type { Settings } from './settings.ts';

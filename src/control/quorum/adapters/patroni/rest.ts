@@ -2,13 +2,13 @@
 // Requests to Patroni's REST API. Each uses a new connection, so a failure to connect proves that nothing was sent.
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
-import { parseJson } from '../../../../base/domain/json.ts';
 import type {
   Answer,
   ChangeOutcome,
   GroupAccess,
   MemberAddress,
-} from '../../../../base/domain/quorum.ts';
+} from '../../../../base/domain/evidence/quorum.ts';
+import { parseJson } from '../../../../base/domain/runtime/json.ts';
 
 const MAX_ANSWER_BYTES = 256 * 1024;
 const MAX_REQUEST_MS = 5_000;

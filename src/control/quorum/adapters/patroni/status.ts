@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The bodies of `GET /patroni` and `GET /cluster`. Patroni omits what is false or empty. */
 import { z } from 'zod';
-import type { Answer } from '../../../../base/domain/quorum.ts';
+import type { Answer } from '../../../../base/domain/evidence/quorum.ts';
 import { type Reply, WRONG_PORT } from './rest.ts';
 
 const name = z.string().regex(/^[ -~]{1,253}$/);

@@ -3,7 +3,7 @@
  * Logs in to the primary as a client does. Patroni keeps its own connections, as a superuser, so it reports a primary as
  * running when clients find no free connection, no disk space, or a read-only server. Nor does it show replication slots.
  */
-import type { SqlLogin } from '../../../../base/domain/quorum.ts';
+import type { SqlLogin } from '../../../../base/domain/evidence/quorum.ts';
 import { someOf } from '../../../../theory/replication/at-stake.ts';
 import { catalogOf, loginQuery } from './login-query.ts';
 import { type QueryResult, queryOnce, type Server } from './postgres.ts';

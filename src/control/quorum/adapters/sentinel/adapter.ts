@@ -3,7 +3,7 @@
  * Redis and Valkey with a Sentinel in each pod. It makes four changes: a fence, its removal, a disconnection, and Valkey's
  * coordinated failover. A plain failover, REPLICAOF and SENTINEL RESET can lose data, so they appear only in advice.
  */
-import type { ChangeOutcome, GroupAccess } from '../../../../base/domain/quorum.ts';
+import type { ChangeOutcome, GroupAccess } from '../../../../base/domain/evidence/quorum.ts';
 import type { Process } from '../../../../kubernetes/objects/stores/sentinel-layout.ts';
 import { newlyAtStake } from '../../../../theory/replication/at-stake.ts';
 import type { ReplicationProbe } from '../../../../theory/replication/probe.ts';

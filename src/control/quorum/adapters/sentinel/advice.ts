@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The commands for remedies that can lose data, and that Homeostat therefore leaves to users. Pure.
 import type { ManualStep } from '../../../../api/replication.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import { locate, type Process } from '../../../../kubernetes/objects/stores/sentinel-layout.ts';
 import { atStakeFor } from '../../../../theory/replication/at-stake.ts';
 import { isMissedByAll } from '../../../../theory/replication/plan.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Asks the server and the Sentinel of each pod. The answers are plain JSON without secrets, so they can be recorded.
 import type { z } from 'zod';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { GroupAccess } from '../../../../base/domain/quorum.ts';
+import type { GroupAccess } from '../../../../base/domain/evidence/quorum.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import {
   locate,
   outlastsPod,

@@ -5,7 +5,7 @@ import { connect, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import type { Redis, RedisOptions } from 'ioredis';
-import type { GroupAccess, MemberAddress } from '../../../../base/domain/quorum.ts';
+import type { GroupAccess, MemberAddress } from '../../../../base/domain/evidence/quorum.ts';
 import { ReplyFilter } from './reply-filter.ts';
 
 /** Why there is no answer. `dropped`: the connection was ended, as in a failover or where TLS is required. `full`: `maxclients` is reached. */

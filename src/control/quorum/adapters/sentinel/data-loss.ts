@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A primary that returns without its files empties its replicas within seconds, and the group then looks healthy.
 // Only a comparison with the previous primary shows it. Pure.
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Server } from './answers.ts';
 import { historiesOf } from './at-stake.ts';
 

@@ -4,7 +4,7 @@
 // hello of a Sentinel of the majority. It accepts only a higher epoch, so a late one does no harm and none is undone.
 // It may then demote the replaced primary, as it would at the end of the partition. Where a sidecar could react to
 // that, no hello is sent: see sidecars.ts.
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Process } from '../../../../kubernetes/objects/stores/sentinel-layout.ts';
 import type { DataRisk } from '../../../../theory/replication/probe.ts';
 import type { MemberPod } from '../replication.ts';

@@ -4,10 +4,10 @@
 import { type HealingPolicy, isActingMode } from '../../../../api/healing-policy.ts';
 import { stepOf } from '../../../../api/quorum.ts';
 import { REPAIR_AFTER, type Repair, repairParams } from '../../../../api/repair.ts';
-import { durationMs } from '../../../../base/domain/duration.ts';
-import type { Fact } from '../../../../base/domain/fact.ts';
+import type { Fact } from '../../../../base/domain/actions/fact.ts';
+import type { RepairSite } from '../../../../base/domain/cluster/repair-site.ts';
 import type { Why } from '../../../../base/domain/reasons/controllers.ts';
-import type { RepairSite } from '../../../../base/domain/repair-site.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { quorumOf } from '../../../../theory/quorum/classify.ts';
 import type { InvariantInputs } from '../../../safety/gathered-facts.ts';
 import type { GuardedAction, GuardTable } from '../../../safety/guard-table.ts';

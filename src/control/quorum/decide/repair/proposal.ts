@@ -3,8 +3,8 @@
 import type { Probe } from '../../../../analysis/quorum/observation.ts';
 import { CLIENT_PORT, type QuorumTarget } from '../../../../api/quorum.ts';
 import type { Repair } from '../../../../api/repair.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { joinMapOf, type RepairSite } from '../../../../base/domain/repair-site.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { joinMapOf, type RepairSite } from '../../../../base/domain/cluster/repair-site.ts';
 import { quorumOf, votersIn } from '../../../../theory/quorum/classify.ts';
 import { allows } from '../../../../theory/quorum/remedies.ts';
 import {

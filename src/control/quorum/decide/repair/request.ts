@@ -2,7 +2,7 @@
 /** How long the request for a repair, and its approval, are valid. */
 import type { QuorumGroupStatus } from '../../../../api/quorum-group.ts';
 import type { Repair } from '../../../../api/repair.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { type Sight, votersIn } from '../../../../theory/quorum/classify.ts';
 import type { Turn } from '../../../../theory/quorum/gates.ts';
 

@@ -5,8 +5,13 @@
  */
 import type { Probe } from '../../../../analysis/quorum/observation.ts';
 import type { Repair } from '../../../../api/repair.ts';
-import type { Answer, Expected, MemberChange, Membership } from '../../../../base/domain/quorum.ts';
-import type { Lodging, RepairSite } from '../../../../base/domain/repair-site.ts';
+import type { Lodging, RepairSite } from '../../../../base/domain/cluster/repair-site.ts';
+import type {
+  Answer,
+  Expected,
+  MemberChange,
+  Membership,
+} from '../../../../base/domain/evidence/quorum.ts';
 import { type Turn, turnOf } from '../../../../theory/quorum/gates.ts';
 import type { RepairStep, Scene, Seat } from '../../../../theory/quorum/repair.ts';
 

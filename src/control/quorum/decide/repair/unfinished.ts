@@ -4,9 +4,9 @@
  * the QuorumGroup alone, so they can be printed when policy and operator are gone.
  */
 import type { Repair } from '../../../../api/repair.ts';
+import type { Unfinished } from '../../../../base/domain/actions/unfinished.ts';
+import { FORCE, joinMapOf } from '../../../../base/domain/cluster/repair-site.ts';
 import type { Why } from '../../../../base/domain/reasons/controllers.ts';
-import { FORCE, joinMapOf } from '../../../../base/domain/repair-site.ts';
-import type { Unfinished } from '../../../../base/domain/unfinished.ts';
 
 /** A policy that may be the one of the group is invalid. The repair continues when it is corrected. */
 export const POLICY_INVALID = 'PolicyInvalid';

@@ -5,7 +5,7 @@
  * memory never changes again. Told apart by that: a life that moves takes the place of one that stands still, or that
  * is no longer reported.
  */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 
 /** What was last heard of one life. */
 interface Heard {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the names of declared metrics mean, and whose their series are. Polled and forwarded points both pass here. */
-import { declaredQuantity, PROXY_METRIC } from '../../../../base/domain/metrics.ts';
+import { declaredQuantity, PROXY_METRIC } from '../../../../base/domain/telemetry/metrics.ts';
 import { withBuiltIn } from '../../../declared/built-in.ts';
 import { type Declaration, histogramOf, namesOf } from '../../../declared/declaration.ts';
 import { declaredAttributes, firstOf } from '../../../declared/labels.ts';

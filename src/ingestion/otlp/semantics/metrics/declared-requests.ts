@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Makes one request histogram of a declared counter and the histogram beside it, so that each request counts once. */
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Distribution, MetricPoint, MetricSeries } from '../../../../base/domain/metrics.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import type {
+  Distribution,
+  MetricPoint,
+  MetricSeries,
+} from '../../../../base/domain/telemetry/metrics.ts';
 import { isStatus } from '../../../declared/labels.ts';
 import type { MetricRow } from './known-series.ts';
 

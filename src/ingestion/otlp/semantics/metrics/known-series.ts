@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { IdentityClaim } from '../../../../base/domain/identity-claim.ts';
-import type { Distribution, MetricSeries } from '../../../../base/domain/metrics.ts';
+import type { IdentityClaim } from '../../../../base/domain/telemetry/identity-claim.ts';
+import type { Distribution, MetricSeries } from '../../../../base/domain/telemetry/metrics.ts';
 import { type Columns, VALUE } from '../../decode/columns.ts';
 import { AttributeKey } from '../attribute-key.ts';
 import type { BatchDraft } from '../batch-draft.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { BatchDraft } from '../batch-draft.ts';
 import type { NormaliserCounters } from '../normaliser-counters.ts';
 import type { NormaliserState } from '../normaliser-state.ts';

@@ -5,7 +5,7 @@
  * of Prometheus (`http_server_request_duration_seconds`, `..._total`).
  */
 
-import type { GaugeQuantity } from '../../../../base/domain/telemetry.ts';
+import type { GaugeQuantity } from '../../../../base/domain/telemetry/telemetry.ts';
 import type { Declaration } from '../../../declared/declaration.ts';
 import { CONTAINER } from './names/container.ts';
 import { DB } from './names/db.ts';

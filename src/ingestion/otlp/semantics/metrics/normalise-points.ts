@@ -2,7 +2,7 @@
 
 import { subtract } from '../../../../analysis/histograms/distribution.ts';
 import { REQUEST_METRICS } from '../../../../analysis/requests/definition.ts';
-import type { Distribution } from '../../../../base/domain/metrics.ts';
+import type { Distribution } from '../../../../base/domain/telemetry/metrics.ts';
 import type { Columns } from '../../decode/columns.ts';
 import { METRIC, NUMBER, TEMPORALITY } from '../../decode/metric-columns.ts';
 import { nanoToMs } from '../batch-draft.ts';

@@ -6,7 +6,7 @@ import type {
   ExplicitBuckets,
   ExponentialBuckets,
   ExponentialSide,
-} from '../../../../base/domain/metrics.ts';
+} from '../../../../base/domain/telemetry/metrics.ts';
 import type { Columns } from '../../decode/columns.ts';
 import { type CountTable, METRIC, PRESENT } from '../../decode/metric-columns.ts';
 import { convert } from './units.ts';

@@ -5,12 +5,18 @@
  */
 
 import { constantWordsOf } from '../../../../analysis/signals/logs/template.ts';
-import { HashCache } from '../../../../base/domain/hash-cache.ts';
-import { valueHasher } from '../../../../base/domain/hash-value.ts';
-import { classifyError, errorPhrases } from '../../../../base/domain/logs/error-classes.ts';
-import { dialedAddressIn } from '../../../../base/domain/logs/error-place.ts';
-import { DNS_SERVER_FAULT, NOT_RESOLVED } from '../../../../base/domain/logs/lookup-errors.ts';
-import { redact } from '../../../../base/domain/redact.ts';
+import { HashCache } from '../../../../base/domain/runtime/hash-cache.ts';
+import { valueHasher } from '../../../../base/domain/runtime/hash-value.ts';
+import {
+  classifyError,
+  errorPhrases,
+} from '../../../../base/domain/telemetry/logs/error-classes.ts';
+import { dialedAddressIn } from '../../../../base/domain/telemetry/logs/error-place.ts';
+import {
+  DNS_SERVER_FAULT,
+  NOT_RESOLVED,
+} from '../../../../base/domain/telemetry/logs/lookup-errors.ts';
+import { redact } from '../../../../base/domain/text/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
 import { HASH_SEED, leadingText } from '../attribute-text.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { SPAN_KIND } from '../../../../base/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../../base/domain/telemetry/telemetry.ts';
 import type { BatchDraft } from '../batch-draft.ts';
 import type { NormaliserCounters } from '../normaliser-counters.ts';
 import type { Rejection } from '../rejections.ts';

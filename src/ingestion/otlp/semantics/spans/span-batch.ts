@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-import { redact } from '../../../../base/domain/redact.ts';
+
 import {
   type ByteRange,
   SPAN_KIND,
   type SpanRows,
   type SpanSender,
   STATEMENT_ATTRIBUTES,
-} from '../../../../base/domain/telemetry.ts';
+} from '../../../../base/domain/telemetry/telemetry.ts';
+import { redact } from '../../../../base/domain/text/redact.ts';
 import { type Columns, VALUE } from '../../decode/columns.ts';
 import { byteAt, isAt } from '../attribute-text.ts';
 import type { BatchDraft } from '../batch-draft.ts';

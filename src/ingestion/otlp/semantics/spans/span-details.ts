@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads attributes of single spans on demand. They are decoded only while a detector wants them. */
-import { PARAMETER_ATTRIBUTE } from '../../../../base/domain/telemetry.ts';
+import { PARAMETER_ATTRIBUTE } from '../../../../base/domain/telemetry/telemetry.ts';
 import { type Columns, VALUE } from '../../decode/columns.ts';
 
 const MAX_TEXT_BYTES = 512;

@@ -9,7 +9,7 @@ import {
   isServerError,
   responseCode,
 } from '../../../../analysis/requests/status-codes.ts';
-import { SPAN_KIND, SPAN_STATUS, SPAN_TRAIT } from '../../../../base/domain/telemetry.ts';
+import { SPAN_KIND, SPAN_STATUS, SPAN_TRAIT } from '../../../../base/domain/telemetry/telemetry.ts';
 import type { SpanAttributes } from './span-attributes.ts';
 import { SPAN_ROLE } from './wanted-attributes.ts';
 

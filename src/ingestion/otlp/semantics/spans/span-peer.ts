@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { PEER_KIND, SPAN_KIND } from '../../../../base/domain/telemetry.ts';
+import { PEER_KIND, SPAN_KIND } from '../../../../base/domain/telemetry/telemetry.ts';
 import type { Columns } from '../../decode/columns.ts';
 import type { SymbolTable } from '../../decode/symbol-table.ts';
 import { DATABASE_SYSTEMS } from '../database-systems.ts';

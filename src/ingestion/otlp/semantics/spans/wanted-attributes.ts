@@ -3,7 +3,7 @@
  * The attributes of spans that are read, in old and new names of the semantic conventions. All others
  * are passed over by the decoder.
  */
-import { UNIQUE_ATTRIBUTES } from '../../../../base/domain/telemetry.ts';
+import { UNIQUE_ATTRIBUTES } from '../../../../base/domain/telemetry/telemetry.ts';
 import { type WantedKeys, wantedKeys } from '../../decode/wanted-keys.ts';
 
 /** What an attribute of a span tells. Where two names mean the same, the new one wins. */

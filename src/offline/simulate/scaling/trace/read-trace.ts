@@ -3,8 +3,8 @@
  * Reads the demand of a service from a CSV file, as Grafana, Prometheus or a spreadsheet write it: one column
  * of times and one of requests a second. What a file leaves open is asked, not guessed.
  */
-import { decodeText } from '../../../../base/domain/decode-text.ts';
-import { counted } from '../../../../base/domain/format.ts';
+import { decodeText } from '../../../../base/domain/text/decode-text.ts';
+import { counted } from '../../../../base/domain/text/format.ts';
 import { readFigure, secondsInHeader, styleOf, TraceError } from './figures.ts';
 import { readTimes } from './times.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { isRootOf, isSure } from '../../../../../src/base/domain/disturbance.ts';
-import { hasCleared } from '../../../../../src/base/domain/evidence.ts';
+import { isRootOf, isSure } from '../../../../../src/base/domain/diagnosis/disturbance.ts';
+import { hasCleared } from '../../../../../src/base/domain/evidence/evidence.ts';
 import { IS_LONG } from '../../../../length.ts';
 import type { Language } from './program.ts';
 import { Shop } from './shop.ts';

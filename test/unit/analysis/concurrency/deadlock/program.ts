@@ -3,7 +3,7 @@
  * A pod with workers, locks and a connection pool, whose requests really wait for each other. It sends only what the
  * stock instrumentation of its language sends: a span when it ends, and no span for a request that hangs.
  */
-import type { MetricPoint } from '../../../../../src/base/domain/metrics.ts';
+import type { MetricPoint } from '../../../../../src/base/domain/telemetry/metrics.ts';
 import type { TestSpan } from '../../../../fixtures/traces/span-rows.ts';
 
 /** `java-verbose` also sends acquisitions, COMMIT and the number of active requests. */

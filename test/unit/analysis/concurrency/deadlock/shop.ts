@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Simulated programs under seeded load, watched by the real engine. */
 import { deadlock } from '../../../../../src/analysis/concurrency/deadlock/detector.ts';
-import type { Evidence } from '../../../../../src/base/domain/evidence.ts';
-import { CONCURRENCY_ATTRIBUTE } from '../../../../../src/base/domain/telemetry.ts';
+import type { Evidence } from '../../../../../src/base/domain/evidence/evidence.ts';
+import { CONCURRENCY_ATTRIBUTE } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Random } from '../../../../../src/theory/series/random.ts';
 import { NOW_MS, spanRows, TestSymbols } from '../../../../fixtures/traces/span-rows.ts';
 import { Analysis } from '../../../../rig/concurrency-replay.ts';

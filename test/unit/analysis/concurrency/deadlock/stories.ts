@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Deadlocks, and what looks like one. */
-import type { Deadlock } from '../../../../../src/base/domain/deadlock.ts';
+import type { Deadlock } from '../../../../../src/base/domain/evidence/deadlock.ts';
 import type { Code, Handler, Language, Request } from './program.ts';
 import type { Setting, Shop } from './shop.ts';
 

@@ -12,7 +12,7 @@ import type {
 } from '../../../../../src/analysis/concurrency/observation/observed.ts';
 import { WorkloadRequests } from '../../../../../src/analysis/concurrency/observation/workload-requests.ts';
 import { defineSymptom } from '../../../../../src/analysis/triggers/symptom.ts';
-import { CONCURRENCY_ATTRIBUTES } from '../../../../../src/base/domain/telemetry.ts';
+import { CONCURRENCY_ATTRIBUTES } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import {
   podNamed,
   request,

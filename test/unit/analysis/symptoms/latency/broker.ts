@@ -3,11 +3,14 @@
 
 import { createEngine } from '../../../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../../../src/analysis/registry.ts';
-import type { ContainerFacts } from '../../../../../src/base/domain/entity.ts';
-import type { Evidence } from '../../../../../src/base/domain/evidence.ts';
-import type { IdentityClaim } from '../../../../../src/base/domain/identity-claim.ts';
-import type { MetricPoint, MetricSeries } from '../../../../../src/base/domain/metrics.ts';
-import type { OpenFault } from '../../../../../src/base/domain/open-fault.ts';
+import type { ContainerFacts } from '../../../../../src/base/domain/cluster/entity.ts';
+import type { OpenFault } from '../../../../../src/base/domain/diagnosis/open-fault.ts';
+import type { Evidence } from '../../../../../src/base/domain/evidence/evidence.ts';
+import type { IdentityClaim } from '../../../../../src/base/domain/telemetry/identity-claim.ts';
+import type {
+  MetricPoint,
+  MetricSeries,
+} from '../../../../../src/base/domain/telemetry/metrics.ts';
 import { Random } from '../../../../../src/theory/series/random.ts';
 import {
   NOW_MS,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { isWarmingUp } from '../../../../../src/base/domain/warm-up.ts';
+import { isWarmingUp } from '../../../../../src/base/domain/evidence/warm-up.ts';
 import { type Behaviour, BY_METRICS, type Setting, Watched } from '../../watched.ts';
 
 const USUAL = { ms: 80, sigma: 0.05, perSecond: 2 };

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../../../src/api/healing-action.ts';
 import type { HealingApprovalStatus } from '../../../../../src/api/healing-approval.ts';
-import type { ApiRequest } from '../../../../../src/base/domain/cluster.ts';
+import type { ApiRequest } from '../../../../../src/base/domain/cluster/cluster.ts';
 import { approvalTasks } from '../../../../../src/control/change/approval/status.ts';
 import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
 import type { LoopPorts } from '../../../../../src/operator/manager/ports.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, it } from 'vitest';
-import { known } from '../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
 import { resize } from '../../../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../../../src/control/healing/actions/restart/action.ts';
 import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';

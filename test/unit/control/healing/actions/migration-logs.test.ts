@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The log lines are written from memory of each tool's format, and model-labelled.
 import { expect, it } from 'vitest';
-import type { LogRequest } from '../../../../../src/base/domain/clue.ts';
-import { showsMigration } from '../../../../../src/base/domain/logs/migrations.ts';
+import type { LogRequest } from '../../../../../src/base/domain/diagnosis/clue.ts';
+import { showsMigration } from '../../../../../src/base/domain/telemetry/logs/migrations.ts';
 import { MigrationLogReader } from '../../../../../src/control/healing/diagnose/release/migration-logs.ts';
 import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
 import type { Json } from '../../../../soak/cluster/objects.ts';

@@ -2,7 +2,7 @@
 // Each setting is put into every place where a setting can live. The expected reasons are model-labelled.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { caseOf } from '../../../../../src/base/domain/approval-case.ts';
+import { caseOf } from '../../../../../src/base/domain/actions/approval-case.ts';
 import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';
 import { sensitiveSettings } from '../../../../../src/control/healing/execute/shared/deploy/sensitive-settings.ts';
 import { changedInKey } from '../../../../../src/control/healing/execute/shared/deploy/settings.ts';

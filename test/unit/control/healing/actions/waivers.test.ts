@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { structuralSchema } from '../../../../../src/api/crd-schema.ts';
-import { known } from '../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
 import {
   APPROVAL_REASONS,
   isWaivable,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest } from '../../../../../src/base/domain/cluster.ts';
-import type { ResourceReading } from '../../../../../src/base/domain/telemetry.ts';
+import type { ApiReply, ApiRequest } from '../../../../../src/base/domain/cluster/cluster.ts';
+import type { ResourceReading } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { ResourceMetricsPoll } from '../../../../../src/control/healing/detect/resource-metrics-poll.ts';
 import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
 import type { LoopPorts } from '../../../../../src/operator/manager/ports.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../../../src/api/healing-action.ts';
-import type { ApiReply } from '../../../../../src/base/domain/cluster.ts';
+import type { ApiReply } from '../../../../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../../../../src/control/change/budget-ledger.ts';
 import { Executor } from '../../../../../src/control/healing/execute/executor.ts';
 import type { ExecutionPorts } from '../../../../../src/control/healing/execute/executor-ports.ts';

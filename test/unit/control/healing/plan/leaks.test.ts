@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { Evidence } from '../../../../../src/base/domain/evidence.ts';
-import type { Diagnosis } from '../../../../../src/base/domain/healing.ts';
+import type { Diagnosis } from '../../../../../src/base/domain/actions/healing.ts';
+import type { Evidence } from '../../../../../src/base/domain/evidence/evidence.ts';
 import { actions as remedies } from '../../../../../src/control/healing/actions/index.ts';
 import { restart } from '../../../../../src/control/healing/actions/restart/action.ts';
 import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';

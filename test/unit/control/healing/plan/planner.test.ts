@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, it } from 'vitest';
-import type { WeighedChange } from '../../../../../src/base/domain/changes/verdict.ts';
-import { modeOfPlan } from '../../../../../src/base/domain/healing.ts';
+import { modeOfPlan } from '../../../../../src/base/domain/actions/healing.ts';
+import type { WeighedChange } from '../../../../../src/base/domain/diagnosis/changes/verdict.ts';
 import { planOn } from '../../../../../src/control/healing/plan/candidates.ts';
 import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';
 import type {

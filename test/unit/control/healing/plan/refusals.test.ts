@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { Plan } from '../../../../../src/base/domain/healing.ts';
+import type { Plan } from '../../../../../src/base/domain/actions/healing.ts';
 import { Refusals } from '../../../../../src/control/healing/plan/refusals.ts';
 
 it('lets each remedy past the backoff of the others, once', () => {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, it } from 'vitest';
-import type { ActionSummary } from '../../../../../src/base/domain/healing.ts';
-import type { BlockReason } from '../../../../../src/base/domain/verdict.ts';
+import type { ActionSummary } from '../../../../../src/base/domain/actions/healing.ts';
+import type { BlockReason } from '../../../../../src/base/domain/actions/verdict.ts';
 import { resize } from '../../../../../src/control/healing/actions/resize/action.ts';
 import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';
 import type { PlanInput } from '../../../../../src/control/healing/plan/remedy.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe } from 'vitest';
-import type { ActionSummary } from '../../../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../../../src/base/domain/actions/healing.ts';
 import { breaker } from '../../../../../src/control/safety/guards/breaker.ts';
 import { HOUR, having, MINUTE, policy, recordAged, simulated, states } from '../valid-input.ts';
 import { itJudges } from './expect-verdict.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe } from 'vitest';
-import type { ActionSummary } from '../../../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../../../src/base/domain/actions/healing.ts';
 import { budget } from '../../../../../src/control/safety/guards/budget.ts';
 import { HOUR, having, MINUTE, NOW, policy, recordAged, simulated } from '../valid-input.ts';
 import { itJudges } from './expect-verdict.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { known } from '../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
 import { confident } from '../../../../../src/control/safety/guards/confident.ts';
 import { causeAt, errorsIn } from '../../../../model/disturbances.ts';
 import { pod, valid } from '../valid-input.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ActionSummary } from '../../../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../../../src/base/domain/actions/healing.ts';
 import { cooldown } from '../../../../../src/control/safety/guards/cooldown.ts';
 import { ageMinutes, randomRecords } from '../random-records.ts';
 import { HOUR, having, MINUTE, policy, recordAged, simulated } from '../valid-input.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { SEND_MEMORY } from '../../../../../src/base/domain/coverage.ts';
-import { known } from '../../../../../src/base/domain/fact.ts';
-import type { CorroborationSeries } from '../../../../../src/base/domain/healing.ts';
-import { RESOURCE_METRICS } from '../../../../../src/base/domain/telemetry.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
+import type { CorroborationSeries } from '../../../../../src/base/domain/actions/healing.ts';
+import { SEND_MEMORY } from '../../../../../src/base/domain/telemetry/coverage.ts';
+import { RESOURCE_METRICS } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { corroborated } from '../../../../../src/control/safety/guards/corroborated.ts';
 import { Random } from '../../../../../src/theory/series/random.ts';
 import { HOUR, having, MINUTE, NOW, points, SECOND, valid } from '../valid-input.ts';

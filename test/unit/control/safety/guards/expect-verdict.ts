@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { BlockReason } from '../../../../../src/base/domain/verdict.ts';
+import type { BlockReason } from '../../../../../src/base/domain/actions/verdict.ts';
 import type { Guard, GuardInput } from '../../../../../src/control/safety/guard.ts';
 import { type FACTS, missing, valid } from '../valid-input.ts';
 

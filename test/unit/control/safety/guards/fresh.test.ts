@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe } from 'vitest';
-import type { Evidence } from '../../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../../src/base/domain/evidence/evidence.ts';
 import { fresh } from '../../../../../src/control/safety/guards/fresh.ts';
 import { MINUTE, NOW, plan, SECOND, valid } from '../valid-input.ts';
 import { itJudges } from './expect-verdict.ts';

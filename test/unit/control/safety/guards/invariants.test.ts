@@ -2,13 +2,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Binding, bindingKey } from '../../../../../src/api/binding.ts';
-import { type Fact, known, unknown } from '../../../../../src/base/domain/fact.ts';
+import { type Fact, known, unknown } from '../../../../../src/base/domain/actions/fact.ts';
 import type {
   NodeFacts,
   PodFacts,
   PredictedState,
-} from '../../../../../src/base/domain/healing.ts';
-import type { ServedRequests } from '../../../../../src/base/domain/measured.ts';
+} from '../../../../../src/base/domain/actions/healing.ts';
+import type { ServedRequests } from '../../../../../src/base/domain/telemetry/measured.ts';
 import type { GuardInput } from '../../../../../src/control/safety/guard.ts';
 import { invariants } from '../../../../../src/control/safety/guards/invariants.ts';
 import { factsOf, invariantOf, node, podsOn, served } from '../invariant-of.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { known } from '../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
 import { notInhibited } from '../../../../../src/control/safety/guards/not-inhibited.ts';
 import { causeAt } from '../../../../model/disturbances.ts';
 import { having, MINUTE, NOW, states, valid } from '../valid-input.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { known } from '../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
 import { quorum } from '../../../../../src/control/safety/guards/quorum.ts';
 import { factsOf, podsOn } from '../invariant-of.ts';
 import { NOW, valid } from '../valid-input.ts';

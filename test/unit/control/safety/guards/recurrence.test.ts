@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ActionSummary } from '../../../../../src/base/domain/healing.ts';
+import type { ActionSummary } from '../../../../../src/base/domain/actions/healing.ts';
 import { recurrence } from '../../../../../src/control/safety/guards/recurrence.ts';
 import {
   HOUR,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe } from 'vitest';
-import type { PodFacts } from '../../../../../src/base/domain/healing.ts';
+import type { PodFacts } from '../../../../../src/base/domain/actions/healing.ts';
 import { sameTarget } from '../../../../../src/control/safety/guards/same-target.ts';
 import { container, HOUR, having, NOW, pod, policy, workload } from '../valid-input.ts';
 import { itJudges, type Row } from './expect-verdict.ts';

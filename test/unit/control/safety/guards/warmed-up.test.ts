@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe } from 'vitest';
-import { WARMING_UP } from '../../../../../src/base/domain/warm-up.ts';
+import { WARMING_UP } from '../../../../../src/base/domain/evidence/warm-up.ts';
 import { mapFact } from '../../../../../src/control/gather/reads.ts';
 import { warmedUp } from '../../../../../src/control/safety/guards/warmed-up.ts';
 import { plan, valid } from '../valid-input.ts';

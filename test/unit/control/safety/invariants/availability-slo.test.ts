@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { known, unknown } from '../../../../../src/base/domain/fact.ts';
+import { known, unknown } from '../../../../../src/base/domain/actions/fact.ts';
 import { faultOf } from '../../../../../src/control/safety/evaluate-invariants.ts';
 import { factsOf, invariantOf } from '../invariant-of.ts';
 import { tracking, wanting } from '../over-time.ts';

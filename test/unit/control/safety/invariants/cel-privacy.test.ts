@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { type Binding, bindingKey } from '../../../../../src/api/binding.ts';
-import { known } from '../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
 import { say } from '../invariant-of.ts';
 import { NOW, pod, workload } from '../valid-input.ts';
 

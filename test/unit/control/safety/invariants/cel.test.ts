@@ -2,9 +2,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Binding, bindingKey } from '../../../../../src/api/binding.ts';
-import { known, unknown } from '../../../../../src/base/domain/fact.ts';
-import type { PodFacts } from '../../../../../src/base/domain/healing.ts';
-import type { Measured } from '../../../../../src/base/domain/measured.ts';
+import { known, unknown } from '../../../../../src/base/domain/actions/fact.ts';
+import type { PodFacts } from '../../../../../src/base/domain/actions/healing.ts';
+import type { Measured } from '../../../../../src/base/domain/telemetry/measured.ts';
 import { faultOf } from '../../../../../src/control/safety/evaluate-invariants.ts';
 import type { InvariantState } from '../../../../../src/control/safety/invariant.ts';
 import { invariantOf, podsOn, say, served } from '../invariant-of.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { known } from '../../../../../src/base/domain/fact.ts';
-import type { DurationQuantiles } from '../../../../../src/base/domain/service-graph.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
+import type { DurationQuantiles } from '../../../../../src/base/domain/telemetry/service-graph.ts';
 import { say, served } from '../invariant-of.ts';
 import { NOW } from '../valid-input.ts';
 

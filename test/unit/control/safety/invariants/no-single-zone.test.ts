@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { known } from '../../../../../src/base/domain/fact.ts';
-import type { NodeFacts, Placement } from '../../../../../src/base/domain/healing.ts';
+import { known } from '../../../../../src/base/domain/actions/fact.ts';
+import type { NodeFacts, Placement } from '../../../../../src/base/domain/actions/healing.ts';
 import { node, podsOn, say } from '../invariant-of.ts';
 import { NOW } from '../valid-input.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { SignalKind } from '../../../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import {
   type AttributeTable,
   Columns,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { SignalKind } from '../../../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../../../src/ingestion/otlp/decode/decode.ts';
 import { wantedKeys } from '../../../../../src/ingestion/otlp/decode/wanted-keys.ts';

@@ -2,8 +2,8 @@
 /** Old and new conventions, kinds, units and temporalities: what means the same comes out the same. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { MetricPoint } from '../../../../../src/base/domain/metrics.ts';
-import type { Batch } from '../../../../../src/base/domain/telemetry.ts';
+import type { MetricPoint } from '../../../../../src/base/domain/telemetry/metrics.ts';
+import type { Batch } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../../../src/ingestion/otlp/decode/decode.ts';
 import { QUANTITIES } from '../../../../../src/ingestion/otlp/semantics/metrics/metric-names.ts';

@@ -3,7 +3,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { merge } from '../../../../../src/analysis/histograms/distribution.ts';
-import type { Distribution, MetricPoint } from '../../../../../src/base/domain/metrics.ts';
+import type {
+  Distribution,
+  MetricPoint,
+} from '../../../../../src/base/domain/telemetry/metrics.ts';
 import { Normaliser } from '../../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, NOW } from '../../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../../fixtures/otlp/oracle.ts';

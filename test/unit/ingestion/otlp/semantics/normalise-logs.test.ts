@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { Batch } from '../../../../../src/base/domain/telemetry.ts';
+import type { Batch } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../../../src/ingestion/otlp/decode/decode.ts';
 import { Normaliser } from '../../../../../src/ingestion/otlp/semantics/normalise.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, it } from 'vitest';
-import type { SignalKind } from '../../../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Normaliser } from '../../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, HTTP, histogram, NOW, point, WORKING_SET } from '../../../../fixtures/otlp/feed.ts';
 import { measuredIn } from '../../../../fixtures/otlp/new-requests.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { SignalKind } from '../../../../../src/base/domain/telemetry.ts';
+import type { SignalKind } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Normaliser } from '../../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, histogram, NOW, point } from '../../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../../fixtures/otlp/oracle.ts';

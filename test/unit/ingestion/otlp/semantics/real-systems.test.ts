@@ -2,7 +2,7 @@
 /** Metrics as real systems send them, each of which was once lost or misread. */
 
 import { describe, expect, it } from 'vitest';
-import type { Batch } from '../../../../../src/base/domain/telemetry.ts';
+import type { Batch } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Normaliser } from '../../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, NOW } from '../../../../fixtures/otlp/feed.ts';
 import { measuredIn } from '../../../../fixtures/otlp/new-requests.ts';

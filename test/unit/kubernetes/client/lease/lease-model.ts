@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A model of the API server that keeps one Lease, and of machines whose clocks drift, whose network loses
 // requests and replies, and whose processes freeze. Everything runs on one virtual clock.
-import type { Clock } from '../../../../../src/base/domain/clock.ts';
+import type { Clock } from '../../../../../src/base/domain/runtime/clock.ts';
 import { ApiError } from '../../../../../src/kubernetes/client/api-error.ts';
 import { LeaseElection } from '../../../../../src/kubernetes/client/lease/lease.ts';
 import type {

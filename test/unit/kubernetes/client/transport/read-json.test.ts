@@ -2,7 +2,7 @@
 // JSON.parse is the oracle: what is left out as bytes is what would be left out of the objects.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Unread } from '../../../../../src/base/domain/unread.ts';
+import type { Unread } from '../../../../../src/base/domain/runtime/unread.ts';
 import { JsonReader } from '../../../../../src/kubernetes/client/transport/read-json.ts';
 
 const name = fc.constantFrom('a', 'b', 'ab', '"', 'é', '', ',', '}');

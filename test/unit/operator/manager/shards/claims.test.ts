@@ -7,7 +7,7 @@ import {
   parseClaims,
   SHARD_LABEL,
   shardFor,
-} from '../../../../../src/base/domain/shards.ts';
+} from '../../../../../src/base/domain/cluster/shards.ts';
 import {
   type ClaimView,
   claimChanges,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { ApiRequest } from '../../../../../src/base/domain/cluster.ts';
-import { type Claim, SHARD_LABEL } from '../../../../../src/base/domain/shards.ts';
+import type { ApiRequest } from '../../../../../src/base/domain/cluster/cluster.ts';
+import { type Claim, SHARD_LABEL } from '../../../../../src/base/domain/cluster/shards.ts';
 import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
 import type { ClaimStore } from '../../../../../src/operator/manager/shards/claim-store.ts';
 import {

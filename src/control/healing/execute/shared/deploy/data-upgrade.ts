@@ -4,8 +4,8 @@
  * that. Kubernetes shows neither, so a new image that runs on the pod's own volume claim is taken to do so. Pure.
  */
 
-import { isNotReadyYet, type PodFacts } from '../../../../../base/domain/healing.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../../../base/domain/workload-kinds.ts';
+import { isNotReadyYet, type PodFacts } from '../../../../../base/domain/actions/healing.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../../base/domain/cluster/workload-kinds.ts';
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Templates, Undo } from '../../../diagnose/release/undo.ts';

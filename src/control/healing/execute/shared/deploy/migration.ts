@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isNamedMigration, migrationAmong } from '../../../../../base/domain/migration.ts';
+import {
+  isNamedMigration,
+  migrationAmong,
+} from '../../../../../base/domain/diagnosis/migration.ts';
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';

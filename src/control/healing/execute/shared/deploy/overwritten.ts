@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What follows an undo that another field manager has overwritten at once. Pure. */
-import { isUndo } from '../../../../../base/domain/action-traits.ts';
-import { isDeployedAfter } from '../../../../../base/domain/deploy.ts';
+import { isUndo } from '../../../../../base/domain/actions/action-traits.ts';
+import { isDeployedAfter } from '../../../../../base/domain/diagnosis/deploy.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
 
 const overwrittenUndo = ({ history, record }: ActionFacts) => {

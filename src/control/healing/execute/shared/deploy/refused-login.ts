@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A password is in a Secret, which no undo restores. Pods with the previous image would start with it again. Pure. */
 
-import { checksumOf } from '../../../../../base/domain/deploy.ts';
+import { checksumOf } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { configurationOf, usesOf } from '../../../../../kubernetes/objects/configuration.ts';
 import { at, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import { nameList } from '../../../../safety/object-names.ts';

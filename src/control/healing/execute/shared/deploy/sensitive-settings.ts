@@ -4,9 +4,9 @@
  * named for maintenance. They are recognized by their names and values, so this can only add reasons to ask. Pure.
  */
 
-import { because, type Clauses } from '../../../../../base/domain/approval-case.ts';
+import { because, type Clauses } from '../../../../../base/domain/actions/approval-case.ts';
 import type { ApprovalReason } from '../../../../../base/domain/reasons/approval.ts';
-import { hasCredential } from '../../../../../base/domain/redact.ts';
+import { hasCredential } from '../../../../../base/domain/text/redact.ts';
 import { nameList } from '../../../../safety/object-names.ts';
 import type { Setting } from './settings.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists the single settings in which two pod templates, or two versions of a ConfigMap, differ. Pure. */
 
-import { checksumOf } from '../../../../../base/domain/deploy.ts';
-import { isRecord, parseJson } from '../../../../../base/domain/json.ts';
+import { checksumOf } from '../../../../../base/domain/diagnosis/deploy.ts';
+import { isRecord, parseJson } from '../../../../../base/domain/runtime/json.ts';
 import { at, listAt, textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import {
   type Reference,

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which pod of a workload may be stopped while another has the fault or is out. No approval overrides this. Pure. */
-import type { UnixMs } from '../../../../../base/domain/clock.ts';
-import { isBlocker } from '../../../../../base/domain/deadlock.ts';
-import { LOG_TEXT } from '../../../../../base/domain/evidence.ts';
-import type { PodFacts } from '../../../../../base/domain/healing.ts';
+
+import type { PodFacts } from '../../../../../base/domain/actions/healing.ts';
+import { isBlocker } from '../../../../../base/domain/evidence/deadlock.ts';
+import { LOG_TEXT } from '../../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../../base/domain/runtime/clock.ts';
 import { isLiving } from '../../../../gather/population.ts';
 import { nameList } from '../../../../safety/object-names.ts';
 import { whyStateful } from '../../../../safety/pod-data.ts';

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What must hold before any action replaces a pod. Pure. */
-import { REVISION_LABEL, serves } from '../../../../../base/domain/healing.ts';
-import { selectorMatches } from '../../../../../base/domain/label-selector.ts';
-import { isHealable, isOnEachNode, typeOf } from '../../../../../base/domain/workload-kinds.ts';
+import { REVISION_LABEL, serves } from '../../../../../base/domain/actions/healing.ts';
+import { selectorMatches } from '../../../../../base/domain/cluster/label-selector.ts';
+import {
+  isHealable,
+  isOnEachNode,
+  typeOf,
+} from '../../../../../base/domain/cluster/workload-kinds.ts';
 import { unavailable } from '../../../../../kubernetes/objects/max-unavailable.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
 

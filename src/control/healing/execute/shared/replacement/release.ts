@@ -9,9 +9,9 @@
  *
  * A pod of an Argo Rollout keeps its labels, because its Services select by the hash. The new owner is enough.
  */
-import type { Controller, PodFacts } from '../../../../../base/domain/healing.ts';
-import { parseJson } from '../../../../../base/domain/json.ts';
-import { RELEASED } from '../../../../../base/domain/marks.ts';
+import type { Controller, PodFacts } from '../../../../../base/domain/actions/healing.ts';
+import { RELEASED } from '../../../../../base/domain/cluster/marks.ts';
+import { parseJson } from '../../../../../base/domain/runtime/json.ts';
 import { ARGO_HASH } from '../../../../../kubernetes/objects/argo-rollout.ts';
 import { at, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Intent, ProbeResult } from '../../action.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The parts that all actions share which replace pods. */
 import type { HealingAction } from '../../../../../api/healing-action.ts';
-import type { UnixMs } from '../../../../../base/domain/clock.ts';
-import type { PodFacts, PredictedState } from '../../../../../base/domain/healing.ts';
+import type { PodFacts, PredictedState } from '../../../../../base/domain/actions/healing.ts';
+import type { UnixMs } from '../../../../../base/domain/runtime/clock.ts';
 import { claimsOfPod } from '../../../../../kubernetes/objects/claims.ts';
 import { eviction } from '../../../../change/eviction.ts';
 import { isLiving } from '../../../../gather/population.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a replacement can start next to the pod that it replaces. */
-import type { Fact } from '../../../../../base/domain/fact.ts';
-import type { PodSurroundings } from '../../../../../base/domain/healing.ts';
-import { selectorMatches } from '../../../../../base/domain/label-selector.ts';
+import type { Fact } from '../../../../../base/domain/actions/fact.ts';
+import type { PodSurroundings } from '../../../../../base/domain/actions/healing.ts';
+import { selectorMatches } from '../../../../../base/domain/cluster/label-selector.ts';
 import { ARGO_HASH } from '../../../../../kubernetes/objects/argo-rollout.ts';
 import {
   exclusiveResource,

@@ -3,7 +3,7 @@
  * The second write of a rollback returns field ownership to the deployer, whose next server-side apply would
  * otherwise conflict.
  */
-import type { ApiRequest } from '../../../../../base/domain/cluster.ts';
+import type { ApiRequest } from '../../../../../base/domain/cluster/cluster.ts';
 import {
   handBackPatch,
   type PreviousManager,

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The progress of the rollout that follows a write to a pod template. */
 
-import { durationMs } from '../../../../../base/domain/duration.ts';
-import { type PodFacts, serves, type WorkloadFacts } from '../../../../../base/domain/healing.ts';
-import { hasOrdinals, isUndoneByAbort } from '../../../../../base/domain/workload-kinds.ts';
+import {
+  type PodFacts,
+  serves,
+  type WorkloadFacts,
+} from '../../../../../base/domain/actions/healing.ts';
+import { hasOrdinals, isUndoneByAbort } from '../../../../../base/domain/cluster/workload-kinds.ts';
+import { durationMs } from '../../../../../base/domain/text/duration.ts';
 import { revertedAtMs } from '../../../../../kubernetes/objects/healing-action.ts';
 import { startingWithData } from '../../../../safety/pod-data.ts';
 import { stuckPods } from '../../../diagnose/restart/pods.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { IGNORED_METRIC } from '../../../../../base/domain/ignored-counters.ts';
-import { CALL_METRIC, PROXY_METRIC } from '../../../../../base/domain/metrics.ts';
+import { IGNORED_METRIC } from '../../../../../base/domain/telemetry/ignored-counters.ts';
+import { CALL_METRIC, PROXY_METRIC } from '../../../../../base/domain/telemetry/metrics.ts';
 import { distribution, increment, level, type Quantity } from './quantity.ts';
 
 /** What the operator derives from Prometheus' series, and the conventions have no name for. */

@@ -4,8 +4,8 @@
  * and units senders have for it; the tables of this folder list them by area, each with the names
  * that it had before.
  */
-import type { EntityScope } from '../../../../../base/domain/metrics.ts';
-import type { GaugeQuantity } from '../../../../../base/domain/telemetry.ts';
+import type { EntityScope } from '../../../../../base/domain/telemetry/metrics.ts';
+import type { GaugeQuantity } from '../../../../../base/domain/telemetry/telemetry.ts';
 
 /**
  * What the values are; the canonical unit of each: seconds, bytes, 1 (a ratio), cores, and a plain

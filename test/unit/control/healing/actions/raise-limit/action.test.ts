@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { known } from '../../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../../src/base/domain/actions/fact.ts';
 import { raiseLimit } from '../../../../../../src/control/healing/actions/raise-limit/action.ts';
 import { resolveAndPreview } from '../../../../../../src/control/healing/execute/gather/preview.ts';
 import type { Json } from '../../../../../soak/cluster/objects.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readyReplicasIn } from '../../../../../../src/base/domain/healing.ts';
+import { readyReplicasIn } from '../../../../../../src/base/domain/actions/healing.ts';
 import { restart } from '../../../../../../src/control/healing/actions/restart/action.ts';
 import { podFacts, workloadFacts } from '../../../../../../src/kubernetes/objects/pod-facts.ts';
 import { rawDeployment, rawPod } from '../../../../kubernetes/objects/raw-objects.ts';

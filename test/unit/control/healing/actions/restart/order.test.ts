@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, it } from 'vitest';
-import { known, unknown } from '../../../../../../src/base/domain/fact.ts';
-import type { PodSurroundings } from '../../../../../../src/base/domain/healing.ts';
+import { known, unknown } from '../../../../../../src/base/domain/actions/fact.ts';
+import type { PodSurroundings } from '../../../../../../src/base/domain/actions/healing.ts';
 import {
   type RestartParams,
   resolveOrder,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { PodFacts, WorkloadFacts } from '../../../../../../src/base/domain/healing.ts';
+import type { PodFacts, WorkloadFacts } from '../../../../../../src/base/domain/actions/healing.ts';
 import { preconditions } from '../../../../../../src/control/healing/actions/restart/preconditions.ts';
 import { actFacts, pod, workload } from '../../../safety/valid-input.ts';
 

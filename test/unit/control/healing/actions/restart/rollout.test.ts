@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { UpdateFacts, WorkloadFacts } from '../../../../../../src/base/domain/healing.ts';
+import type {
+  UpdateFacts,
+  WorkloadFacts,
+} from '../../../../../../src/base/domain/actions/healing.ts';
 import { blockingRollout } from '../../../../../../src/control/healing/execute/shared/replacement/preconditions.ts';
 import { pod, workload } from '../../../safety/valid-input.ts';
 

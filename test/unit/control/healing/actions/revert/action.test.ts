@@ -2,11 +2,11 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { ObservedChange } from '../../../../../../src/base/domain/change.ts';
 import {
   refusalCause,
   withoutQuotedValues,
-} from '../../../../../../src/base/domain/refusal-cause.ts';
+} from '../../../../../../src/base/domain/cluster/refusal-cause.ts';
+import type { ObservedChange } from '../../../../../../src/base/domain/diagnosis/change.ts';
 import {
   ADAPTERS,
   manifestOf,

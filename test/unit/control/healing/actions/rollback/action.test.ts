@@ -2,8 +2,11 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../../../../src/base/domain/cluster.ts';
-import { type ActionSummary, readyReplicasIn } from '../../../../../../src/base/domain/healing.ts';
+import {
+  type ActionSummary,
+  readyReplicasIn,
+} from '../../../../../../src/base/domain/actions/healing.ts';
+import type { ApiRequest } from '../../../../../../src/base/domain/cluster/cluster.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import {
   difference,

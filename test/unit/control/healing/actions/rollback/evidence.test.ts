@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, it } from 'vitest';
-import { hasReason } from '../../../../../../src/base/domain/approval-case.ts';
-import type { ReleaseEvidence } from '../../../../../../src/base/domain/fault.ts';
+import { hasReason } from '../../../../../../src/base/domain/actions/approval-case.ts';
+import type { ReleaseEvidence } from '../../../../../../src/base/domain/diagnosis/fault.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { verdictOn } from '../../../../../../src/control/healing/diagnose/release/verdict.ts';
 import { listAt } from '../../../../../../src/kubernetes/objects/raw-json.ts';

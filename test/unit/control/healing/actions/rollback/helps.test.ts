@@ -2,7 +2,7 @@
 // Whether a rollback can help: what the previous template needs, what differs, and how a StatefulSet gets there.
 
 import { describe, expect, it } from 'vitest';
-import { readyReplicasIn } from '../../../../../../src/base/domain/healing.ts';
+import { readyReplicasIn } from '../../../../../../src/base/domain/actions/healing.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import type { RollbackParams } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
 import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';

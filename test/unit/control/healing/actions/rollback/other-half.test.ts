@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, it } from 'vitest';
-import { caseOf, clausesText } from '../../../../../../src/base/domain/approval-case.ts';
+import { caseOf, clausesText } from '../../../../../../src/base/domain/actions/approval-case.ts';
 import {
   leftBehind,
   preconditions,

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { NO_LOG_QUOTES } from '../../../../../../src/base/domain/marks.ts';
+import { NO_LOG_QUOTES } from '../../../../../../src/base/domain/cluster/marks.ts';
 import { runbook } from '../../../../../../src/control/healing/actions/runbook/action.ts';
 import {
   jobFrom,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it, vi } from 'vitest';
 import { investigationSchema } from '../../../../../../src/api/incident-investigation.ts';
-import type { LogRequest } from '../../../../../../src/base/domain/clue.ts';
+import type { LogRequest } from '../../../../../../src/base/domain/diagnosis/clue.ts';
 import {
   investigationRows,
   investigationStatus,

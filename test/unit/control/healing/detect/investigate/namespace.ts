@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Watched objects and logs for one investigator, without any controller. */
-import type { Clue, LogRequest } from '../../../../../../src/base/domain/clue.ts';
-import type { ApiRequest } from '../../../../../../src/base/domain/cluster.ts';
+
+import type { ApiRequest } from '../../../../../../src/base/domain/cluster/cluster.ts';
+import type { Clue, LogRequest } from '../../../../../../src/base/domain/diagnosis/clue.ts';
 import { Investigator } from '../../../../../../src/control/healing/detect/investigate/investigator.ts';
 import { ClusterIndex } from '../../../../../../src/kubernetes/cache/cluster-index.ts';
 import { VirtualClock } from '../../../../../../src/offline/simulate/virtual-clock.ts';

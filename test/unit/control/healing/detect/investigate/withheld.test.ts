@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { NO_LOG_QUOTES } from '../../../../../../src/base/domain/marks.ts';
+import { NO_LOG_QUOTES } from '../../../../../../src/base/domain/cluster/marks.ts';
 import { SavedObjects } from '../../../../../../src/cli/scan/saved-objects.ts';
 import { withQuotedOutput } from '../../../../../../src/control/healing/detect/investigate/probes.ts';
 import { investigationStatus } from '../../../../../../src/control/healing/detect/investigate/status.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { Evidence } from '../../../../../../src/base/domain/evidence.ts';
+import type { Evidence } from '../../../../../../src/base/domain/evidence/evidence.ts';
 import { worstImpact } from '../../../../../../src/control/healing/diagnose/assessment/impact.ts';
 
 const symptom = (name: string, classification: string, measures: object) =>

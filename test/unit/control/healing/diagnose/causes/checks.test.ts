@@ -3,14 +3,14 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { CAUSE_CHECKS, RESTART_CHECKS } from '../../../../../../src/base/domain/cause.ts';
-import type { Clue, ErrorClue } from '../../../../../../src/base/domain/clue.ts';
+import { CAUSE_CHECKS, RESTART_CHECKS } from '../../../../../../src/base/domain/diagnosis/cause.ts';
+import type { Clue, ErrorClue } from '../../../../../../src/base/domain/diagnosis/clue.ts';
 import {
   disturbanceOf,
   isSure,
   type Suspect,
-} from '../../../../../../src/base/domain/disturbance.ts';
-import { classifyError } from '../../../../../../src/base/domain/logs/error-classes.ts';
+} from '../../../../../../src/base/domain/diagnosis/disturbance.ts';
+import { classifyError } from '../../../../../../src/base/domain/telemetry/logs/error-classes.ts';
 import { outlastsDeploy } from '../../../../../../src/control/healing/diagnose/causes/after-deploy.ts';
 import {
   awaitsCpu,

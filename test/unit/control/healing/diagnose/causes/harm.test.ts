@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { Disturbance } from '../../../../../../src/base/domain/disturbance.ts';
-import type { Evidence } from '../../../../../../src/base/domain/evidence.ts';
+import type { Disturbance } from '../../../../../../src/base/domain/diagnosis/disturbance.ts';
+import type { Evidence } from '../../../../../../src/base/domain/evidence/evidence.ts';
 import {
   doubtSlightDelay,
   groupSymptoms,

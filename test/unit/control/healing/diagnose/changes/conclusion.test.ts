@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { FaultFacts } from '../../../../../../src/base/domain/changes/facts.ts';
-import { verdictsOn } from '../../../../../../src/base/domain/changes/verdict.ts';
+import type { FaultFacts } from '../../../../../../src/base/domain/diagnosis/changes/facts.ts';
+import { verdictsOn } from '../../../../../../src/base/domain/diagnosis/changes/verdict.ts';
 import { conclusionOf } from '../../../../../../src/control/healing/diagnose/changes/conclusion.ts';
 import type { Observed } from '../../../../../../src/control/healing/diagnose/changes/fault.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { FIELD_MANAGER } from '../../../../../../src/base/domain/cluster.ts';
+import { FIELD_MANAGER } from '../../../../../../src/base/domain/cluster/cluster.ts';
 import {
   changesBetween,
   snapshotOf,

@@ -2,13 +2,13 @@
 // Properties of `reconcile` over random histories, in which symptoms, diagnoses, replicas and leaders change at any time.
 import { expect, it } from 'vitest';
 import type { Incident } from '../../../../../../src/api/incident.ts';
-import { timeText } from '../../../../../../src/base/domain/clock.ts';
-import type { Disturbance } from '../../../../../../src/base/domain/disturbance.ts';
+import type { Disturbance } from '../../../../../../src/base/domain/diagnosis/disturbance.ts';
 import {
   beganAtMs,
   type Evidence,
   subjectKey,
-} from '../../../../../../src/base/domain/evidence.ts';
+} from '../../../../../../src/base/domain/evidence/evidence.ts';
+import { timeText } from '../../../../../../src/base/domain/runtime/clock.ts';
 import { NO_CLUES } from '../../../../../../src/control/healing/diagnose/causes/surroundings.ts';
 import { groupSymptoms } from '../../../../../../src/control/healing/diagnose/faults/group-symptoms.ts';
 import {

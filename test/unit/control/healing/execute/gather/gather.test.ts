@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../../../../src/base/domain/cluster.ts';
-import { type PredictedState, readyReplicasIn } from '../../../../../../src/base/domain/healing.ts';
+import {
+  type PredictedState,
+  readyReplicasIn,
+} from '../../../../../../src/base/domain/actions/healing.ts';
+import type { ApiRequest } from '../../../../../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../../../../../src/control/change/budget-ledger.ts';
 import { restart } from '../../../../../../src/control/healing/actions/restart/action.ts';
 import type { ExecutionPorts } from '../../../../../../src/control/healing/execute/executor-ports.ts';

@@ -8,9 +8,9 @@ import {
   PHASES,
   TERMINAL_PHASES,
 } from '../../../../../../src/api/healing-action.ts';
-import type { ApiReply, ApiRequest } from '../../../../../../src/base/domain/cluster.ts';
-import { known, unknown } from '../../../../../../src/base/domain/fact.ts';
-import { BLOCK_REASONS } from '../../../../../../src/base/domain/verdict.ts';
+import { known, unknown } from '../../../../../../src/base/domain/actions/fact.ts';
+import { BLOCK_REASONS } from '../../../../../../src/base/domain/actions/verdict.ts';
+import type { ApiReply, ApiRequest } from '../../../../../../src/base/domain/cluster/cluster.ts';
 import { restart } from '../../../../../../src/control/healing/actions/restart/action.ts';
 import { begin, step } from '../../../../../../src/control/healing/execute/protocol/protocol.ts';
 import {

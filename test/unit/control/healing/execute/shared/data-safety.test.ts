@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../../../../src/base/domain/cluster.ts';
-import { known } from '../../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../../src/base/domain/actions/fact.ts';
+import type { ApiRequest } from '../../../../../../src/base/domain/cluster/cluster.ts';
 import { restart } from '../../../../../../src/control/healing/actions/restart/action.ts';
 import { revert } from '../../../../../../src/control/healing/actions/revert/action.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';

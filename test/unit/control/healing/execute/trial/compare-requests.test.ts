@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Simulates trials that are checked after every step, as the real ones are.
 import { expect, it } from 'vitest';
-import type { ComparedStep, TrialVerdict } from '../../../../../../src/base/domain/trial.ts';
+import type {
+  ComparedStep,
+  TrialVerdict,
+} from '../../../../../../src/base/domain/actions/trial.ts';
 import { compareRequests } from '../../../../../../src/control/healing/execute/trial/compare-requests.ts';
 import { ofLength } from '../../../../../length.ts';
 import { seededRandom } from '../../../../../rig/seeded-random.ts';

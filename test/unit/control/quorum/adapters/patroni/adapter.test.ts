@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { known } from '../../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../../src/base/domain/actions/fact.ts';
 import { patroniAdapter } from '../../../../../../src/control/quorum/adapters/patroni/adapter.ts';
 import {
   createPatroniClient,

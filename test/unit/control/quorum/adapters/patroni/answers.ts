@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A healthy group in the form in which Patroni 4.1.5 answers, for tests to change.
-import { known } from '../../../../../../src/base/domain/fact.ts';
+import { known } from '../../../../../../src/base/domain/actions/fact.ts';
 import type {
   MemberAnswers,
   PatroniAnswers,

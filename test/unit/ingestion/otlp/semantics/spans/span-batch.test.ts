@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { PEER_KIND, SPAN_KIND, SPAN_STATUS } from '../../../../../../src/base/domain/telemetry.ts';
+import {
+  PEER_KIND,
+  SPAN_KIND,
+  SPAN_STATUS,
+} from '../../../../../../src/base/domain/telemetry/telemetry.ts';
 import { NOW } from '../../../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../../../fixtures/otlp/oracle.ts';
 import { POD, serverSpan, tracesRequest } from '../../../../../fixtures/otlp/samples.ts';

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { SPAN_KIND, SPAN_STATUS, SPAN_TRAIT } from '../../../../../../src/base/domain/telemetry.ts';
+import {
+  SPAN_KIND,
+  SPAN_STATUS,
+  SPAN_TRAIT,
+} from '../../../../../../src/base/domain/telemetry/telemetry.ts';
 import { NOW } from '../../../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../../../fixtures/otlp/oracle.ts';
 import { serverSpan, tracesRequest } from '../../../../../fixtures/otlp/samples.ts';

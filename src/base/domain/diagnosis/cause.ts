@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The cause that an action may rely on, and the names of the checks that decide a cause or rule out a restart. */
+
+import type { UnixMs } from '../runtime/clock.ts';
+import type { ErrorClass, FaultKind, Party, ReleaseEvidence } from './fault.ts';
+
+/** The actionable cause of a fault. Remedies and guards read this, and never the ranking behind it. */
+export interface Cause {
+  readonly party: Party;
+  readonly kind: FaultKind;
+  /** Certain enough to act on it, and to leave its victims alone. */
+  readonly isConfirmed: boolean;
+  readonly onsetMs: UnixMs;
+  /** The one replica in which it shows; `null`: in several, or that is not known. */
+  readonly podUid: string | null;
+  /** Present while its last release may be the cause. */
+  readonly release?: ReleaseEvidence | undefined;
+  /** A feature flag changed just before it. */
+  readonly followsFlag: boolean;
+  /** The classes of its own errors, and of those that its callers get too. Logs are left out. */
+  readonly errors: Readonly<Record<'own' | 'withCallers', readonly ErrorClass[]>>;
+  readonly victimUids: readonly string[];
+}
+
+export const isCauseIn = ({ party }: Cause, workloadUid: string): boolean =>
+  party.workload?.uid === workloadUid;
+
+/** The checks that blame a backend because of what its pods show. */
+const BACKEND_CHECKS = {
+  BackendDown: 'a backend has had no Ready pod since the failures began',
+  BackendRestarted: 'a backend restarted as the failures began, and they have not outlasted that',
+} as const;
+
+/** The checks that follow a lead: logs, probes or CPU time. They never confirm a cause. */
+const LEAD_CHECKS = {
+  NoSpace: 'a volume of the workload or of a backend has no space left',
+  Frozen: 'a process of the workload or of a backend has stopped using CPU time',
+  OneReplica: 'only one replica logs a new error, or fails its requests or its probe',
+  StatementsWait: 'a database cancels statements that take too long',
+  BackendError: 'a backend logs a new error that explains the failures',
+  BackendRejects: "the workload logs a backend's response with an error",
+  OwnError: 'the workload logs a new error of its own',
+  BackendNotReady: 'a workload that it may call has had no Ready pod since the failures began',
+  BackendBusy: 'the workload waits, and its database uses much more CPU time than before',
+  BackendSilent: 'the workload logs that it cannot reach a backend',
+  NewProcessHangs: 'a new process hangs too, and the workload has one backend',
+  ProbeTimesOut: 'the probe of its only pod has begun to time out, and it has no known backend',
+  Maintenance: 'the workload responds with status 503, and nothing logs an error',
+} as const;
+
+/** What each check has found if it decides the cause, in the order in which they run. */
+export const CAUSE_CHECKS = {
+  Recreated: 'the telemetry points to a workload that has since been created again',
+  ProxyPassesOn: 'a proxy passes on failures that it cannot attribute to a backend',
+  VolumeFull: "the kubelet's metrics show a full volume",
+  Overload:
+    'a proxy shows that requests have doubled, and that the pods completed more than before',
+  CpuLimit: 'metrics-server shows the slow pods at their CPU limit',
+  PodsMissing: 'the workload should have pods, and has none',
+  SettingsUnread: 'the ConfigMaps of the suspect could not be read',
+  SharedSlowness: 'unrelated namespaces became slow on one node at the same time',
+  SharedPlace: 'several workloads fail only on one node or in one zone',
+  ...BACKEND_CHECKS,
+  Outage: 'Kubernetes reports why the workload is unavailable',
+  Change: 'a recent change fits the fault',
+  Release: 'the last release was compared with the previous one',
+  ...LEAD_CHECKS,
+  NotKnown: 'no check found a cause',
+  Telemetry: 'the telemetry points here, and no other check says more',
+} as const;
+
+export type CauseCheck = keyof typeof CAUSE_CHECKS;
+export type BackendCheck = keyof typeof BACKEND_CHECKS;
+export type LeadCheck = keyof typeof LEAD_CHECKS;
+
+export const blamesBackend = (check = ''): boolean => check in BACKEND_CHECKS;
+export const restsOnLead = (check = ''): boolean => check in LEAD_CHECKS;
+
+/** Why no restart is tried: the verdict of each check, and what it has found. */
+export const RESTART_CHECKS = {
+  Investigating: ['Wait', 'the logs are being read, or a sample of CPU time is due'],
+  OutsideOfPods: [
+    'CannotHelp',
+    'the backend or a new process confirms an error that no new pod ends',
+  ],
+  StoreRecovering: [
+    'Wait',
+    'the store reports that it is starting, recovering or changing its role',
+  ],
+  NewProcessFails: ['CannotHelp', 'a process that started after the onset fails too'],
+  DependencyDown: ['Wait', 'a workload that it may depend on is down'],
+  FewErrors: ['Wait', 'too few requests fail for a trial to show anything'],
+  Recovering: ['Wait', 'it or a possible backend has only just come back'],
+  Starting: ['Wait', 'one of its containers has only just started'],
+  WhichReplica: [
+    'Wait',
+    'nothing shows which replicas fail, and one that works might be stopped before its replacement starts',
+  ],
+  SharedFault: ['Wait', 'another workload began to fail at the same time'],
+  ServerStopped: ['Wait', 'a database outside the cluster refuses connections'],
+  ServerMayBeDown: ['Wait', 'the server that it cannot reach may be down'],
+  BusyDatabase: ['Wait', 'to its callers, a busy database looks like one that hangs'],
+  WrongAddress: [
+    'CannotHelp',
+    'its pods respond to the kubelet, so the refused calls go elsewhere',
+  ],
+  OtherCause: ['Wait', 'another workload was confirmed as the cause'],
+  FailingCallee: ['Wait', 'a workload that it may call has a fault of its own'],
+  RecentEdit: ['Wait', 'a recent edit has not been ruled out'],
+  SharedInput: ['Wait', 'all replicas run into one bug, so they share what sets it off'],
+  NoLead: [
+    'Wait',
+    'no log points to the process, and the failures suggest a callee, a volume or certain requests',
+  ],
+  TooEarly: ['Wait', 'a fault of a callee or the network may yet show'],
+  SuspectChange: ['Wait', 'a recent change probably explains the fault'],
+  Tried: ['CannotHelp', 'a new pod did no better'],
+  NoSuspicion: ['Wait', 'nothing points to a state that all its pods would lose in a restart'],
+} as const;
+
+export type RestartCheck = keyof typeof RESTART_CHECKS;
+
+export interface RestartVerdict {
+  readonly verdict: 'MayHelp' | 'Wait' | 'CannotHelp';
+  readonly check: string;
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How much a problem harms the users of a workload. Lists are ordered by it, and receivers can route by it. */
+import { isTotal, type Outage, RESPONSES_STOPPED } from '../evidence/outage.ts';
+
+/** From the worst. Unknown is neither fine nor down, so it comes between harm and the risk of harm. */
+export const IMPACT_LEVELS = [
+  'Outage',
+  'Failing',
+  'Degraded',
+  'Unknown',
+  'AtRisk',
+  'None',
+] as const;
+/** One of {@link IMPACT_LEVELS}. */
+export type ImpactLevel = (typeof IMPACT_LEVELS)[number];
+
+/** Sorts the worse level first. */
+export const worstImpactFirst = (a: ImpactLevel, b: ImpactLevel): number =>
+  IMPACT_LEVELS.indexOf(a) - IMPACT_LEVELS.indexOf(b);
+
+export const isAtLeast = (level: ImpactLevel, least: ImpactLevel): boolean =>
+  worstImpactFirst(level, least) <= 0;
+
+export const worstLevel = (levels: readonly ImpactLevel[]): ImpactLevel =>
+  levels.toSorted(worstImpactFirst)[0] ?? 'None';
+
+/** Rates what the trigger `unavailable` has found. With all replicas Ready, only a rollout is blocked. */
+export const outageLevel = (
+  outage: Pick<Outage, 'ready' | 'desired'> & {
+    readonly reason: string;
+    readonly service?: string | undefined;
+    readonly doubt?: string | undefined;
+  },
+): ImpactLevel => {
+  // A Job has no replicas, and serves no requests.
+  if (outage.desired === 0 && outage.service === undefined) return 'Degraded';
+  if (outage.reason === RESPONSES_STOPPED) return 'Outage';
+  if (isTotal(outage)) return outage.ready > 0 && outage.doubt !== undefined ? 'Unknown' : 'Outage';
+  if (outage.reason === 'RouteBackend') return outage.doubt === undefined ? 'Failing' : 'Unknown';
+  return outage.ready < outage.desired ? 'Degraded' : 'AtRisk';
+};

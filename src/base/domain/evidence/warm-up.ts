@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The warm-up allowance: a new pod has cold caches and compilers, and replacing it only starts that over. */
+import type { UnixMs } from '../runtime/clock.ts';
+import { type Evidence, outlastedMs } from './evidence.ts';
+
+/** For so long after its first request a pod may be so many times slower than usual. */
+export const WARM_UP = { ms: 120_000, timesSlower: 5 } as const;
+
+/** The measure by which a detector says that the allowance covers what it has found. */
+export const WARMING_UP = { warmingUp: 1 } as const;
+
+/** Returns whether the evidence shows nothing worse than new pods that warm up. */
+export const isWarmingUp = ({ measures }: Pick<Evidence, 'measures'>): boolean =>
+  measures['warmingUp'] === WARMING_UP.warmingUp;
+
+/** A rollout that ended before the returned time has not fixed these failures, nor, by now that it is warm, this slowness. */
+export const outlastedRolloutMs = (
+  symptoms: readonly Partial<Pick<Evidence, 'detector' | 'symptom'>>[],
+): UnixMs =>
+  Math.max(
+    outlastedMs(symptoms),
+    ...symptoms
+      .filter(({ detector }) => detector === 'Latency')
+      .map(({ symptom }) => (symptom?.harmSeenMs ?? -Infinity) - WARM_UP.ms),
+  );
+
+/** A measure of evidence whose alarm fires only because less proves a fault of a new release. A warm-up may explain it. */
+export const EARLY_ALARM = 'earlyAlarm';

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads the level, the message and the error of a line in JSON or logfmt. The line may have been cut off. */
+import { beginningOf } from '../../text/redact.ts';
+import { classifyError } from './error-classes.ts';
+
+export interface LogFields {
+  readonly level: string | undefined;
+  readonly message: string;
+  /** Of the response, if the line records a request. */
+  readonly status: number | undefined;
+  /** The values of the error's fields, each of which may have a stack. */
+  readonly errors: readonly string[];
+}
+
+/** The keys from the outermost object, joined by dots, and the value. */
+type Field = readonly [key: string, value: string];
+
+const ESCAPED: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '' };
+
+const unescaped = (text: string): string =>
+  text.replace(/\\(?:u([\da-f]{4})|(.))/gi, (_, code: string | undefined, char: string) =>
+    code === undefined ? (ESCAPED[char] ?? char) : String.fromCharCode(Number.parseInt(code, 16)),
+  );
+
+const JSON_TOKEN = /"((?:[^"\\]|\\.)*)(?:"(\s*:)?|\\?$)|[{}]|\d+/g;
+const MAX_DEPTH = 6;
+
+const jsonFields = (line: string): readonly Field[] => {
+  const fields: Field[] = [];
+  const keys: string[] = [];
+  for (const [token, text, colon] of line.matchAll(JSON_TOKEN)) {
+    if (token === '{') keys.push('');
+    else if (token === '}') keys.pop();
+    else if (colon !== undefined) keys.splice(-1, 1, (text ?? '').slice(0, 64));
+    else if (keys.length <= MAX_DEPTH) fields.push([keys.join('.'), text ?? token]);
+  }
+  return fields;
+};
+
+const PAIR = /(?<!\S)([\w.@-]+)=(?:"((?:[^"\\]|\\.)*)"?|(\S*))/g;
+
+const pairs = (line: string): readonly Field[] =>
+  [...line.matchAll(PAIR)].map(([, key = '', quoted, bare = '']) => [key, quoted ?? bare]);
+
+const LEVEL = /^@?(?:(?:log[._]?)?level(?:_?name)?|lvl|(?:error_)?severity(?:_?text)?|[ls])$/i;
+const MESSAGE =
+  /^@?(?:fields\.|message\.)?(?:msg|(?:short_|rendered)?message|event|log|body|mt?)$/i;
+const ERROR =
+  /(?:^|\.)(?:@x|err(?:ors?)?|exception|exc_info|thrown|cause|reason|details?|stack(?:_?trace)?|traceback)(?:[._]?(?:message|msg|text|type|kind|class|name|code|detail|value))?$/i;
+const STATUS =
+  /^(?:(?:http|res(?:ponse)?|downstream)[._]?){0,2}(?:status(?:_?code)?|response_code)$/i;
+/** What a client has sent. */
+const CLIENT_INPUT_FIELD = /(?:^|\.)(?:req|request|headers?|query|params|body|args|command)\./i;
+const NO_ERROR = /^(?:|<?nil>?|null|none|false|-|\d{1,4})$/i;
+/** Many programs also give the reason of what they do when nothing has failed. */
+const REASON = /^(?:reason|cause|details?)$/i;
+
+const summaryOf = (fields: readonly Field[]): LogFields => {
+  const level = fields.findLast(([key]) => LEVEL.test(key))?.[1];
+  const isInfo = /^(?:i|d|[123]0$)/i.test(level ?? 'info');
+  const errors = fields
+    .filter(
+      ([key, value]) => ERROR.test(key) && !CLIENT_INPUT_FIELD.test(key) && !NO_ERROR.test(value),
+    )
+    // The detail of a database's error may be a row.
+    .filter(
+      ([key, value]) => !/details?$/i.test(key) || classifyError(beginningOf(value)).length > 0,
+    )
+    .filter(([key]) => !(isInfo && REASON.test(key)))
+    .map(([, value]) => unescaped(value));
+  return {
+    level,
+    message: unescaped(fields.find(([key]) => MESSAGE.test(key))?.[1] ?? ''),
+    status: Number(fields.find(([key]) => STATUS.test(key))?.[1]) || undefined,
+    errors,
+  };
+};
+
+/** @returns `undefined`: it is plain text */
+export const fieldsOf = (line: string): LogFields | undefined => {
+  if (/^\{\s*"/.test(line)) return summaryOf(jsonFields(line));
+  if (!/^[\d\s/:.TZ+-]{0,40}[\w.@-]{1,64}=/.test(line)) return undefined;
+  const fields = summaryOf(pairs(line));
+  return fields.message === '' && fields.errors.length === 0 && fields.level === undefined
+    ? undefined
+    : fields;
+};

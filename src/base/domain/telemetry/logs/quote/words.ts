@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides which words, identifiers and numbers of a line are harmless. */
+import { MASK } from '../../../text/redaction/rule.ts';
+import { type Context, followsPersonalWord, keyKindOf, namesCode } from './context.ts';
+import { isKnownWord, isListedWord } from './vocabulary.ts';
+
+const MAX_WORD = 24;
+/** Random letters change their case about every second letter. */
+const MIN_LETTERS_PER_HUMP = 3;
+const UNPRONOUNCEABLE = /[b-df-hj-np-tv-xz]{7}|^[a-f]{10,}$/;
+
+const humpsOf = (part: string): readonly string[] =>
+  part.match(/\p{Lu}+(?!\p{Ll})|\p{Lu}?\p{Ll}+/gu) ?? [];
+
+/** Letters that a programmer has put together, unlike those of a token. */
+const isReadable = (letters: string): boolean => {
+  const humps = humpsOf(letters);
+  if (humps.join('') !== letters) return false;
+  if (humps.some((each) => each.length > MAX_WORD || UNPRONOUNCEABLE.test(each))) return false;
+  if (humps.length <= 2 || humps.every(isKnownWord)) return true;
+  const words = humps.filter((each) => /^\p{Lu}?\p{Ll}{2,}$/u.test(each) && /[aeiouy]/i.test(each));
+  return (
+    letters.length / humps.length >= MIN_LETTERS_PER_HUMP &&
+    2 * words.join('').length > letters.length
+  );
+};
+
+const partsOf = (name: string): readonly string[] => name.split(/[._$\\:'-]+/).filter(Boolean);
+
+/** Has the form of a name in code or in a schema: readable parts, each with at most a short number. */
+export const isIdentifier = (name: string): boolean => {
+  const parts = partsOf(name);
+  const digits = name.replace(/\D/g, '').length;
+  return (
+    /^[\w.$\\:-]+$/.test(name) &&
+    digits <= 5 &&
+    parts.every((part) => {
+      const letters = /^([a-z]*)\d{0,3}([a-z]*)$/i.exec(part)?.slice(1);
+      return isKnownWord(part) || letters?.every(isReadable) === true;
+    })
+  );
+};
+
+/** `DATABASE_URL`, `ER_NO_SUCH_TABLE` */
+export const isConstant = (name: string): boolean =>
+  /^[A-Z][A-Z\d]*(?:_+[A-Z\d]+)+$/.test(name) && isIdentifier(name);
+
+export const hasOnlyKnownWords = (name: string): boolean =>
+  /^[\w.'-]*$/.test(name) && partsOf(name).every(isKnownWord);
+
+/** `ORA-00942`, `E11000`, `42P01`, `HY000`, `P2002` */
+const ERROR_CODE =
+  /^(?:(?:ORA|PLS|TNS|MY|SQL)-\d{4,6}|E1\d{4}|[EFIW][01]\d{3}|AH\d{5}|\d\d[A-Z]\d\d|(?:HY|XX)\d{3}|P\d{4})$/;
+const AMOUNT =
+  /^\d{1,12}(?:\.\d{1,9})?(?:[nuµm]?s|[mhd]|[KMGT]i?B?|[kmg]b|B|%)$|^(?:\d{1,3}[hm]){1,2}[\d.]{1,12}s$/;
+const VERSION = /^v?\d{1,2}(?:\.\d{1,3}){1,2}$/;
+const UNIT_AFTER =
+  /^ ?(?:ms|milliseconds?|seconds?|secs?|minutes?|bytes?|[KMG]i?B|rows|connections|attempts|retries|times)\b/i;
+const CODE_BEFORE =
+  /(?:\b(?:port|code|status|statuscode|errno|errcode|error|err|sqlstate|state|line|column|signal|exit|pid|process|http|limit|size|version|position|block|returned|with)\W{0,3}|[\w\]]:)$/i;
+const MAX_CODE_DIGITS = 5;
+
+const isHarmlessNumber = (digits: string, context: Context): boolean => {
+  const { before, after } = context;
+  if (UNIT_AFTER.test(after)) return true;
+  if (digits.length > MAX_CODE_DIGITS) return false;
+  if (CODE_BEFORE.test(before)) return true;
+  // `(111: Connection refused)`, `[2002]`, `(1045, "Access denied`, `violation: 1062 Duplicate entry`
+  const isErrorNumber =
+    (/[([]$/.test(before) && /^(?:[)\]:]|, ["'])/.test(after)) ||
+    (/(?:^|: )$/.test(before) && /^ (?:[A-Z(])/.test(after));
+  return isErrorNumber || /^(?:\d\d?|[1-5]\d\d)$/.test(digits);
+};
+
+const SENTENCE_START = /(?:^|[.:!?|\]>-] +|[[("'])$/;
+const SAID_OF_SUBJECT = /^ (?:has|had|is|was|does|did)\b/;
+const NEXT_CAPITALIZED = /^,? (\p{Lu}[\p{L}'-]*)/u;
+const PREVIOUS_CAPITALIZED = /(?<![\p{L}.:])(\p{Lu}[\p{Ll}'-]+|\p{Lu}+) $/u;
+
+/** An unknown word with a capital letter may be a person's name, above all beside another one. */
+const mayBeName = (word: string, { before, after }: Context): boolean => {
+  const neighbors = [NEXT_CAPITALIZED.exec(after)?.[1], PREVIOUS_CAPITALIZED.exec(before)?.[1]];
+  const isUpperCase = (text: string): boolean => text === text.toUpperCase();
+  const hasUnknownNeighbor = neighbors.some(
+    (each) => each !== undefined && !isKnownWord(each) && isUpperCase(each) === isUpperCase(word),
+  );
+  if (hasUnknownNeighbor) return true;
+  const isCapitalized = /^\p{Lu}(?:\p{Ll}|['-]\p{L})+$/u.test(word);
+  return isCapitalized && (!SENTENCE_START.test(before) || SAID_OF_SUBJECT.test(after));
+};
+
+const FILE_OR_DOMAIN =
+  /\.(?:[cm]?[jt]sx?|py|rb|go|rs|java|kt|cs|php|exs?|cc?|h|so|jar|sh|sql|conf|cfg|cnf|ini|env|ya?ml|json|toml|xml|properties|pem|crt|key|pid|sock|lock|log|db|sqlite3?|rdb|aof|html?|svc|local|internal)$/;
+
+export const isProgramFile = (name: string): boolean => FILE_OR_DOMAIN.test(name);
+
+/** `mara.lindqvist` and `mara_87` have the form of an identifier too, so something more must speak for code. */
+const isCompoundOfCode = (word: string, { after }: Context): boolean =>
+  isProgramFile(word) ||
+  isConstant(word) ||
+  /^(?:\(|:\d|::)/.test(after) ||
+  /^-{1,2}[a-z]|^[a-z][a-z-]*-\d$|\\|\$/.test(word) ||
+  partsOf(word).some((part) => isListedWord(part) || /[a-z]{2}[A-Z]/.test(part));
+
+const isHarmlessName = (word: string, context: Context): boolean => {
+  if (/^\p{Ll}+(?:'\p{Ll}+)?$/u.test(word)) return isReadable(word.replace("'", ''));
+  if (!isIdentifier(word.replaceAll("'", ''))) return false;
+  if (namesCode(context)) return true;
+  if (/^\p{Lu}[\p{L}'-]*$/u.test(word)) return !mayBeName(word, context);
+  return /^[a-z]+(?:-[a-z]+)*$/i.test(word) || isCompoundOfCode(word, context);
+};
+
+export const isHarmlessWord = (word: string, context: Context): boolean => {
+  if (word === MASK || !/[\p{L}\p{N}]/u.test(word) || word.toLowerCase() === context.server)
+    return true;
+  const isKnown = hasOnlyKnownWords(word);
+  if (/^ ?=(?!=)/.test(context.after) && isIdentifier(word)) return true;
+  if (followsPersonalWord(context)) return isKnown || isConstant(word);
+  const isPortOrLine = /^\d{1,5}$/.test(word) && /[\w\]]:$/.test(context.before);
+  if (keyKindOf(context) === 'Other' && !isPortOrLine) return isKnown;
+  if (isKnown || ERROR_CODE.test(word) || AMOUNT.test(word) || VERSION.test(word)) return true;
+  if (/^-?\d+$/.test(word)) return isHarmlessNumber(word.replace('-', ''), context);
+  return isHarmlessName(word, context);
+};
