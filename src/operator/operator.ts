@@ -185,6 +185,8 @@ const createLoop = (
       changes: watches.state.changes,
       migrationLogs: logs.readPodLog && new MigrationLogReader(clock, logs.readPodLog),
       withholds: withholdsIn(watches.state),
+      // Loaded only when needed: it brings all detectors into this thread.
+      loadChoices: async () => (await import('../control/registered.ts')).registered,
       inGit: (namespace, incident) => loop.inGit(namespace, incident),
     },
     {

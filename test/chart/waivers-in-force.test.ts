@@ -6,6 +6,7 @@ import { known } from '../../src/base/domain/actions/fact.ts';
 import type { ClusterPort } from '../../src/base/domain/cluster/cluster.ts';
 import { RECOMMENDED_WAIVERS } from '../../src/base/domain/reasons/approval.ts';
 import { whyWaiversUnchecked } from '../../src/control/change/approval/waiver-author.ts';
+import { registered } from '../../src/control/registered.ts';
 import {
   parseClusterHealingPolicy,
   parseHealingPolicy,
@@ -48,7 +49,12 @@ const whyUnchecked = async (object: readonly string[]): Promise<string | null> =
     ? parseHealingPolicy(raw)!
     : policyIn(parseClusterHealingPolicy(raw)!, 'shop', []);
   const clock = { wallMs: Date.now };
-  const ports = { cluster: { send }, clock, leadership: { leaseName: 'homeostat' } };
+  const ports = {
+    cluster: { send },
+    clock,
+    leadership: { leaseName: 'homeostat' },
+    loadChoices: async () => registered,
+  };
   return whyWaiversUnchecked(ports, NAMESPACE, known(policy, Date.now(), 'kubectl'));
 };
 

@@ -6,7 +6,11 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { clusterPolicySpecSchema } from '../../../api/cluster-healing-policy.ts';
-import { type HealingPolicy, policySpecSchema } from '../../../api/healing-policy.ts';
+import {
+  type HealingPolicy,
+  type PolicyChoices,
+  policySpecSchema,
+} from '../../../api/healing-policy.ts';
 import type { Fact } from '../../../base/domain/actions/fact.ts';
 import { CHART_POLICY, WAIVERS_CONFIRMED } from '../../../base/domain/cluster/marks.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
@@ -16,6 +20,12 @@ import { type ReadPorts, readObject } from '../../gather/reads.ts';
 import { admissionPlace, checkAdmissionPolicy, PROPAGATION_MS } from './admission-policy.ts';
 import { readAdmissionObjects } from './read-decision.ts';
 import { waiverPolicy } from './waiver-policy.ts';
+
+export interface WaiverPorts extends ReadPorts {
+  readonly leadership: { readonly leaseName: string; readonly installation?: string | undefined };
+  /** Loads the detectors and actions, for their defaults. Without it, the chart cannot vouch for an older policy. */
+  readonly loadChoices?: () => Promise<PolicyChoices>;
+}
 
 const createdMs = (object: unknown): UnixMs =>
   Date.parse(textAt(object, 'metadata', 'creationTimestamp'));
@@ -39,7 +49,7 @@ const chartSpecOf = (policy: HealingPolicy, binding: unknown): unknown => {
 };
 
 /** Compares a policy with a spec that lacks the defaults, which the API server has filled in. */
-const hasSpec = async (ports: ReadPorts, policy: HealingPolicy, spec: unknown) => {
+const hasSpec = async (ports: WaiverPorts, policy: HealingPolicy, spec: unknown) => {
   // Read again, because what a ClusterHealingPolicy means in a namespace lacks its selector.
   const { group, version } = RECORDS;
   const stored = await readObject(ports, { group, version, ...placeOf(policy) });
@@ -47,9 +57,9 @@ const hasSpec = async (ports: ReadPorts, policy: HealingPolicy, spec: unknown) =
   const isSameVersion =
     at(stored.value, 'metadata', 'uid') === (policy.cluster ?? policy.metadata).uid &&
     at(stored.value, 'metadata', 'generation') === policy.metadata.generation;
-  // Loaded only now: it brings all detectors into this thread.
-  const { registered } = await import('../../registered.ts');
-  const schema = (policy.cluster ? clusterPolicySpecSchema : policySpecSchema)(registered);
+  const choices = await ports.loadChoices?.();
+  if (choices === undefined) return false;
+  const schema = (policy.cluster ? clusterPolicySpecSchema : policySpecSchema)(choices);
   const [found, expected] = [at(stored.value, 'spec'), spec].map((each) => schema.safeParse(each));
   return isSameVersion && found?.success === true && isDeepStrictEqual(found.data, expected?.data);
 };
@@ -65,9 +75,7 @@ const howToConfirm = (policy: HealingPolicy, confirmation: string): string => {
 
 /** Returns why anyone who may write the policy may have set its waivers; `null`: only an approver can have. */
 export const whyWaiversUnchecked = async (
-  ports: ReadPorts & {
-    readonly leadership: { readonly leaseName: string; readonly installation?: string | undefined };
-  },
+  ports: WaiverPorts,
   operatorNamespace: string,
   policyRead: Fact<HealingPolicy>,
 ): Promise<string | null> => {

@@ -14,6 +14,7 @@ import type { Evidence, TriggerRef } from '../../../base/domain/evidence/evidenc
 import type { Analysis } from '../../../base/domain/messages/analysis.ts';
 import type { Clock, UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState, Neighbours } from '../../../kubernetes/cache/cluster-state.ts';
+import type { WaiverPorts } from '../../change/approval/waiver-author.ts';
 import type { BudgetLedger } from '../../change/budget-ledger.ts';
 import type { LongLists } from '../../gather/long-lists.ts';
 import type { GatheredFacts } from '../../safety/gathered-facts.ts';
@@ -51,6 +52,7 @@ export interface ExecutionPorts {
   readonly observer?: ExecutionObserver;
   /** Whether a mark forbids quoting a runbook's termination message. */
   readonly withholds?: Withholds;
+  readonly loadChoices?: NonNullable<WaiverPorts['loadChoices']>;
   /** Set if nothing may be sent, not even a dry run. */
   readonly readOnly?: {
     readonly missingPermission: string;
