@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { counted } from '../../base/domain/text/format.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
-import type { Check, Finding, Patient } from '../doctor/check.ts';
+import type { Check, CheckContext, Finding } from '../doctor/check.ts';
 import { EXIT } from '../exit.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Span } from '../page.ts';
@@ -15,9 +15,9 @@ const SIGNS = {
 } as const;
 
 /** A check that is not allowed to look has found nothing, good or bad. */
-const look = async (check: Check, patient: Patient): Promise<readonly Finding[]> => {
+const look = async (check: Check, context: CheckContext): Promise<readonly Finding[]> => {
   try {
-    return await check(patient);
+    return await check(context);
   } catch (error) {
     if (!(error instanceof ApiError) || error.code === 0) throw error;
     return [{ state: 'unknown', says: error.message }];
@@ -49,8 +49,8 @@ export const doctor: Subcommand = {
     const operator = String(asked.options['operator'] ?? DEFAULT_PLACE);
     const { checks } = await import('../doctor/index.ts');
     const { HELM_CONFLICT, takesFields } = await import('../../kubernetes/objects/helm-fields.ts');
-    const patient = { cluster, operator, program: asked.program, now: asked.now };
-    const found = (await Promise.all(checks.map((check) => look(check, patient)))).flat();
+    const context = { cluster, operator, program: asked.program, now: asked.now };
+    const found = (await Promise.all(checks.map((check) => look(check, context)))).flat();
     const states = new Set(found.map(({ state }) => state));
     return {
       data: found,

@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Checks the admission policy that proves who has approved an action. Without it, the operator accepts no approval.
+ */
 import {
   admissionPlace,
   checkAdmissionPolicy,
@@ -6,12 +9,11 @@ import {
 import { KINDS } from '../kinds.ts';
 import { DEFAULT_NAME } from '../operator-pages.ts';
 import type { Check } from './check.ts';
-import { applying, installationOf } from './installation.ts';
+import { applyCommand, installationOf } from './installation.ts';
 
-/** Looks whether it is proven who approves: the operator takes no approval without that. */
-export const approvals: Check = async (patient) => {
-  const { cluster, program } = patient;
-  const installation = await installationOf(patient);
+export const approvals: Check = async (context) => {
+  const { cluster, program } = context;
+  const installation = await installationOf(context);
   const place = admissionPlace(installation.namespace, installation.leaseName);
   const [policy, binding] = await Promise.all([
     cluster.get(KINDS.admissionPolicies, place),
@@ -19,12 +21,14 @@ export const approvals: Check = async (patient) => {
   ]);
   const admission = checkAdmissionPolicy(place, { policy, binding });
   if (admission.kind === 'inForce') return [{ state: 'fine', says: 'approvals are enabled' }];
-  // Neither depends on the account, nor on what is watched.
-  const mend = applying(program, 'approvals', {
+  // These manifests do not depend on the account, the watched namespaces or the shards, so those flags are left out.
+  const command = applyCommand(program, 'approvals', {
     ...installation,
     account: DEFAULT_NAME,
     watched: [],
     shards: [],
   });
-  return [{ state: 'problem', says: `approvals are ignored: ${admission.problem}`, mend: [mend] }];
+  return [
+    { state: 'problem', says: `approvals are ignored: ${admission.problem}`, mend: [command] },
+  ];
 };

@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A check of `doctor`: one thing that Homeostat needs, what is wrong with it, and the command that fixes that. A new one
- * is one file here and one line in `index.ts`.
+ * The contract of a check of `doctor`. A check covers one thing that Homeostat needs, and reports what is wrong with
+ * it and the command that fixes that. To add one, write a file here and list it in `index.ts`.
  */
 import type { Cluster } from '../cluster.ts';
 
-/** One thing that was looked at. */
+/** One line of the report. */
 export interface Finding {
   /**
-   * `unknown`: it could not be looked at, which is not the same as fine. `warning`: a risk that does not keep Homeostat
+   * `unknown`: it could not be checked, which is not the same as fine. `warning`: a risk that does not keep Homeostat
    * from working, and does not change the exit code.
    */
   readonly state: 'fine' | 'warning' | 'problem' | 'unknown';
+  /** The message. */
   readonly says: string;
   /** Commands that fix it, each ready for a shell. The name is a released key of `doctor -o json`. */
   readonly mend?: readonly string[];
 }
 
 /** What a check may use. */
-export interface Patient {
+export interface CheckContext {
   readonly cluster: Cluster;
   /** Namespace of the operator. */
   readonly operator: string;
@@ -28,5 +29,8 @@ export interface Patient {
   readonly now?: number;
 }
 
-/** Looks at one thing. An error of the API server is reported as unknown. */
-export type Check = (patient: Patient) => Promise<readonly Finding[]>;
+/**
+ * Returns no finding if the check does not apply. If it throws an error of the API server, the caller reports
+ * `unknown`.
+ */
+export type Check = (context: CheckContext) => Promise<readonly Finding[]>;

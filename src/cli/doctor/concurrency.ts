@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** For workloads with a concurrency trigger: clocks that disagree, and SDK settings that would make findings surer. */
+/**
+ * Checks the telemetry of workloads that have a concurrency trigger, such as `deadlock`. It reports clocks that
+ * disagree, and SDK settings that would make the detectors more reliable.
+ */
 import type {
   ConcurrencyCoverage,
   Sent,
@@ -8,23 +11,29 @@ import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';
 import { askOneReplica } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';
+import { nameList } from './name-list.ts';
 
 const TRIGGERS = ['deadlock', 'livelock', 'race', 'staleRead'];
-/** A clock that is behind shows at once. One that is ahead looks like time in transit, up to a point. */
+/** The tolerated skew. A clock that is slightly ahead cannot be told apart from network delay, so it gets more. */
 const SKEW_MS = { behind: 10, ahead: 250 } as const;
 const SLOW_METRICS_MS = 20_000;
 const MAX_NAMED = 5;
 
+/** A setting of an SDK or the Collector that is worth recommending. */
 interface Setting {
   /** The detectors that gain from it; missing: all. */
   readonly helps?: readonly string[];
   readonly isMissing: (row: ConcurrencyCoverage) => boolean;
   /** Follows the names of the workloads. */
   readonly says: string;
-  /** Missing: it is no environment variable. */
+  /** The assignment that makes the setting; missing if it is not an environment variable. */
   readonly variable?: string;
 }
 
+/**
+ * Builds a test for a workload in a language that does not send something. All but `activeRequests` matter only with
+ * SQL.
+ */
 const lacks =
   (language: string, what: Sent) =>
   ({ languages, sent }: ConcurrencyCoverage): boolean =>
@@ -34,7 +43,7 @@ const lacks =
 
 const NO_KEYS =
   'statements have no parameters, so rows are inferred from paths. Parameters are hashed here, but other backends get them too';
-const KEYED = ['Race', 'StaleRead'];
+const NEED_ROW_KEYS = ['Race', 'StaleRead'];
 
 const SETTINGS: readonly Setting[] = [
   {
@@ -76,32 +85,29 @@ const SETTINGS: readonly Setting[] = [
     variable: 'OTEL_SEMCONV_STABILITY_OPT_IN=database/dup',
   },
   {
-    helps: KEYED,
+    helps: NEED_ROW_KEYS,
     isMissing: lacks('java', 'keys'),
     says: NO_KEYS,
     variable: 'OTEL_INSTRUMENTATION_JDBC_EXPERIMENTAL_CAPTURE_QUERY_PARAMETERS=true',
   },
   {
-    helps: KEYED,
+    helps: NEED_ROW_KEYS,
     isMissing: lacks('nodejs', 'keys'),
     says: `${NO_KEYS}. Set enhancedDatabaseReporting: true in the pg instrumentation`,
   },
   {
-    helps: KEYED,
+    helps: NEED_ROW_KEYS,
     isMissing: lacks('python', 'keys'),
     says: `${NO_KEYS}. Pass capture_parameters=True to the instrumentor of the database driver`,
   },
 ];
 
-const named = (names: readonly string[]): string =>
-  `${names.slice(0, MAX_NAMED).join(', ')}${names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''}`;
-
 const settingFindings = (rows: readonly ConcurrencyCoverage[]): readonly Finding[] =>
   SETTINGS.flatMap(({ helps, isMissing, says, variable }): Finding[] => {
+    const wouldGain = (row: ConcurrencyCoverage): boolean =>
+      helps === undefined || helps.some((detector) => row.detectors.includes(detector));
     const workloads = rows
-      .filter(
-        (row) => isMissing(row) && (helps?.some((each) => row.detectors.includes(each)) ?? true),
-      )
+      .filter((row) => isMissing(row) && wouldGain(row))
       .map(({ workload }) => workload);
     if (workloads.length === 0) return [];
     const commands = workloads
@@ -110,7 +116,10 @@ const settingFindings = (rows: readonly ConcurrencyCoverage[]): readonly Finding
         ({ kind, name, namespace }) =>
           `kubectl set env ${kind.toLowerCase()}/${name} -n ${namespace} ${variable}`,
       );
-    const names = named(workloads.map(({ namespace, name }) => `${namespace}/${name}`));
+    const names = nameList(
+      workloads.map(({ namespace, name }) => `${namespace}/${name}`),
+      MAX_NAMED,
+    );
     return [
       {
         state: 'warning',
@@ -121,8 +130,8 @@ const settingFindings = (rows: readonly ConcurrencyCoverage[]): readonly Finding
   });
 
 const clockFindings = (rows: readonly ConcurrencyCoverage[]): readonly Finding[] => {
-  const clocks = rows.flatMap(({ workload, clocks: own }) =>
-    own.map((each) => ({ ...each, namespace: workload.namespace })),
+  const clocks = rows.flatMap(({ workload, clocks: podClocks }) =>
+    podClocks.map((each) => ({ ...each, namespace: workload.namespace })),
   );
   if (clocks.length === 0) return [];
   const skewed = clocks
@@ -135,11 +144,11 @@ const clockFindings = (rows: readonly ConcurrencyCoverage[]): readonly Finding[]
     return [
       { state: 'fine', says: 'span times show no clock skew between pods and their callers' },
     ];
-  const says = `span times show that the clocks of these pods differ from their callers': ${named(skewed)}. Races between pods that are closer than that are missed. On their nodes and their callers' run`;
+  const says = `span times show that the clocks of these pods differ from their callers': ${nameList(skewed, MAX_NAMED)}. Races between pods that are closer than that are missed. On their nodes and their callers' run`;
   return [{ state: 'warning', says, mend: ['sudo timedatectl set-ntp true'] }];
 };
 
-/** Reports nothing unless a policy has such a trigger. */
+/** Reports nothing unless a policy has a concurrency trigger. */
 export const concurrency: Check = async ({ cluster, operator }) => {
   const lists = await Promise.all(
     [KINDS.policies, KINDS.clusterPolicies].map((type) => cluster.list({ type })),

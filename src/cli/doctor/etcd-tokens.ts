@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * etcd logs nobody in without a majority, so a recovery depends on the token that the operator had when the majority
- * was lost. A simple token is prolonged by use. A JWT is not: the operator renews it when half of its life is over.
+ * Warns where the operator's token for etcd can expire before `recoverQuorum` is due.
+ *
+ * etcd cannot authenticate clients without a majority, so a recovery depends on the token that the operator had when
+ * the majority was lost. A simple token is prolonged by use. A JWT is not: the operator renews it at half of its
+ * lifetime, so in the worst case only the other half is left.
  */
-
 import { durationText } from '../../base/domain/text/duration.ts';
 import { repairSettingsOf } from '../../control/quorum/decide/repair/guards.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
@@ -13,12 +15,13 @@ import type { Check, Finding } from './check.ts';
 import { type QuorumSet, quorumSets } from './quorum-targets.ts';
 
 const VARIABLE = 'ETCD_AUTH_TOKEN';
-/** What etcd takes for a JWT without a valid `ttl`. */
+/** The lifetime that etcd gives a JWT without a valid `ttl`. */
 const DEFAULT_TTL_MS = 300_000;
-/** What the advice leaves for taking the snapshot and approving. */
+/** The recommended lifetime leaves this much time to take a snapshot and approve the recovery. */
 const APPROVAL_MS = 3_600_000;
 const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
 
+/** Parses the lifetime in the value of `--auth-token`, such as `jwt,priv-key=…,ttl=1h30m`. */
 const ttlMsOf = (options: string): number => {
   const ttl = /,ttl=((?:[\d.]+(?:h|ms|m|s))+)(?:,|$)/.exec(options)?.[1];
   if (ttl === undefined) return DEFAULT_TTL_MS;
@@ -51,16 +54,17 @@ const checkContainer = async (
   // Bitnami's chart sets up tokens also where it creates no user.
   const hasPassword = [...variables.keys()].some((key) => key.startsWith('ETCD_ROOT_PASSWORD'));
   if (variables.get('ALLOW_NONE_AUTHENTICATION') === 'yes' && !hasPassword) return [];
-  const line = [...listAt(container, 'command'), ...listAt(container, 'args')].join(' ');
-  const flag = /-auth-token[= ]+["']?([^\s"']+)/.exec(line)?.[1];
+  const commandLine = [...listAt(container, 'command'), ...listAt(container, 'args')].join(' ');
+  const flag = /-auth-token[= ]+["']?([^\s"']+)/.exec(commandLine)?.[1];
   const options = flag ?? variables.get(VARIABLE);
-  const what = `etcd in StatefulSet ${namespace}/${name}`;
+  const subject = `etcd in StatefulSet ${namespace}/${name}`;
   // The kubelet or a shell fills in what follows a dollar sign.
-  if (options === null || /^\$|,ttl=[^,]*\$/.test(options ?? ''))
+  const hasPlaceholder = /^\$|,ttl=[^,]*\$/.test(options ?? '');
+  if (options === null || hasPlaceholder)
     return [
       {
         state: 'unknown',
-        says: `cannot determine the token lifetime of ${what}: ${flag === undefined ? VARIABLE : '--auth-token'} has no literal value`,
+        says: `cannot determine the token lifetime of ${subject}: ${flag === undefined ? VARIABLE : '--auth-token'} has no literal value`,
       },
     ];
   if (options?.startsWith('jwt') !== true) return [];
@@ -69,18 +73,18 @@ const checkContainer = async (
     return [
       {
         state: 'fine',
-        says: `the token for ${what} lasts at least ${durationText(ttlMs / 2 - afterMs)} after a recovery is due`,
+        says: `the token for ${subject} lasts at least ${durationText(ttlMs / 2 - afterMs)} after a recovery is due`,
       },
     ];
   const ttl = `ttl=${Math.ceil((2 * (afterMs + APPROVAL_MS)) / 60_000)}m`;
-  const longer = `${options.replace(/,ttl=[^,]*/, '')},${ttl}`.replaceAll("'", `'\\''`);
+  const longerOptions = `${options.replace(/,ttl=[^,]*/, '')},${ttl}`.replaceAll("'", `'\\''`);
   return [
     {
       state: 'warning',
-      says: `a recovery of ${what} may need an expired token: its JWTs last ${durationText(ttlMs)}, \`recoverQuorum.after\` is ${durationText(afterMs)}, and etcd cannot authenticate clients without a majority. Set ${ttl} in its --auth-token (\`auth.token.ttl\` in Bitnami's chart), which restarts its pods`,
+      says: `a recovery of ${subject} may need an expired token: its JWTs last ${durationText(ttlMs)}, \`recoverQuorum.after\` is ${durationText(afterMs)}, and etcd cannot authenticate clients without a majority. Set ${ttl} in its --auth-token (\`auth.token.ttl\` in Bitnami's chart), which restarts its pods`,
       mend: [
         flag === undefined
-          ? `kubectl set env statefulset/${name} -n ${namespace} -c ${textAt(container, 'name')} '${VARIABLE}=${longer}'`
+          ? `kubectl set env statefulset/${name} -n ${namespace} -c ${textAt(container, 'name')} '${VARIABLE}=${longerOptions}'`
           : `kubectl edit statefulset/${name} -n ${namespace}`,
       ],
     },
@@ -96,18 +100,17 @@ const checkSet = async (cluster: Cluster, { raw, ref, policies }: QuorumSet) => 
   return (await Promise.all(containers.map((each) => checkContainer(cluster, group, each)))).flat();
 };
 
-/** Warns where the operator's token for etcd can expire before `recoverQuorum` is due. */
-export const etcdTokens: Check = async (patient) => {
-  const { sets, missing } = await quorumSets(patient, (policy) =>
+export const etcdTokens: Check = async (context) => {
+  const { sets, missing } = await quorumSets(context, (policy) =>
     repairSettingsOf(policy, 'recoverQuorum'),
   );
-  const found: Finding[] = [];
+  const findings: Finding[] = [];
   for (const set of sets.filter(({ kind }) => kind === 'consensus'))
-    found.push(...(await checkSet(patient.cluster, set)));
-  return missing === undefined
-    ? found
-    : [
-        ...found,
-        { state: 'unknown', says: `cannot check the lifetime of etcd tokens: ${missing}` },
-      ];
+    findings.push(...(await checkSet(context.cluster, set)));
+  if (missing !== undefined)
+    findings.push({
+      state: 'unknown',
+      says: `cannot check the lifetime of etcd tokens: ${missing}`,
+    });
+  return findings;
 };

@@ -7,12 +7,13 @@ import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 import type { Check, Finding } from './check.ts';
 import { CRDS } from './kinds.ts';
+import { nameList } from './name-list.ts';
 
-const FLUX = { tool: 'Flux', least: '2.7' };
+const FLUX = { tool: 'Flux', minVersion: '2.7' };
 const UNRECOGNIZED = 'releases are not traced to Git, and `git: Suspend` is refused';
 
-/** For each kind, the version that is read and the newest field that is needed of it. */
-const NEEDS = [
+/** For each CRD: the API version that Homeostat reads, the newest field that it needs, and what fails without them. */
+const REQUIREMENTS = [
   {
     ...FLUX,
     name: 'kustomizations.kustomize.toolkit.fluxcd.io',
@@ -36,7 +37,7 @@ const NEEDS = [
   },
   {
     tool: 'Argo CD',
-    least: '2.6',
+    minVersion: '2.6',
     name: 'applications.argoproj.io',
     version: 'v1alpha1',
     field: ['spec', 'sources'],
@@ -44,9 +45,9 @@ const NEEDS = [
   },
 ] as const;
 
-type Need = (typeof NEEDS)[number];
+type Requirement = (typeof REQUIREMENTS)[number];
 
-const isMet = (crd: unknown, { version, field }: Need): boolean =>
+const isMet = (crd: unknown, { version, field }: Requirement): boolean =>
   listAt(crd, 'spec', 'versions').some(
     (each) =>
       at(each, 'name') === version &&
@@ -55,8 +56,8 @@ const isMet = (crd: unknown, { version, field }: Need): boolean =>
         undefined,
   );
 
-/** Anyone may see that an API group exists. */
-const hasGroup = (cluster: Cluster, { name }: Need): Promise<boolean> =>
+/** Shows whether a tool is installed to a user who may not read CRDs: anyone may see that an API group exists. */
+const hasGroup = (cluster: Cluster, { name }: Requirement): Promise<boolean> =>
   cluster
     .request({ method: 'GET', path: `/apis/${name.slice(name.indexOf('.') + 1)}`, retries: 0 })
     .then(
@@ -64,34 +65,41 @@ const hasGroup = (cluster: Cluster, { name }: Need): Promise<boolean> =>
       () => false,
     );
 
-const findingOf = async (cluster: Cluster, need: Need): Promise<Finding | null> => {
-  const { tool, least, name, otherwise } = need;
+const findingOf = async (cluster: Cluster, requirement: Requirement): Promise<Finding | null> => {
+  const { tool, minVersion, name, otherwise } = requirement;
   try {
     const crd = await cluster.get(CRDS, { name });
     if (crd === null) return null;
-    return isMet(crd, need)
+    return isMet(crd, requirement)
       ? { state: 'fine', says: `${tool} is recent enough` }
       : {
           state: 'warning',
-          says: `${tool} is older than ${least}, by its CRD ${name}: ${otherwise}. Upgrade it`,
+          says: `${tool} is older than ${minVersion}, by its CRD ${name}: ${otherwise}. Upgrade it`,
         };
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 403) throw error;
-    const says = `cannot check that ${tool} is ${least} or newer: you may not read CRDs`;
-    return (await hasGroup(cluster, need)) ? { state: 'warning', says } : null;
+    const says = `cannot check that ${tool} is ${minVersion} or newer: you may not read CRDs`;
+    return (await hasGroup(cluster, requirement)) ? { state: 'warning', says } : null;
   }
 };
 
 /** Says nothing about a tool that is not installed. */
 export const gitops: Check = async ({ cluster }) => {
-  const found = await Promise.all(NEEDS.map((need) => findingOf(cluster, need)));
-  return [...new Set(NEEDS.map(({ tool }) => tool))].flatMap((tool) => {
-    const own = found.filter((_, index) => NEEDS[index]?.tool === tool);
-    return own.find((each) => each?.state === 'warning') ?? own.find(Boolean) ?? [];
+  const findings = await Promise.all(
+    REQUIREMENTS.map((requirement) => findingOf(cluster, requirement)),
+  );
+  const tools = new Set(REQUIREMENTS.map(({ tool }) => tool));
+  // Each tool gets one finding: its first warning, if it has any.
+  return [...tools].flatMap((tool) => {
+    const aboutTool = findings.filter((_, index) => REQUIREMENTS[index]?.tool === tool);
+    return aboutTool.find((each) => each?.state === 'warning') ?? aboutTool.find(Boolean) ?? [];
   });
 };
 
-/** Only the operator knows the listed repositories and Applications, so this repeats the conditions of `git: Suspend`. */
+/**
+ * Only the operator knows the listed repositories and Applications, so this repeats the conditions that it sets on
+ * policies with `git: Suspend`.
+ */
 export const unlistedRepositories: Check = async ({ cluster }) => {
   const lists = await Promise.all(
     [KINDS.clusterPolicies, KINDS.policies].map((type) => cluster.list({ type })),
@@ -105,8 +113,11 @@ export const unlistedRepositories: Check = async ({ cluster }) => {
         return message ? { policy: namespace ? `${namespace}/${name}` : name, message } : [];
       });
     });
-  return [...Map.groupBy(warnings, ({ message }) => message)].map(([message, same]) => ({
-    state: 'warning',
-    says: `policy ${same[0]?.policy}${same.length > 1 ? ` and ${same.length - 1} more` : ''}: ${message}`,
-  }));
+  return [...Map.groupBy(warnings, ({ message }) => message)].map(([message, group]) => {
+    const policies = nameList(
+      group.map(({ policy }) => policy),
+      1,
+    );
+    return { state: 'warning', says: `policy ${policies}: ${message}` };
+  });
 };

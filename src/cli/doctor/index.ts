@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-
+/**
+ * The checks of the subcommand `doctor`. Its handler, `commands/doctor.ts`, runs them all at once with the user's own
+ * credentials, and prints their findings in the order of this list. A check changes nothing in the cluster: it
+ * reports what is wrong with the installation, and the commands that fix it.
+ */
 import { approvals } from './approvals.ts';
 import type { Check } from './check.ts';
 import { clocks } from './clocks.ts';

@@ -10,45 +10,44 @@ import type { Check, Finding } from './check.ts';
 
 const FLAG = 'prometheus-trusted-namespaces';
 
+/**
+ * Returns the namespaces that a pod of the operator trusts. Without the flag it has the default; an empty flag means
+ * none.
+ */
 const trustedBy = (pod: unknown): readonly string[] => {
-  const isEmpty = listAt(pod, 'spec', 'containers').some((each) =>
+  const isSetToEmpty = listAt(pod, 'spec', 'containers').some((each) =>
     listAt(each, 'args').includes(`--${FLAG}=`),
   );
-  const said = settingOf(pod, FLAG);
-  return said === '' && !isEmpty ? TRUSTED_NAMESPACES : said.split(',').filter(Boolean);
+  const setting = settingOf(pod, FLAG);
+  return setting === '' && !isSetToEmpty ? TRUSTED_NAMESPACES : setting.split(',').filter(Boolean);
 };
 
 export const ingress: Check = async ({ cluster, operator }) => {
   const type = BUILT_IN.pods;
-  const own = newestOf(
+  const operatorPod = newestOf(
     (await cluster.list({ type, namespace: operator, labelSelector: OWN_PODS })).items,
   );
-  if (own === undefined) return [];
+  if (operatorPod === undefined) return [];
   const { items } = await cluster.list({
     type,
     labelSelector: `${NAME_LABEL} in (${PROXY_PROGRAMS})`,
   });
-  const found = new Map(
-    items
-      .map(
-        (pod) =>
-          [
-            textAt(pod, 'metadata', 'namespace'),
-            textAt(pod, 'metadata', 'labels', NAME_LABEL),
-          ] as const,
-      )
-      .filter(([, program]) => PROXY_PROGRAMS.includes(program)),
-  );
-  const trusted = trustedBy(own);
-  // Any tenant can label a pod, so there is no command to paste.
-  return [...found].map(([namespace, program]): Finding => {
+  const programByNamespace = new Map<string, string>();
+  for (const pod of items) {
+    const program = textAt(pod, 'metadata', 'labels', NAME_LABEL);
+    if (PROXY_PROGRAMS.includes(program))
+      programByNamespace.set(textAt(pod, 'metadata', 'namespace'), program);
+  }
+  const trusted = trustedBy(operatorPod);
+  // The warning offers no ready command, because any tenant can label a pod as a proxy.
+  return [...programByNamespace].map(([namespace, program]): Finding => {
     const proxy = `the proxy ${program} in namespace ${namespace}`;
     if (!trusted.includes(namespace))
       return {
         state: 'warning',
         says: `${proxy} is not trusted, so its spans and metrics do not count for workloads in other namespaces. If only administrators can deploy there, set the chart value 'prometheus.trustedNamespaces={${[...trusted, namespace]}}'`,
       };
-    return settingOf(own, 'act-on-all-request-sources') === 'true'
+    return settingOf(operatorPod, 'act-on-all-request-sources') === 'true'
       ? { state: 'fine', says: `${proxy} is trusted to report the requests of its routes` }
       : {
           state: 'warning',

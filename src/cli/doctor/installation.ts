@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Reads how the operator was installed, so that the checks and their commands fit that installation. */
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Installation } from '../manifests/permissions.ts';
 import { DEFAULT_NAME, DEFAULT_PLACE, OWN_PODS } from '../operator-pages.ts';
 import { settingOf } from '../operator-pod.ts';
 import { installationOfPod, shardNamesOf } from '../shards.ts';
-import type { Patient } from './check.ts';
+import type { CheckContext } from './check.ts';
 
-/** How the operator was installed, as its newest pod says: right after an upgrade, the old ones still run. */
+/** Reads the settings of the operator's newest pod: right after an upgrade, the old pods still run. */
 export const installationOf = async ({
   cluster,
   operator,
-}: Pick<Patient, 'cluster' | 'operator'>): Promise<
+}: Pick<CheckContext, 'cluster' | 'operator'>): Promise<
   Installation & { readonly revertSecret: string; readonly watchesStores: boolean }
 > => {
   const { items } = await cluster.list({
@@ -33,11 +34,11 @@ export const installationOf = async ({
   };
 };
 
-export const operatorFlag = ({ operator }: Pick<Patient, 'operator'>): string =>
+export const operatorFlag = ({ operator }: Pick<CheckContext, 'operator'>): string =>
   operator === DEFAULT_PLACE ? '' : ` --operator ${operator}`;
 
 /** The command that applies what `manifests` prints for this installation. */
-export const applying = (program: string, what: string, installation: Installation): string => {
+export const applyCommand = (program: string, what: string, installation: Installation): string => {
   const { namespace, account, leaseName, watched, shards = [] } = installation;
   const flags = [
     operatorFlag({ operator: namespace }),

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-
+/**
+ * Checks that the cluster has the CRDs of this version, with all their fields. With `crds.enabled=false`, Helm
+ * upgrades none of them.
+ */
 import { customResourceDefinition } from '../../api/crd.ts';
 import { kinds as definedKinds } from '../../api/kinds.ts';
 import { VERSION } from '../../api/scalars.ts';
@@ -9,9 +12,10 @@ import { hasResource } from '../../kubernetes/client/discovery.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
-import type { Check } from './check.ts';
+import type { Check, Finding } from './check.ts';
+import { nameList } from './name-list.ts';
 
-const OWN = [
+const OWN_KINDS = [
   KINDS.policies,
   KINDS.clusterPolicies,
   KINDS.actions,
@@ -33,16 +37,16 @@ export const CRDS = {
 };
 
 const MAX_NAMED = 3;
-/** Without it, a step that should ask runs in the mode of its policy. */
+/** Without this field, a step that should ask for approval runs in the mode of its policy. */
 const STEP_MODE = 'spec.actions[].mode';
 
-/** Lists the fields and the enumerated values that an installed schema lacks. What it has in addition does no harm. */
-const lacking = (wanted: unknown, installed: unknown, path: string): readonly string[] => {
+/** Lists the fields and the enumerated values that an installed schema lacks. Additional ones do no harm. */
+const schemaGaps = (wanted: unknown, installed: unknown, path: string): readonly string[] => {
   if (wanted === undefined) return [];
   if (installed === undefined) return [path];
   const allowed = listAt(installed, 'enum');
-  const below = (to: string, ...keys: string[]) =>
-    lacking(at(wanted, ...keys), at(installed, ...keys), to);
+  const below = (childPath: string, ...keys: string[]) =>
+    schemaGaps(at(wanted, ...keys), at(installed, ...keys), childPath);
   return [
     ...Object.keys(at(wanted, 'properties') ?? {}).flatMap((name) =>
       below(path === '' ? name : `${path}.${name}`, 'properties', name),
@@ -63,50 +67,46 @@ const schemaOf = (crd: unknown): unknown =>
   );
 
 /** Describes each CRD that is older than this program. @throws ApiError */
-const outdated = async (cluster: Cluster, missing: readonly string[]) => {
-  const found = definedKinds(registered).map(async (kind) => {
+const outdatedKinds = async (cluster: Cluster, missing: readonly string[]) => {
+  const reads = definedKinds(registered).map(async (kind) => {
     if (missing.includes(kind.kind)) return [];
     const wanted = customResourceDefinition(kind);
     const installed = await cluster.get(CRDS, wanted.metadata);
-    const fields = lacking(schemaOf(wanted), schemaOf(installed) ?? {}, '');
-    const more = fields.length > MAX_NAMED ? ` and ${fields.length - MAX_NAMED} more` : '';
+    const fields = schemaGaps(schemaOf(wanted), schemaOf(installed) ?? {}, '');
     return fields.length === 0
       ? []
-      : { fields, text: `${kind.kind} lacks ${fields.slice(0, MAX_NAMED).join(', ')}${more}` };
+      : { fields, text: `${kind.kind} lacks ${nameList(fields, MAX_NAMED)}` };
   });
-  return (await Promise.all(found)).flat();
+  return (await Promise.all(reads)).flat();
 };
 
-/** Checks that the cluster has the kinds of this version, with all their fields. With `crds.enabled=false`, Helm upgrades none. */
 export const kinds: Check = async ({ cluster, program }) => {
-  const known = await Promise.all(OWN.map((type) => hasResource(cluster.transport, type)));
-  const missing = OWN.filter((_, i) => known[i] === false).map(({ kind }) => kind);
-  const mend = [`${program} manifests kinds | kubectl apply --server-side --force-conflicts -f -`];
-  const absent =
-    missing.length > 0
-      ? [
-          {
-            state: 'problem',
-            says: `CRDs are not installed for ${missing.join(', ')}`,
-            mend,
-          } as const,
-        ]
-      : undefined;
-  if (missing.length === OWN.length && absent) return absent;
+  const known = await Promise.all(OWN_KINDS.map((type) => hasResource(cluster.transport, type)));
+  const missing = OWN_KINDS.filter((_, i) => known[i] === false).map(({ kind }) => kind);
+  const commands = [
+    `${program} manifests kinds | kubectl apply --server-side --force-conflicts -f -`,
+  ];
+  const findings: Finding[] = [];
+  if (missing.length > 0) {
+    const says = `CRDs are not installed for ${missing.join(', ')}`;
+    findings.push({ state: 'problem', says, mend: commands });
+  }
+  if (missing.length === OWN_KINDS.length) return findings;
   try {
-    const old = await outdated(cluster, missing);
-    if (old.length === 0) return absent ?? [{ state: 'fine', says: 'all CRDs are installed' }];
+    const old = await outdatedKinds(cluster, missing);
+    if (old.length === 0)
+      return findings.length > 0 ? findings : [{ state: 'fine', says: 'all CRDs are installed' }];
     const isUnsafe = old.some(({ fields }) => fields.includes(STEP_MODE));
     const risk = isUnsafe
       ? ' The `mode` of a step is dropped, so a step that should ask may act alone.'
       : '';
     const says = `CRDs are older than this plugin, so the API server drops or refuses newer fields: ${old.map(({ text }) => text).join('; ')}.${risk} Upgrade the chart; with crds.enabled=false, apply the CRDs, and then your policies again`;
-    return [...(absent ?? []), { state: isUnsafe ? 'problem' : 'warning', says, mend }];
+    return [...findings, { state: isUnsafe ? 'problem' : 'warning', says, mend: commands }];
   } catch (error) {
-    // Few users may read CRDs, and that must not change their exit code.
+    // Few users may read CRDs, so a refusal is only a warning, which does not change the exit code.
     if (!(error instanceof ApiError) || error.code !== 403) throw error;
     const says =
       'all CRDs are installed, but may be outdated: checking that needs `get` on customresourcedefinitions';
-    return absent ?? [{ state: 'warning', says }];
+    return findings.length > 0 ? findings : [{ state: 'warning', says }];
   }
 };

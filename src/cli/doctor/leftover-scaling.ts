@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds what `autoscale` changed and no operator undoes: none runs, or it no longer watches the namespace. */
+/**
+ * Finds changes of `autoscale` that no operator will undo, because none runs or it no longer watches the namespace.
+ * These are a raised minimum on an autoscaler (a replica floor), and a changed number of replicas.
+ */
 import { HOLDS, heldReplicas, type ReplicaHold } from '../../api/replica-hold.ts';
 import { undoCommand } from '../../base/domain/actions/scaling.ts';
 import { HELD } from '../../base/domain/cluster/marks.ts';
@@ -16,11 +19,11 @@ import type { Cluster, Reading } from '../cluster.ts';
 import type { Check, Finding } from './check.ts';
 import { installationOf } from './installation.ts';
 
-/** A leader returns an expired floor sooner than this. */
+/** A running operator restores the original minimum within this time after a floor expires. */
 const GRACE_MS = 60_000;
 
 /** Reads all namespaces, or else the user's own. */
-const read = async (
+const listVisible = async (
   cluster: Cluster,
   place: Omit<ResourceType, 'kind' | 'namespaced'>,
   labelSelector?: string,
@@ -33,17 +36,17 @@ const read = async (
   return all.missing === '' ? all : cluster.list({ ...query, namespace: cluster.namespace });
 };
 
-const ofFloor = (scaler: Scaler, nowMs: number): readonly Finding[] => {
+const expiredFloorFindings = (scaler: Scaler, nowMs: number): readonly Finding[] => {
   const owner = scalerAsOwner(scaler);
   const { floor, value, bounds, text, place } = owner;
-  if (floor === null || isKedasOwn(scaler.raw) || nowMs - Date.parse(floor.until) < GRACE_MS)
-    return [];
+  if (floor === null || isKedasOwn(scaler.raw)) return [];
+  if (nowMs - Date.parse(floor.until) < GRACE_MS) return [];
   const says = `the replica floor on ${text} in ${place.namespace} expired at ${floor.until}, and no operator has restored the original minimum`;
-  const mend = [undoCommand(owner, { before: bounds?.min ?? value, value })];
-  return [{ state: 'problem', says, mend }];
+  const undo = undoCommand(owner, { before: bounds?.min ?? value, value });
+  return [{ state: 'problem', says, mend: [undo] }];
 };
 
-const ofReplicas = (hold: ReplicaHold): readonly Finding[] => {
+const heldReplicaFindings = (hold: ReplicaHold): readonly Finding[] => {
   const [held] = heldReplicas(hold);
   if (held === undefined || held.value === held.before) return [];
   const { namespace, name } = hold.metadata;
@@ -62,29 +65,22 @@ const ofReplicas = (hold: ReplicaHold): readonly Finding[] => {
 };
 
 /** Reports each leftover with the command that undoes it, and nothing when there is none. */
-export const leftoverScaling: Check = async (patient) => {
-  const { cluster } = patient;
-  const { watched } = await installationOf(patient);
+export const leftoverScaling: Check = async (context) => {
+  const { cluster } = context;
+  const { watched } = await installationOf(context);
   const [holds, ...scalers] = await Promise.all([
-    read(cluster, HOLDS),
-    ...SCALERS.map(({ place }) => read(cluster, place, `${HELD}=true`)),
+    listVisible(cluster, HOLDS),
+    ...SCALERS.map(({ place }) => listVisible(cluster, place, `${HELD}=true`)),
   ]);
+  const floors = SCALERS.flatMap((type, index) =>
+    (scalers[index]?.items ?? []).flatMap((raw) => expiredFloorFindings({ type, raw }, Date.now())),
+  );
+  const unwatchedHolds = holds.items
+    .flatMap((raw) => parseReplicaHold(raw) ?? [])
+    .filter(({ metadata }) => watched.length > 0 && !watched.includes(metadata.namespace));
+  const findings = [...floors, ...unwatchedHolds.flatMap(heldReplicaFindings)];
   const unread = [holds, ...scalers].find(({ missing }) => missing !== '');
-  return [
-    ...SCALERS.flatMap((type, index) =>
-      (scalers[index]?.items ?? []).flatMap((raw) => ofFloor({ type, raw }, Date.now())),
-    ),
-    ...holds.items
-      .flatMap((raw) => parseReplicaHold(raw) ?? [])
-      .filter(({ metadata }) => watched.length > 0 && !watched.includes(metadata.namespace))
-      .flatMap(ofReplicas),
-    ...(unread === undefined
-      ? []
-      : [
-          {
-            state: 'unknown',
-            says: `cannot check for leftover replica floors: ${unread.missing}`,
-          } as const,
-        ]),
-  ];
+  if (unread === undefined) return findings;
+  const says = `cannot check for leftover replica floors: ${unread.missing}`;
+  return [...findings, { state: 'unknown', says }];
 };

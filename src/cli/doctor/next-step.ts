@@ -16,33 +16,37 @@ const NEWEST = `recommendedPolicy.version=${RECOMMENDED_VERSION}`;
 export const awaitsOfferFixes = (policy: KubeObject): boolean =>
   isRenderedByChart(policy) && textAt(policy, 'spec', 'mode') === 'DryRun';
 
-/** In Auto, `offerFixes` would make more automatic, while a revert always asks. */
-const stepFor = (policy: KubeObject, hasReverts: boolean) => {
+/**
+ * Returns the chart values to set next, and why. `offerFixes` is proposed only for a dry run, because in mode Auto it
+ * would allow more automatic fixes. Reverts always ask for approval, so they can be proposed in that mode too.
+ */
+const stepFor = (policy: KubeObject, areRevertsEnabled: boolean) => {
   const mode = textAt(policy, 'spec', 'mode');
   if (awaitsOfferFixes(policy))
     return {
       why: 'the recommended policy is a dry run. To grant the permissions for fixes and be offered each for your approval',
       values: `offerFixes=true,${NEWEST}`,
     };
+  const hasRevertStep = listAt(policy, 'spec', 'actions').some((each) => at(each, UNDO_OF.Objects));
+  if (mode === 'Observe' || !hasRevertStep || areRevertsEnabled) return undefined;
   const permission = mode === 'Approve' ? ',rbac.rollback=true' : '';
-  const hasStep = listAt(policy, 'spec', 'actions').some((each) => at(each, UNDO_OF.Objects));
-  return mode !== 'Observe' && hasStep && !hasReverts
-    ? {
-        why: 'a bad Helm upgrade or ConfigMap cannot be undone yet. To be offered that',
-        values: `revert.enabled=true${permission}`,
-      }
-    : undefined;
+  return {
+    why: 'a bad Helm upgrade or ConfigMap cannot be undone yet. To be offered that',
+    values: `revert.enabled=true${permission}`,
+  };
 };
 
-export const nextStep: Check = async (patient) => {
-  const { policies, missing } = await allPolicies(patient);
+export const nextStep: Check = async (context) => {
+  const { policies, missing } = await allPolicies(context);
   if (policies.length === 0 && missing === undefined) {
     const says = `next step: nothing is watched without a policy. For a dry run, set recommendedPolicy.enabled=true,${NEWEST} in the chart, or apply ${RECOMMENDED_EXAMPLE}`;
     return [{ state: 'warning', says }];
   }
   const policy = policies.find(isRenderedByChart);
-  const step = policy && stepFor(policy, (await installationOf(patient)).revertSecret !== '');
-  if (!policy || !step) return [];
+  if (!policy) return [];
+  const { revertSecret } = await installationOf(context);
+  const step = stepFor(policy, revertSecret !== '');
+  if (!step) return [];
   const command = chartUpgrade(policy, step.values);
   const says = `next step: ${step.why}, ${command ? 'run:' : `set ${step.values} in the chart`}`;
   return [{ state: 'warning', says, ...(command && { mend: [command] }) }];

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Lists HealingPolicies and ClusterHealingPolicies for the checks, and words the findings about them. */
 import { policyIn, selectsNamespace } from '../../api/cluster-healing-policy.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
@@ -7,13 +8,14 @@ import {
   parseHealingPolicy,
 } from '../../kubernetes/objects/parse-kinds.ts';
 import { KINDS } from '../kinds.ts';
-import type { Finding, Patient } from './check.ts';
+import type { CheckContext, Finding } from './check.ts';
+import { nameList } from './name-list.ts';
 
-/** Policies with different findings that a check names. */
+/** The most findings about policies that one check reports. */
 const MAX_FINDINGS = 20;
 
 /** Lists the policies of both kinds. `missing` says what could not be read, if anything. */
-export const allPolicies = async ({ cluster }: Patient) => {
+export const allPolicies = async ({ cluster }: CheckContext) => {
   const lists = await Promise.all(
     [KINDS.clusterPolicies, KINDS.policies].map((type) => cluster.list({ type })),
   );
@@ -23,24 +25,30 @@ export const allPolicies = async ({ cluster }: Patient) => {
   };
 };
 
+/** A filter: any truthy result keeps the policy. */
 export type IsWanted = (policy: Pick<HealingPolicy, 'spec'>) => unknown;
 
-/** Lists the policies that are wanted, as they apply to each namespace. */
+/**
+ * Lists the wanted policies, in all namespaces or `only` one. A ClusterHealingPolicy is expanded into one policy for each
+ * namespace that it selects. If the namespaces cannot be listed, it is returned in `unexpanded` instead.
+ */
 export const policiesWhere = async (
-  { cluster, operator }: Patient,
+  { cluster, operator }: CheckContext,
   isWanted: IsWanted,
   only?: string,
 ) => {
-  const [own, shared] = await Promise.all([
+  const [namespaced, clusterWide] = await Promise.all([
     cluster.list({ type: KINDS.policies, ...(only && { namespace: only }) }),
     cluster.list({ type: KINDS.clusterPolicies }),
   ]);
-  const wide = shared.items.flatMap((raw) => parseClusterHealingPolicy(raw) ?? []).filter(isWanted);
+  const wantedClusterWide = clusterWide.items
+    .flatMap((raw) => parseClusterHealingPolicy(raw) ?? [])
+    .filter(isWanted);
   const namespaces =
-    wide.length === 0
+    wantedClusterWide.length === 0
       ? { items: [], missing: '' }
       : await cluster.list({ type: BUILT_IN.namespaces });
-  const expanded = wide.flatMap((policy) =>
+  const expanded = wantedClusterWide.flatMap((policy) =>
     namespaces.items
       .map(({ metadata: { name, labels = {}, annotations = {} } }) => ({
         name,
@@ -48,19 +56,22 @@ export const policiesWhere = async (
         annotations,
         deleting: false,
       }))
-      .filter(({ name }) => name === (only ?? name))
+      .filter(({ name }) => only === undefined || name === only)
       .filter((namespace) => selectsNamespace(policy, namespace, operator))
       .map(({ name }) => policyIn(policy, name, [])),
   );
   return {
     policies: [
-      ...own.items.flatMap((raw) => parseHealingPolicy(raw) ?? []).filter(isWanted),
+      ...namespaced.items.flatMap((raw) => parseHealingPolicy(raw) ?? []).filter(isWanted),
       ...expanded,
     ],
-    unexpanded: namespaces.missing ? wide : [],
-    missing: own.missing || shared.missing || namespaces.missing,
+    unexpanded: namespaces.missing ? wantedClusterWide : [],
+    missing: namespaced.missing || clusterWide.missing || namespaces.missing,
   };
 };
+
+const qualifiedName = ({ metadata: { namespace, name } }: KubeObject): string =>
+  namespace ? `${namespace}/${name}` : name;
 
 /** Makes one finding for all policies with the same message, and none for an empty message. */
 export const policyFindings = (
@@ -71,13 +82,11 @@ export const policyFindings = (
 ): readonly Finding[] =>
   [...Map.groupBy(policies.filter(messageOf), messageOf)]
     .slice(0, MAX_FINDINGS)
-    .map(([message, same]) => {
-      const { namespace, name } = (same[0] as KubeObject).metadata;
-      const more = same.length > 1 ? ` and ${same.length - 1} more` : '';
-      const mend = [...new Set(same.flatMap((each) => commandOf(each) ?? []))];
+    .map(([message, group]) => {
+      const commands = [...new Set(group.flatMap((each) => commandOf(each) ?? []))];
       return {
         state,
-        says: `policy ${namespace ? `${namespace}/` : ''}${name}${more}: ${message}`,
-        ...(mend.length > 0 && { mend }),
+        says: `policy ${nameList(group.map(qualifiedName), 1)}: ${message}`,
+        ...(commands.length > 0 && { mend: commands }),
       };
     });

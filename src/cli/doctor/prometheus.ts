@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether the operator can read Prometheus and Alertmanager, and what the metrics there allow. */
-
+/**
+ * Checks that the operator can read Prometheus and Alertmanager, and reports which features their metrics allow. The
+ * facts come from the operator's route `/telemetry/sources`.
+ */
 import {
   type PollingStatus,
   type PrometheusStatus,
@@ -13,12 +15,13 @@ import { askEachShard, OWN_PODS, type PodReply } from '../operator-pages.ts';
 import { settingOf } from '../operator-pod.ts';
 import type { Check, Finding } from './check.ts';
 
+/** A kind of metric, and the features that depend on it. */
 interface Capability {
   readonly provides: string;
   readonly needsBuckets?: true;
   readonly what: string;
   readonly allows: string;
-  /** Where it would come from. */
+  /** How to get it, if Prometheus lacks it. */
   readonly from: string;
 }
 
@@ -58,7 +61,7 @@ const CAPABILITIES: readonly Capability[] = [
   },
 ];
 
-/** As in docs/reference/prometheus.md. */
+/** The oldest supported versions, as in docs/reference/prometheus.md. */
 const LEAST_VERSIONS: Readonly<Record<StoreBuild['name'], string>> = {
   Prometheus: '2.34',
   Thanos: '0.27',
@@ -66,7 +69,7 @@ const LEAST_VERSIONS: Readonly<Record<StoreBuild['name'], string>> = {
   Cortex: '1.13',
 };
 
-const ofBuild = ({ name, version }: StoreBuild): Finding => {
+const versionFinding = ({ name, version }: StoreBuild): Finding => {
   const least = LEAST_VERSIONS[name];
   return version.localeCompare(least, 'en', { numeric: true }) >= 0
     ? { state: 'fine', says: `${name} ${version} is supported` }
@@ -78,33 +81,36 @@ const ofBuild = ({ name, version }: StoreBuild): Finding => {
 
 const listed = (names: readonly string[]): string => [...new Set(names)].join(', ');
 
-const ofCapability = ({ sources }: PrometheusStatus, capability: Capability): Finding => {
+const capabilityFinding = ({ sources }: PrometheusStatus, capability: Capability): Finding => {
   const { provides, needsBuckets, what, allows, from } = capability;
-  const found = sources.filter(
+  const present = sources.filter(
     (each) => each.provides === provides && (each.hasBuckets || !needsBuckets),
   );
-  const read = found.filter(({ series }) => series > 0);
-  const exporters = listed((read.length > 0 ? read : found).map(({ exporter }) => exporter));
+  const read = present.filter(({ series }) => series > 0);
+  const exporters = listed((read.length > 0 ? read : present).map(({ exporter }) => exporter));
   if (read.length > 0)
     return {
       state: 'fine',
       says: `Prometheus has ${what} from ${exporters}, which allows ${allows}`,
     };
   const says =
-    found.length > 0
+    present.length > 0
       ? `Prometheus has ${what} from ${exporters}, but no series names an object in a namespace with a policy. It would allow ${allows}`
       : `Prometheus has no ${what}. Unless OTLP brings that, Homeostat lacks ${allows}: ${from}`;
   return { state: 'warning', says };
 };
 
-const leftOut = ({ sources }: PrometheusStatus): readonly Finding[] => {
+/** Warns of series that the operator ignores, or reads only in part. */
+const ignoredSeriesFindings = ({ sources }: PrometheusStatus): readonly Finding[] => {
   const untrusted = listed(sources.flatMap((each) => each.untrusted));
   const oversized = sources
     .filter((each) => each.oversized.length > 0)
-    .map(
-      ({ id, exporter, oversized }) =>
-        `the ${id} series of ${listed(oversized)} are not read, because there are too many: ${isKnownProxy(exporter) ? 'run fewer pods of the proxy, or drop the series of backends that need no healing' : 'drop labels with many values, such as paths with ids'}`,
-    );
+    .map(({ id, exporter, oversized: names }) => {
+      const remedy = isKnownProxy(exporter)
+        ? 'run fewer pods of the proxy, or drop the series of backends that need no healing'
+        : 'drop labels with many values, such as paths with ids';
+      return `the ${id} series of ${listed(names)} are not read, because there are too many: ${remedy}`;
+    });
   const reduced = sources.flatMap(({ id, withoutBuckets = [] }) =>
     withoutBuckets.length === 0
       ? []
@@ -117,7 +123,10 @@ const leftOut = ({ sources }: PrometheusStatus): readonly Finding[] => {
   }));
 };
 
-const ofDeclarations = ({ proposed = [], unmatched = [] }: PrometheusStatus): readonly Finding[] =>
+const declarationFindings = ({
+  proposed = [],
+  unmatched = [],
+}: PrometheusStatus): readonly Finding[] =>
   [
     ...unmatched.map(
       (name) =>
@@ -131,14 +140,14 @@ const ofDeclarations = ({ proposed = [], unmatched = [] }: PrometheusStatus): re
 
 const HOURS_A_MONTH = 30 * 24;
 
-const ofRows = ({ rowsPerHour }: PrometheusStatus): readonly Finding[] => {
+const queryCostFindings = ({ rowsPerHour }: PrometheusStatus): readonly Finding[] => {
   if (rowsPerHour === undefined) return [];
   const millions = Number(((rowsPerHour * HOURS_A_MONTH) / 1e6).toPrecision(2));
   const says = `each replica of the operator reads about ${millions} million rows a month from Prometheus. If your store charges for queries, raise the chart value prometheus.interval, up to 1m`;
   return [{ state: 'fine', says }];
 };
 
-const ofPrometheus = (status: PrometheusStatus): readonly Finding[] => {
+const prometheusFindings = (status: PrometheusStatus): readonly Finding[] => {
   const problem = problemOf(status);
   if (problem !== null) {
     const says = `the operator cannot read from Prometheus (${problem}): check the chart values prometheus.url, prometheus.tenant and prometheus.existingSecret`;
@@ -151,13 +160,13 @@ const ofPrometheus = (status: PrometheusStatus): readonly Finding[] => {
     return [{ state: 'problem', says }];
   }
   return [
-    ...CAPABILITIES.map((each) => ofCapability(status, each)),
-    ...leftOut(status),
-    ...ofRows(status),
+    ...CAPABILITIES.map((each) => capabilityFinding(status, each)),
+    ...ignoredSeriesFindings(status),
+    ...queryCostFindings(status),
   ];
 };
 
-const ofAlertmanager = ({
+const alertmanagerFinding = ({
   isRead,
   problem,
 }: NonNullable<PollingStatus['alertmanager']>): Finding => {
@@ -175,16 +184,15 @@ const findingsOf = ({ page, problem }: PodReply): readonly Finding[] => {
         says: `cannot check what Prometheus and Alertmanager provide: ${problem}`,
       },
     ];
-  const status = page as PollingStatus;
-  return [
-    ...(status.prometheus?.build ? [ofBuild(status.prometheus.build)] : []),
-    ...(status.prometheus ? ofPrometheus(status.prometheus) : []),
-    ...(status.prometheus ? ofDeclarations(status.prometheus) : []),
-    ...(status.alertmanager ? [ofAlertmanager(status.alertmanager)] : []),
-  ];
+  const { prometheus: store, alertmanager } = page as PollingStatus;
+  const findings: Finding[] = [];
+  if (store?.build) findings.push(versionFinding(store.build));
+  if (store) findings.push(...prometheusFindings(store), ...declarationFindings(store));
+  if (alertmanager) findings.push(alertmanagerFinding(alertmanager));
+  return findings;
 };
 
-/** Reports nothing unless the operator has such an address. */
+/** Reports nothing unless the operator has the URL of Prometheus or Alertmanager. */
 export const prometheus: Check = async ({ cluster, operator }) => {
   const { items } = await cluster.list({
     type: BUILT_IN.pods,

@@ -14,7 +14,7 @@ import {
 } from './recommended-changes.ts';
 
 interface Change {
-  /** Below `spec`. An item of a list goes by its name. */
+  /** The path below `spec`. An item of a list is addressed by its name. */
   readonly path: readonly string[];
   readonly value: unknown;
   readonly comment: string;
@@ -27,7 +27,10 @@ const valueAt = (policy: KubeObject, path: Change['path']): unknown =>
     at(policy, 'spec'),
   );
 
-/** In a copy of the example, another value or a removed step is the user's choice. */
+/**
+ * Returns whether a policy lacks a change. The chart's policy should have them all. In a user's copy of the example, a
+ * different value or a missing list item is the user's choice, so only a missing field counts.
+ */
 const lacks = (policy: KubeObject, { path, value }: Change): boolean => {
   const present = valueAt(policy, path);
   const parent = valueAt(policy, path.slice(0, -1));
@@ -39,7 +42,7 @@ const lacks = (policy: KubeObject, { path, value }: Change): boolean => {
 const describe = ({ path, value, comment }: Change): string =>
   `\`${path.slice(-2).join('.')}: ${JSON.stringify(value)}\`${comment && ` (${comment})`}`;
 
-export const recommended: Check = async (patient) => {
+export const recommended: Check = async (context) => {
   const changes: readonly Change[] = parse(RECOMMENDED_CHANGES);
   const messageOf = (policy: KubeObject): string => {
     const lacking = changes.filter((each) => lacks(policy, each)).map(describe);
@@ -49,9 +52,9 @@ export const recommended: Check = async (patient) => {
       : `Copy that from ${RECOMMENDED_EXAMPLE}`;
     return `version ${RECOMMENDED_VERSION} of the recommended policy would add ${lacking.join(', ')}. ${remedy}`;
   };
-  const { policies } = await allPolicies(patient);
-  const own = policies.filter(({ metadata }) => /(?:^|-)recommended$/.test(metadata.name));
-  return policyFindings(own, 'warning', messageOf, (each) =>
+  const { policies } = await allPolicies(context);
+  const installed = policies.filter(({ metadata }) => /(?:^|-)recommended$/.test(metadata.name));
+  return policyFindings(installed, 'warning', messageOf, (each) =>
     chartCommand(each, `version=${RECOMMENDED_VERSION}`),
   );
 };

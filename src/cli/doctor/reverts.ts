@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Checks that `revert` steps can work: they need the chart value `revert.enabled`, and their approvals need admission
+ * policies of their own.
+ */
 import {
   admissionPlace,
   checkAdmissionPolicy,
@@ -11,45 +15,41 @@ import type { Check } from './check.ts';
 import { installationOf } from './installation.ts';
 import { allPolicies } from './policies.ts';
 
-/** A `revert` step needs the chart value, and its approvals need admission policies of their own. */
-export const reverts: Check = async (patient) => {
-  const { policies } = await allPolicies(patient);
+export const reverts: Check = async (context) => {
+  const { policies } = await allPolicies(context);
   const hasStep = policies.some((each) =>
     listAt(each, 'spec', 'actions').some((step) => at(step, 'revert')),
   );
-  const { namespace, leaseName, revertSecret } = await installationOf(patient);
-  const mend = [
+  const { namespace, leaseName, revertSecret } = await installationOf(context);
+  const commands = [
     `helm upgrade ${leaseName} charts/homeostat -n ${namespace} --reuse-values --set revert.enabled=true`,
   ];
-  if (revertSecret === '')
-    return hasStep
-      ? [
-          {
-            state: 'fine',
-            says: 'reverts are optional: `revert` steps are skipped until the chart value `revert.enabled` is set',
-          },
-        ]
-      : [];
+  if (revertSecret === '') {
+    const says =
+      'reverts are optional: `revert` steps are skipped until the chart value `revert.enabled` is set';
+    return hasStep ? [{ state: 'fine', says }] : [];
+  }
   const { first, more } = permissionPolicies(admissionPlace(namespace, leaseName));
-  for (const [{ place, specs }, state, consequence] of [
-    [first, 'problem', 'reverts cannot be approved'],
-    [more, 'warning', `reverts of more than ${FIRST_OBJECTS} objects are refused`],
-  ] as const) {
+  const required = [
+    { ...first, state: 'problem', consequence: 'reverts cannot be approved' },
+    {
+      ...more,
+      state: 'warning',
+      consequence: `reverts of more than ${FIRST_OBJECTS} objects are refused`,
+    },
+  ] as const;
+  for (const { place, specs, state, consequence } of required) {
     const [policy, binding] = await Promise.all(
       [KINDS.admissionPolicies, KINDS.admissionBindings].map((type) =>
-        patient.cluster.get(type, place),
+        context.cluster.get(type, place),
       ),
     );
     const admission = checkAdmissionPolicy(place, { policy, binding }, specs);
     if (admission.kind !== 'inForce')
-      return [{ state, says: `${consequence}: ${admission.problem}`, mend }];
+      return [{ state, says: `${consequence}: ${admission.problem}`, mend: commands }];
   }
-  return hasStep
-    ? [{ state: 'fine', says: 'reverts are enabled' }]
-    : [
-        {
-          state: 'warning',
-          says: 'reverts are enabled, but no policy has a `revert` step: add `{ name: undo, revert: {} }` to its actions',
-        },
-      ];
+  if (hasStep) return [{ state: 'fine', says: 'reverts are enabled' }];
+  const says =
+    'reverts are enabled, but no policy has a `revert` step: add `{ name: undo, revert: {} }` to its actions';
+  return [{ state: 'warning', says }];
 };

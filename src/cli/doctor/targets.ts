@@ -9,7 +9,8 @@ import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
 
 const targetText = (target: unknown): string => {
-  const [kind, name] = [textAt(target, 'kind'), textAt(target, 'resourceName')];
+  const kind = textAt(target, 'kind');
+  const name = textAt(target, 'resourceName');
   if (name !== '') return `${kind} ${name}`;
   const selector = selectorText((at(target, 'selector') ?? {}) as Selector);
   return selector === '' ? `any ${kind}` : `${kind} with the labels \`${selector}\``;
@@ -22,8 +23,8 @@ const messageOf = (policy: KubeObject): string => {
   return `it selects no workload, so it does nothing. It looks for ${wanted}. Compare \`spec.targets\` with the names and labels of the workloads, not those of their pods`;
 };
 
-export const targets: Check = async (patient) => {
-  const { policies } = await allPolicies(patient);
+export const targets: Check = async (context) => {
+  const { policies } = await allPolicies(context);
   const namespaced = policies.filter(({ metadata }) => metadata.namespace);
   return policyFindings(namespaced, 'warning', messageOf);
 };

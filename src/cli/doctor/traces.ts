@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether the watched workloads send traces, if a policy has a trigger that reads them. */
+/** Checks that the watched workloads send traces, if a policy has a trigger that reads them. */
 import type { WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';
 import { askOneReplica } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';
+import { nameList } from './name-list.ts';
 
 const TRIGGERS = [
   'errorRate',
@@ -18,8 +19,8 @@ const TRIGGERS = [
   'race',
   'staleRead',
 ];
-const MAX_NAMED = 5;
 
+/** What one workload sends. Each signal has a state such as `Present`, `Stale` or `Absent`. */
 interface Row {
   readonly name: string;
   readonly traces: string;
@@ -30,7 +31,7 @@ interface Row {
 const readsTraces = (policy: KubeObject): boolean =>
   listAt(policy, 'spec', 'triggers').some((each) => TRIGGERS.some((name) => at(each, name)));
 
-/** A ClusterHealingPolicy has no such rows, but these need no access to the operator's pods. */
+/** The fallback for a user who cannot reach the operator's pods. A ClusterHealingPolicy has no such rows. */
 const rowsInStatus = (policy: KubeObject): readonly Row[] =>
   listAt(policy, 'status', 'telemetry').map((row) => ({
     name: `${policy.metadata.namespace}/${textAt(row, 'workload').split('/').at(-1)}`,
@@ -38,7 +39,7 @@ const rowsInStatus = (policy: KubeObject): readonly Row[] =>
     red: textAt(row, 'red'),
   }));
 
-/** A database is observed through the traces of its clients. */
+/** Reads the operator's response. Databases are left out, because they are observed through their clients' traces. */
 const rowsInPage = (page: unknown): readonly Row[] =>
   (listAt(page, 'workloads') as readonly WatchedCoverage[])
     .filter((each) => each.triggers?.total !== 0 && each.isBackend !== true)
@@ -49,38 +50,30 @@ const rowsInPage = (page: unknown): readonly Row[] =>
     }));
 
 const findingsOf = (rows: readonly Row[], operator: string): readonly Finding[] => {
-  const about = (isMeant: (row: Row) => boolean, finding: (names: string) => Finding) => {
-    const names = [...new Set(rows.filter(isMeant).map(({ name }) => name))].toSorted();
-    const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
-    return names.length === 0 ? [] : [finding(names.slice(0, MAX_NAMED).join(', ') + more)];
-  };
-  return [
-    ...about(
-      ({ traces }) => traces === 'Present',
-      (names) => ({ state: 'fine', says: `traces are received from ${names}` }),
-    ),
-    ...about(
-      ({ traces }) => traces === 'Stale',
-      (names) => ({
-        state: 'warning',
-        says: `traces are no longer received from ${names}. Unless they are idle, check their exporters and the Collector`,
-      }),
-    ),
-    ...about(
-      ({ traces, red }) => traces === 'Absent' && red === 'Present',
-      (names) => ({
-        state: 'warning',
-        says: `${names}: request metrics are received, but no traces, so errors and latency are not followed to their root cause`,
-      }),
-    ),
-    ...about(
-      ({ traces, red }) => traces === 'Absent' && red !== 'Present',
-      (names) => ({
-        state: 'warning',
-        says: `no traces were received from ${names}, so their errors, latency and slow queries are not detected. Point their OpenTelemetry SDK or your Collector at Homeostat's Service in ${operator}, port 4317 or 4318`,
-      }),
-    ),
-  ];
+  const namesWhere = (matches: (row: Row) => boolean): string =>
+    nameList([...new Set(rows.filter(matches).map(({ name }) => name))].toSorted());
+  const present = namesWhere(({ traces }) => traces === 'Present');
+  const stale = namesWhere(({ traces }) => traces === 'Stale');
+  const onlyMetrics = namesWhere(({ traces, red }) => traces === 'Absent' && red === 'Present');
+  const silent = namesWhere(({ traces, red }) => traces === 'Absent' && red !== 'Present');
+  const findings: Finding[] = [];
+  if (present) findings.push({ state: 'fine', says: `traces are received from ${present}` });
+  if (stale)
+    findings.push({
+      state: 'warning',
+      says: `traces are no longer received from ${stale}. Unless they are idle, check their exporters and the Collector`,
+    });
+  if (onlyMetrics)
+    findings.push({
+      state: 'warning',
+      says: `${onlyMetrics}: request metrics are received, but no traces, so errors and latency are not followed to their root cause`,
+    });
+  if (silent)
+    findings.push({
+      state: 'warning',
+      says: `no traces were received from ${silent}, so their errors, latency and slow queries are not detected. Point their OpenTelemetry SDK or your Collector at Homeostat's Service in ${operator}, port 4317 or 4318`,
+    });
+  return findings;
 };
 
 /** Missing traces are a warning: crashes and leaks are found without them. */
@@ -94,12 +87,13 @@ export const traces: Check = async ({ cluster, operator }) => {
     path: '/telemetry/coverage?limit=1000',
     leader: '',
   });
-  const places = new Set(policies.map(({ metadata }) => metadata.namespace));
+  const namespaces = new Set(policies.map(({ metadata }) => metadata.namespace));
+  const hasClusterPolicy = namespaces.has(undefined);
+  const isCovered = ({ name }: Row): boolean =>
+    hasClusterPolicy || namespaces.has(name.split('/')[0]);
   const rows = page === undefined ? policies.flatMap(rowsInStatus) : rowsInPage(page);
-  const found = findingsOf(
-    rows.filter(({ name }) => places.has(undefined) || places.has(name.split('/')[0])),
-    operator,
-  );
+  const findings = findingsOf(rows.filter(isCovered), operator);
+  if (findings.length > 0) return findings;
   const why = problem ?? 'no workload has been watched for long enough';
-  return found.length > 0 ? found : [{ state: 'unknown', says: `cannot check for traces: ${why}` }];
+  return [{ state: 'unknown', says: `cannot check for traces: ${why}` }];
 };

@@ -9,15 +9,15 @@ const messageOf = (policy: KubeObject): string => {
   const step = listAt(policy, 'spec', 'actions').find(
     (each) => at(each, 'restartWorkload') && !at(each, 'triggers'),
   );
-  const has = (trigger: string) =>
+  const hasTrigger = (trigger: string) =>
     listAt(policy, 'spec', 'triggers').some((each) => at(each, trigger));
-  if (step === undefined || has('unavailable')) return '';
-  if (!has('errorRate') && !has('latency'))
+  if (step === undefined || hasTrigger('unavailable')) return '';
+  if (!hasTrigger('errorRate') && !hasTrigger('latency'))
     return 'no trigger leads to its `restartWorkload` step: add `unavailable`, `errorRate` or `latency`';
   return at(step, 'restartWorkload', 'automatic') === 'WhenNotReady'
     ? '`restartWorkload.automatic` has no effect, because only telemetry triggers the policy: add the trigger `unavailable`'
     : '';
 };
 
-export const trials: Check = async (patient) =>
-  policyFindings((await allPolicies(patient)).policies, 'warning', messageOf);
+export const trials: Check = async (context) =>
+  policyFindings((await allPolicies(context)).policies, 'warning', messageOf);

@@ -22,67 +22,69 @@ import { OWN_PODS } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';
 import { installationOf } from './installation.ts';
 
-const marksOn = (pod: KubeObject): readonly Unfinished[] => {
-  const [namespace, name] = [textAt(pod, 'metadata', 'namespace'), pod.metadata.name];
+/** Reports the labels and annotations that an interrupted action has left on a pod. */
+const leftoversOn = (pod: KubeObject): readonly Unfinished[] => {
+  const namespace = textAt(pod, 'metadata', 'namespace');
+  const { name } = pod.metadata;
   const annotations = textsAt(pod, 'metadata', 'annotations');
   const target = `pod ${name} -n ${namespace}`;
-  const found: Unfinished[] = [];
-  if (FORCE in annotations) found.push(forcedPodReport({ namespace, name }));
+  const leftovers: Unfinished[] = [];
+  if (FORCE in annotations) leftovers.push(forcedPodReport({ namespace, name }));
   if (RELEASED in annotations)
-    found.push({
+    leftovers.push({
       problem: `pod ${namespace}/${name} was detached from its ReplicaSet: delete it once its replacement is Ready`,
       commands: [`kubectl delete ${target}`],
     });
   if (textAt(pod, 'metadata', 'labels', SERVING) === WITHDRAWN)
-    found.push({
+    leftovers.push({
       problem: `pod ${namespace}/${name} is withdrawn from client traffic`,
       commands: [`kubectl label ${target} ${SERVING}=true --overwrite`],
     });
-  return found;
+  return leftovers;
 };
 
-/** Reports repairs that wait for a user, and all that was left where no operator of this installation works. */
-export const unfinished: Check = async (patient) => {
-  const { cluster, operator } = patient;
-  const [{ watched }, own, ...lists] = await Promise.all([
-    installationOf(patient),
+/** Reports repairs that wait for a user, and any unfinished work in namespaces that this installation does not watch. */
+export const unfinished: Check = async (context) => {
+  const { cluster, operator } = context;
+  const [{ watched }, operatorPods, groups, actions] = await Promise.all([
+    installationOf(context),
     cluster.list({ type: BUILT_IN.pods, namespace: operator, labelSelector: OWN_PODS }),
     cluster.list({ type: KINDS.groups }),
     cluster.list({ type: KINDS.actions }),
   ]);
-  const isAllWatched = own.items.length > 0 && watched.length === 0;
-  // The selector leaves out the pods of ReplicaSets, which carry none of these marks.
+  const isAllWatched = operatorPods.items.length > 0 && watched.length === 0;
+  // The selector leaves out the pods of ReplicaSets, which carry none of these labels and annotations.
   const pods = isAllWatched
     ? { items: [], missing: '' }
     : await cluster.list({ type: BUILT_IN.pods, labelSelector: '!pod-template-hash' });
-  const isLeft = (object: KubeObject): boolean =>
-    own.missing === '' &&
+  const isUnwatched = (object: KubeObject): boolean =>
+    operatorPods.missing === '' &&
     !isAllWatched &&
     !watched.includes(textAt(object, 'metadata', 'namespace'));
-  const [groups, actions] = lists;
   const repairs = groups.items.flatMap((raw) => {
     const group = parseQuorumGroup(raw);
     const repair = group?.status?.repair;
     if (group === null || !isUnfinished(repair)) return [];
-    return isLeft(raw) || isStopReason(repair.reason)
-      ? unfinishedRepair(repair, group.metadata)
-      : [];
+    const needsUser = isUnwatched(raw) || isStopReason(repair.reason);
+    return needsUser ? unfinishedRepair(repair, group.metadata) : [];
   });
-  const others = [
-    ...actions.items.filter(isLeft).flatMap((raw) => {
-      const record = parseHealingAction(raw);
-      return (record && unfinishedAction(record)) ?? [];
+  const abandoned = [
+    ...actions.items.filter(isUnwatched).flatMap((raw) => {
+      const action = parseHealingAction(raw);
+      return (action && unfinishedAction(action)) ?? [];
     }),
-    ...pods.items.filter(isLeft).flatMap(marksOn),
+    ...pods.items.filter(isUnwatched).flatMap(leftoversOn),
   ].map((each) => ({
     ...each,
     problem: `${each.problem}. This installation does not watch that namespace`,
   }));
-  const found = [...repairs, ...others].map(
+  const findings = [...repairs, ...abandoned].map(
     ({ problem, commands }): Finding => ({ state: 'problem', says: problem, mend: commands }),
   );
-  const missing = [own, groups, actions, pods].find((each) => each.missing !== '')?.missing;
+  const missing = [operatorPods, groups, actions, pods].find(
+    (each) => each.missing !== '',
+  )?.missing;
   return missing === undefined
-    ? found
-    : [...found, { state: 'unknown', says: `cannot check for unfinished work: ${missing}` }];
+    ? findings
+    : [...findings, { state: 'unknown', says: `cannot check for unfinished work: ${missing}` }];
 };

@@ -16,18 +16,17 @@ const REASONS: Readonly<Record<UnmatchedTraffic['reason'], string>> = {
     "the backend has no watched pods, or those of several workloads. If it has pods, send the proxy's spans, or scrape the pods' own metrics",
 };
 
-const findingOf = ({
-  proxyNamespace,
-  backend,
-  reason,
-  requests,
-  errors,
-}: UnmatchedTraffic): Finding => ({
-  state: 'warning',
-  says: `the traffic for ${JSON.stringify(backend)} matches no workload, so it can lead to no fix (${counted(requests, 'request')} in five minutes, ${errors} failed${proxyNamespace && `, at the proxy in namespace ${proxyNamespace}`}): ${REASONS[reason] ?? reason}`,
-});
+const findingOf = (traffic: UnmatchedTraffic): Finding => {
+  const { proxyNamespace, backend, reason, requests, errors } = traffic;
+  const where = proxyNamespace && `, at the proxy in namespace ${proxyNamespace}`;
+  const counts = `${counted(requests, 'request')} in five minutes, ${errors} failed${where}`;
+  return {
+    state: 'warning',
+    says: `the traffic for ${JSON.stringify(backend)} matches no workload, so it can lead to no fix (${counts}): ${REASONS[reason] ?? reason}`,
+  };
+};
 
-/** Other checks report an operator that does not respond, and an older one has no such page. */
+/** Says nothing without a response: other checks report an operator that is down, and an older one lacks this route. */
 export const unmatchedTraffic: Check = async ({ cluster, operator }) => {
   const replies = await askEachShard(cluster, operator, {
     path: '/telemetry/proxies?limit=1000',
@@ -36,18 +35,12 @@ export const unmatchedTraffic: Check = async ({ cluster, operator }) => {
   const lists = replies.map(
     ({ page }): readonly UnmatchedTraffic[] => Object(page).unmatched ?? [],
   );
-  // A shard does not know the routes and pods of the others.
+  // A shard does not know the routes and pods of the others, so a backend is unmatched only if every shard lists it.
   const isUnmatched = ({ backend, reason }: UnmatchedTraffic): boolean =>
     reason === 'SeveralBackends' ||
     lists.every((list) => list.some((each) => each.backend === backend));
-  const all = [
-    ...new Map(
-      lists
-        .flat()
-        .filter(isUnmatched)
-        .map((each) => [each.backend, each]),
-    ).values(),
-  ];
+  const unmatched = lists.flat().filter(isUnmatched);
+  const all = [...new Map(unmatched.map((each) => [each.backend, each])).values()];
   const more: Finding = {
     state: 'warning',
     says: `the traffic for ${counted(all.length - MAX_LISTED, 'more backend')} matches no workload: the operator lists it at /telemetry/proxies`,

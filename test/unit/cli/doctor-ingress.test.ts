@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { Patient } from '../../../src/cli/doctor/check.ts';
+import type { CheckContext } from '../../../src/cli/doctor/check.ts';
 import { ingress } from '../../../src/cli/doctor/ingress.ts';
 
 const TRUST = '--prometheus-trusted-namespaces';
@@ -18,6 +18,6 @@ it.each([
   const list = async ({ namespace }: { namespace?: string }) => ({
     items: namespace ? [{ spec: { containers: [{ args }] } }] : [TRAEFIK, TRAEFIK],
   });
-  const patient = { cluster: { list }, operator: 'homeostat-system' } as unknown as Patient;
-  expect(await ingress(patient)).toEqual([{ state, says: expect.stringContaining(value) }]);
+  const context = { cluster: { list }, operator: 'homeostat-system' } as unknown as CheckContext;
+  expect(await ingress(context)).toEqual([{ state, says: expect.stringContaining(value) }]);
 });
