@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Keeps `Incident.status.source`. Recording a release reads only the cluster, and has a queue of its own: a rollback
- * that suspends reconciliation waits for it, and must not wait for a Git host.
+ * Keeps `Incident.status.source`: the release from Git that an Incident is about, and the pull request that reverts
+ * it. The leader's loop (`operator/manager/loop.ts`) runs two lists of background tasks from here.
+ *
+ * `recordTasks` finds the release by reading only the cluster (`find-deploy.ts`, `find-release.ts`). `hostTasks` then
+ * reads its commits from the Git host (`read-commits.ts`), and opens and follows the pull request. The lists have
+ * separate queues: a rollback that suspends reconciliation waits for its release to be recorded, and must not wait
+ * for a Git host. The decisions are in `decide.ts`.
  */
-
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { isActingMode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
@@ -55,17 +59,24 @@ import { readCommits } from './read-commits.ts';
 
 /** Time between two reads for one Incident: a tenth of its age, within these bounds. */
 const POLL_MS = { least: 5_000, most: 300_000 } as const;
+const MAX_NOTE_LENGTH = 1024;
 
+/** What this process remembers about one Incident. */
 interface Tracked {
   /** What this process last stored, which the watch may not show yet; `null`: it removed the source. */
   source?: IncidentSource | null;
-  /** The generation of the workload and the suspect for which nothing more is to be found. */
+  /** The inputs of the last search whose result was final. The search is repeated only when they change. */
   settledFor?: string;
+  /** When the cluster is next read. */
   recordAtMs: UnixMs;
+  /** When the Git host is next queried. */
   hostAtMs: UnixMs;
 }
 
-/** A leader that stops must not wait for a slow host before it releases the Lease. Without it, nothing more is written. */
+/**
+ * A leader that stops must not wait for a slow host before it releases the Lease. Without the Lease, the work writes
+ * nothing more.
+ */
 const untilAborted = (work: Promise<void>, signal: AbortSignal): Promise<void> =>
   new Promise((resolve, reject) => {
     const stop = (): void => resolve();
@@ -73,7 +84,6 @@ const untilAborted = (work: Promise<void>, signal: AbortSignal): Promise<void> =
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', stop));
   });
 
-/** Lists the background tasks of the leader. */
 export class SourceController {
   readonly #ports: SourcePorts;
   readonly #options: HealingOptions;
@@ -95,7 +105,7 @@ export class SourceController {
       const present = new Set(incidents.map(({ metadata }) => metadata.uid));
       for (const uid of this.#tracked.keys()) if (!present.has(uid)) this.#tracked.delete(uid);
     }
-    // It may be opened again, for another deploy.
+    // A resolved Incident may be reopened for another deploy, so its planned revert is forgotten.
     for (const { metadata, status } of incidents)
       if (status?.state === 'Resolved') this.#refusals?.reverts.delete(metadata.name);
     const nowMs = this.#ports.clock.wallMs();
@@ -109,27 +119,29 @@ export class SourceController {
       }));
   }
 
-  /** Lists the Incidents for which a Git host is to be asked. */
+  /** Lists the Incidents for which a Git host must be queried. */
   hostTasks(watched: readonly WatchedPolicy[], signal: AbortSignal): readonly Task[] {
     if (this.#options.argocdNamespace === undefined) return [];
     const nowMs = this.#ports.clock.wallMs();
     return this.#ports.state
       .incidents()
-      .filter((incident) => {
-        const source = this.#sourceOf(incident);
-        if (source === undefined) return false;
-        const { pullRequest, earlierPullRequests } = source;
-        if (Date.parse(pullRequest?.retryAt ?? '') > nowMs) return false;
-        if (earlierPullRequests?.some(isUnfinished)) return true;
-        return pullRequest === undefined
-          ? incident.status?.state !== 'Resolved' ||
-              isBeingUndone(source, this.#actionsOf(incident))
-          : isUnfinished(pullRequest);
-      })
+      .filter((incident) => this.#needsHost(incident, nowMs))
       .map((incident) => ({
         namespace: incident.metadata.namespace,
-        run: () => untilAborted(this.#askHost(incident, watched), signal),
+        run: () => untilAborted(this.#syncWithHost(incident, watched), signal),
       }));
+  }
+
+  #needsHost(incident: Incident, nowMs: UnixMs): boolean {
+    const source = this.#sourceOf(incident);
+    if (source === undefined) return false;
+    const { pullRequest, earlierPullRequests } = source;
+    if (Date.parse(pullRequest?.retryAt ?? '') > nowMs) return false;
+    if (earlierPullRequests?.some(isUnfinished)) return true;
+    if (pullRequest !== undefined) return isUnfinished(pullRequest);
+    return (
+      incident.status?.state !== 'Resolved' || isBeingUndone(source, this.#actionsOf(incident))
+    );
   }
 
   #track({ metadata }: Incident): Tracked {
@@ -167,6 +179,7 @@ export class SourceController {
     return nowMs + Math.min(POLL_MS.most, Math.max(POLL_MS.least, ageMs / 10));
   }
 
+  /** Searches the cluster for the release of an Incident, and stores what it finds. */
   async #record(incident: Incident, argocdNamespace: string): Promise<void> {
     const { metadata, spec } = incident;
     const tracked = this.#track(incident);
@@ -177,15 +190,19 @@ export class SourceController {
       .find(({ ref }) => ref.uid === spec.subject.workload.uid);
     const facts = this.#factsOf(incident);
     if (keepsDeploy(facts)) return;
-    const [changed, isKept, suspect] = [deployOf(facts), keepsRelease(facts), otherSuspect(facts)];
-    const key = JSON.stringify([
+    const changed = deployOf(facts);
+    const isKept = keepsRelease(facts);
+    const suspect = otherSuspect(facts);
+    const inputs = JSON.stringify([
       workload?.generation,
       suspect?.name,
       suspect?.time,
       isKept,
       changed,
     ]);
-    if (workload === undefined || tracked.settledFor === key || (isKept && !suspect)) return;
+    if (workload === undefined || tracked.settledFor === inputs) return;
+    // A release that is kept is still checked against a suspect, which may be named after the release was recorded.
+    if (isKept && !suspect) return;
     const sinceMs = Date.parse(spec.since ?? '');
     const query: ReleaseQuery = {
       workload,
@@ -196,27 +213,25 @@ export class SourceController {
       corrected: (origin) => afterReverts(this.#ports, metadata.namespace, origin),
       earlier: earlierRelease(this.#ports, workload.ref, metadata.name),
     };
-    const found = await findSource(this.#ports, query, changed);
+    const result = await findSource(this.#ports, query, changed);
     const isNew =
-      typeof found !== 'string' &&
-      (!isKept || found.deploy !== undefined) &&
-      replaces(found, before, isRolledBack);
-    // The suspect may be found after the release was recorded.
-    const isStored =
-      found === 'unrelated'
-        ? await this.#store(incident, before, undefined)
-        : !isNew || (await this.#store(incident, before, withPullRequest(found, before)));
+      typeof result !== 'string' &&
+      (!isKept || result.deploy !== undefined) &&
+      replaces(result, before, isRolledBack);
+    let isStored = true;
+    if (result === 'unrelated') isStored = await this.#store(incident, before, undefined);
+    if (isNew) isStored = await this.#store(incident, before, withPullRequest(result, before));
     const isFinal =
-      typeof found === 'string'
-        ? found !== 'unknown'
+      typeof result === 'string'
+        ? result !== 'unknown'
         : this.#sourceOf(incident)?.missing === undefined;
-    // Until its controller has seen a change, the newest template has no ReplicaSet.
-    if (isStored && isFinal && workload.observedGeneration >= workload.generation)
-      tracked.settledFor = key;
+    // Until the workload's controller has seen a change, the newest template has no ReplicaSet.
+    const isObserved = workload.observedGeneration >= workload.generation;
+    if (isStored && isFinal && isObserved) tracked.settledFor = inputs;
     else tracked.recordAtMs = this.#nextPollMs(incident);
   }
 
-  /** The policy that asks for a pull request in a mode that acts. */
+  /** Returns the workload, with the policy of highest priority that asks for a pull request in a mode that acts. */
   #subjectOf(
     { metadata, spec }: Incident,
     source: IncidentSource,
@@ -234,7 +249,7 @@ export class SourceController {
       )[0];
   }
 
-  /** The next round sends it. */
+  /** Records that a pull request is due. The next task for the Git host opens it. */
   async #recordPullRequest(incident: Incident, before: IncidentSource): Promise<void> {
     const { namespace } = incident.metadata;
     const listed = await this.#ports.git?.repository(before.repository ?? '', namespace);
@@ -246,30 +261,33 @@ export class SourceController {
     this.#track(incident).hostAtMs = isStored ? 0 : this.#nextPollMs(incident);
   }
 
-  async #askHost(incident: Incident, watched: readonly WatchedPolicy[]): Promise<void> {
+  /**
+   * Takes one step: records that a pull request is due, follows earlier ones, or reads the commits and advances the
+   * current one.
+   */
+  async #syncWithHost(incident: Incident, watched: readonly WatchedPolicy[]): Promise<void> {
     const { git } = this.#ports;
     const before = this.#sourceOf(incident);
     if (before === undefined) return;
     const subject = this.#subjectOf(incident, before, watched);
-    if (
-      before.pullRequest === undefined &&
-      subject &&
-      isRevertDue(this.#factsOf(incident), subject.policy)
-    ) {
-      return this.#recordPullRequest(incident, before);
-    }
     const status = before.pullRequest;
+    if (status === undefined && subject && isRevertDue(this.#factsOf(incident), subject.policy))
+      return this.#recordPullRequest(incident, before);
     const tracked = this.#track(incident);
     if (tracked.hostAtMs > this.#ports.clock.wallMs()) return;
     tracked.hostAtMs = this.#nextPollMs(incident);
     if (await this.#followEarlier(incident, before)) return;
-    if (!isKnown(asSynced(before)) || (status === undefined && before.files !== undefined)) return;
+    const hasReadCommits = before.files !== undefined;
+    if (!isKnown(asSynced(before)) || (status === undefined && hasReadCommits)) return;
     const { namespace } = incident.metadata;
     const source = await readCommits(this.#ports, before, {
       ...incident.spec.subject.workload,
       namespace,
     });
-    if (!isUnfinished(status)) return void (await this.#store(incident, before, source));
+    if (!isUnfinished(status)) {
+      await this.#store(incident, before, source);
+      return;
+    }
     const repository = await git?.repository(source.repository ?? '', namespace);
     const message =
       source.missing ??
@@ -303,6 +321,7 @@ export class SourceController {
     return !isSameStatus(source, next) && this.#store(incident, source, next);
   }
 
+  /** Builds the callbacks with which the code for pull requests checks the cluster before each write to the host. */
   #checks(incident: Incident, source: IncidentSource, subject: PullRequestSubject | undefined) {
     const { metadata, spec } = incident;
     const { clock, leadership } = this.#ports;
@@ -319,7 +338,7 @@ export class SourceController {
           ? ({ answer: 'No', message: harm } as const)
           : holdsBadTemplate(this.#ports, source, workload, null),
       objection: async (write: 'open' | 'close'): Promise<Objection | null> => {
-        // Closing undoes a change of ours, which no pause holds back.
+        // Closing only undoes the operator's own change, so a pause does not block it.
         if (write === 'close')
           return leadership.mayWrite(metadata.namespace)
             ? null
@@ -335,7 +354,10 @@ export class SourceController {
     };
   }
 
-  /** Returns whether the Incident now has this source. @param before what it was computed from */
+  /**
+   * Returns whether the Incident now has this source.
+   * @param before the source that it was computed from; nothing is written if another task has replaced that
+   */
   async #store(
     incident: Incident,
     before: IncidentSource | undefined,
@@ -347,20 +369,15 @@ export class SourceController {
     if (!(await recordSource(cluster, incident.metadata, source))) return false;
     this.#track(incident).source = source ?? null;
     const { pullRequest } = source ?? {};
-    if (
-      pullRequest &&
-      pullRequest.state !== 'Pending' &&
-      pullRequest.state !== before?.pullRequest?.state
-    ) {
+    const hasNewState = pullRequest?.state !== before?.pullRequest?.state;
+    if (pullRequest && pullRequest.state !== 'Pending' && hasNewState) {
       const { namespace, name, uid } = incident.metadata;
+      const note = `pull request ${pullRequest.url ?? 'to revert the release'}: ${pullRequestText(pullRequest)}`;
       events.emit({
         type: pullRequest.state === 'NotOpened' ? 'Warning' : 'Normal',
         reason: 'PullRequestChanged',
         action: actionFor(source),
-        note: `pull request ${pullRequest.url ?? 'to revert the release'}: ${pullRequestText(pullRequest)}`.slice(
-          0,
-          1024,
-        ),
+        note: note.slice(0, MAX_NOTE_LENGTH),
         regarding: { apiVersion: `${GROUP}/${VERSION}`, kind: 'Incident', namespace, name, uid },
       });
     }

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which release or deploy an Incident names, and when that gets its pull request. Pure. */
+/**
+ * Decides which source an Incident names, when a recorded source may be replaced, and when its pull request is due.
+ *
+ * A source has one of two forms. A release is a change of the workload's pod template, which `rollback` undoes. A
+ * deploy (`source.deploy`) is a set of objects that changed together, which `revert` undoes.
+ */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
@@ -30,145 +35,162 @@ import {
 
 export interface SourceFacts {
   readonly incident: Incident;
+  /** What is recorded now. */
   readonly source: IncidentSource | undefined;
   readonly actions: readonly HealingAction[];
+  /** The step of the policy that was last refused for this Incident. */
   readonly refused: PlanStep | undefined;
   readonly planned: PlannedRevert | undefined;
-  /** It is known whether a revert is possible. */
+  /** The planner has decided whether a revert is possible. If it is not, `planned` is undefined. */
   readonly isRevertDecided: boolean;
 }
 
 const suspectOf = ({ status }: Incident) => status?.changes?.find(({ suspect }) => suspect);
 
 /** A rollback that suspends reconciliation waits for its release to be recorded. */
-const isAwaited = ({ incident, refused }: SourceFacts): boolean =>
+const isRollbackWaiting = ({ incident, refused }: SourceFacts): boolean =>
   incident.status?.reason === 'FactMissing' && restoresTemplate(refused?.action ?? '');
 
-const isForRollback = (facts: SourceFacts): boolean =>
-  facts.actions.some(isLiveRollback) || isAwaited(facts);
+const hasRollback = (facts: SourceFacts): boolean =>
+  facts.actions.some(isLiveRollback) || isRollbackWaiting(facts);
 
+/** Returns the deploy to search for. An Incident with a rollback names that release instead, unless a revert follows. */
 export const deployOf = (facts: SourceFacts): DeployQuery | undefined => {
   const { incident, planned, actions } = facts;
   // A revert may follow a rollback that has not helped.
-  const follows = planned?.isLeftToGit === false && !actions.some(isSuspending);
-  return isForRollback(facts) && !follows ? undefined : deployQuery(incident, planned);
+  const doesRevertFollow = planned?.isLeftToGit === false && !actions.some(isSuspending);
+  return hasRollback(facts) && !doesRevertFollow ? undefined : deployQuery(incident, planned);
 };
 
-/** A rollback may also be proposed for another cause, such as an outage or a deadlock, and then waits for the release. */
+/** Returns whether an Incident needs a source at all. */
 export const isAboutRelease = (facts: SourceFacts): boolean => {
   const { incident, refused } = facts;
   const { spec, status } = incident;
-  return (
-    spec.since !== undefined &&
-    (status?.cause?.type === 'Rollout' ||
-      (status?.diagnosis?.cause?.kind === 'Rollout' && status.diagnosis.release !== undefined) ||
-      (status?.reason === 'OwnedByGit' &&
-        (!restoresObjects(refused?.action ?? '') || suspectOf(incident) !== undefined)) ||
-      isForRollback(facts) ||
-      deployOf(facts) !== undefined)
-  );
+  if (spec.since === undefined) return false;
+  if (status?.cause?.type === 'Rollout') return true;
+  const diagnosis = status?.diagnosis;
+  if (diagnosis?.cause?.kind === 'Rollout' && diagnosis.release !== undefined) return true;
+  const isRevertWithoutSuspect =
+    restoresObjects(refused?.action ?? '') && suspectOf(incident) === undefined;
+  if (status?.reason === 'OwnedByGit' && !isRevertWithoutSuspect) return true;
+  // A rollback may also be proposed for another cause, such as an outage or a deadlock.
+  return hasRollback(facts) || deployOf(facts) !== undefined;
 };
 
-/** The change that a release must have made to be named. A rollback or an opened pull request keeps its release. */
+/**
+ * Returns the suspect change if it is not the workload's own template. A release is then named only if it made that
+ * change too. This no longer applies once the release has a rollback or an opened pull request.
+ */
 export const otherSuspect = (facts: SourceFacts) => {
   const { incident, source } = facts;
   const suspect = suspectOf(incident);
-  const isRelease =
+  const isOwnTemplate =
     suspect?.type === 'Template' && suspect.workload === incident.spec.subject.workload.name;
-  return isRelease || isForRollback(facts) || source?.pullRequest?.url !== undefined
-    ? undefined
-    : suspect;
+  const isReleaseInUse = hasRollback(facts) || source?.pullRequest?.url !== undefined;
+  return isOwnTemplate || isReleaseInUse ? undefined : suspect;
 };
 
-/** A suspension depends on its deploy. Otherwise only another plan replaces one that is in use: a new leader has none. */
+/**
+ * Returns whether the recorded deploy must stay. It always stays while a suspension depends on it. If a pull request or
+ * a revert uses it, only a new plan replaces it: after a change of leader there is no plan, and that must not drop it.
+ */
 export const keepsDeploy = (facts: SourceFacts): boolean => {
   const { source, actions } = facts;
   if (source?.deploy === undefined) return false;
   const isInUse = source.pullRequest !== undefined || isBeingUndone(source, actions);
-  const hasPlan = deployOf(facts)?.isPlanned || isAwaited(facts);
+  const hasPlan = deployOf(facts)?.isPlanned || isRollbackWaiting(facts);
   return actions.some(isSuspending) || (isInUse && !hasPlan);
 };
 
+/** Returns whether to skip the search for a release: none is needed, or a complete one is in use. */
 export const keepsRelease = (facts: SourceFacts): boolean => {
   const { source, actions } = facts;
   if (!isAboutRelease(facts)) return true;
-  if (
-    source === undefined ||
-    source.missing !== undefined ||
-    source.deploy ||
-    deployOf(facts)?.isPlanned
-  )
-    return false;
+  if (source === undefined || source.missing !== undefined) return false;
+  if (source.deploy || deployOf(facts)?.isPlanned) return false;
   return source.pullRequest !== undefined || actions.some(isLiveRollback);
 };
 
-/** An application's history moves on, so what is complete stays, unless a second step of the release follows it. */
+/**
+ * Returns whether a new result replaces the recorded source. Flux and Argo CD drop old entries of their history, so a
+ * later search may know less. A complete source is therefore replaced only by another deploy or another template.
+ */
 export const replaces = (
-  found: IncidentSource,
+  latest: IncidentSource,
   before: IncidentSource | undefined,
   isRolledBack: boolean,
 ) => {
   if (before === undefined) return true;
-  if (deployHashOf(found.deploy) !== deployHashOf(before.deploy)) return true;
-  if (!found.deploy && found.templateHash !== before.templateHash) return !isRolledBack;
-  return before.missing !== undefined && found.missing !== before.missing;
+  if (deployHashOf(latest.deploy) !== deployHashOf(before.deploy)) return true;
+  if (!latest.deploy && latest.templateHash !== before.templateHash) return !isRolledBack;
+  return before.missing !== undefined && latest.missing !== before.missing;
 };
 
 export const isUnfinished = (status: PullRequestStatus | undefined): status is PullRequestStatus =>
   status?.state === 'Pending' || status?.state === 'Open';
 
-/** The same commits get no second pull request when more of their objects turn out to be affected. */
+/**
+ * Carries the pull requests of the recorded source over to the one that replaces it. With the same bad commit, an opened
+ * pull request stays the current one. Otherwise an unfinished one joins `earlierPullRequests`.
+ */
 export const withPullRequest = (
-  found: IncidentSource,
+  latest: IncidentSource,
   before: IncidentSource | undefined,
 ): IncidentSource => {
   const { pullRequest, goodRevision, badRevision, earlierPullRequests = [] } = before ?? {};
-  const isSame = pullRequest?.url !== undefined && badRevision === found.badRevision;
-  // One that is Pending may just have been opened, if its repository was known.
-  const replaced = (isSame || !before?.repository ? [] : [pullRequest].filter(isUnfinished)).map(
-    ({ state, branch, url }) => ({ state, branch, url, goodRevision }),
-  );
+  const isSameCommit = pullRequest?.url !== undefined && badRevision === latest.badRevision;
+  // A Pending pull request counts too: it may just have been opened, if its repository was known.
+  const replaced =
+    !isSameCommit && before?.repository && isUnfinished(pullRequest)
+      ? [
+          {
+            state: pullRequest.state,
+            branch: pullRequest.branch,
+            url: pullRequest.url,
+            goodRevision,
+          },
+        ]
+      : [];
   const earlier = [...earlierPullRequests, ...replaced].slice(-MAX_LISTED);
   return {
-    ...found,
-    ...(isSame && { pullRequest }),
+    ...latest,
+    ...(isSameCommit && { pullRequest }),
     ...(earlier.length > 0 && { earlierPullRequests: earlier }),
   };
 };
 
-/** The settings of a rule count for that rule alone, and no others count for it. */
+/** Returns whether a step gets a pull request. A rule must ask for one itself; the other steps share the setting. */
 const wantsPullRequest = (policy: HealingPolicy, action: string, step: string | undefined) => {
   const rule = policy.spec.actions.find((each) => each.name === step && isRule(each));
   return pullRequestSteps(policy, action).some((each) => (rule ? each === rule : !isRule(each)));
 };
 
-/** Returns whether the guards have agreed that the release should be undone. */
-export const isRevertDue = (facts: SourceFacts, policy: HealingPolicy): boolean => {
-  const {
-    incident: { status },
-    source,
-    planned,
-    actions,
-  } = facts;
-  const changed = deployOf(facts);
-  if (
-    source === undefined ||
-    (changed?.isPlanned && deployHashOf(changed.deploy) !== deployHashOf(source.deploy))
-  )
-    return false;
-  // A rollback that would undo half of a deploy has the owner's command. The pull request of the revert undoes all of it.
+/** Returns whether a rollback was refused only because Git owns the workload, and no revert may still take its place. */
+const isRollbackLeftToGit = (facts: SourceFacts, policy: HealingPolicy): boolean => {
+  const { status } = facts.incident;
+  // A manual step shows that the rollback would undo only half of a deploy. The pull request of a revert undoes all of it.
   const awaitsRevert =
     status?.manualStep &&
     !facts.isRevertDecided &&
     !pullRequestSteps(policy, UNDO_OF.Objects).every(isRule);
-  const isLeftToGit = source.deploy
-    ? planned?.isLeftToGit
-    : status?.reason === 'OwnedByGit' && !awaitsRevert;
-  const refused = source.deploy ? planned?.step : facts.refused?.name;
-  return [
-    ...(isLeftToGit ? [refused] : []),
-    ...actionsAbout(source, actions)
-      .filter(isLive)
-      .map(({ spec }) => spec.step.name),
-  ].some((step) => wantsPullRequest(policy, actionFor(source), step));
+  return status?.reason === 'OwnedByGit' && !awaitsRevert;
+};
+
+/**
+ * Returns whether the guards have agreed that the source should be undone, for a step that asks for a pull request. They
+ * have if the step has an action that nothing has stopped, or was refused only because Git owns the objects.
+ */
+export const isRevertDue = (facts: SourceFacts, policy: HealingPolicy): boolean => {
+  const { source, planned, actions } = facts;
+  const changed = deployOf(facts);
+  if (source === undefined) return false;
+  const isSourceOutdated =
+    changed?.isPlanned && deployHashOf(changed.deploy) !== deployHashOf(source.deploy);
+  if (isSourceOutdated) return false;
+  const steps: (string | undefined)[] = actionsAbout(source, actions)
+    .filter(isLive)
+    .map(({ spec }) => spec.step.name);
+  if (source.deploy && planned?.isLeftToGit) steps.push(planned.step);
+  if (!source.deploy && isRollbackLeftToGit(facts, policy)) steps.push(facts.refused?.name);
+  return steps.some((step) => wantsPullRequest(policy, actionFor(source), step));
 };

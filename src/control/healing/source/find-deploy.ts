@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the commits of a deploy by the times of its changes, since a ConfigMap or a Service has no revisions. */
+/**
+ * Finds the commits behind a deploy: a set of objects that Flux or Argo CD changed together. A ConfigMap or a Service
+ * has no revisions, so the times of the changes are matched with the history of the application that deployed them.
+ */
 import type { Incident } from '../../../api/incident.ts';
 import { CHANGE_LIMITS, type IncidentChange } from '../../../api/incident-changes.ts';
 import type { GitDeploy, IncidentSource } from '../../../api/incident-source.ts';
@@ -15,10 +18,12 @@ import { placeOf, stubOf } from '../../gitops/suspension.ts';
 import type { PlannedRevert } from '../plan/planned-revert.ts';
 import { findRelease, type ReleaseQuery } from './find-release.ts';
 
+/** The deploy whose commits are searched for. */
 export interface DeployQuery {
   readonly deploy: GitDeploy;
+  /** The time of its first change. `deploy.time` is that of its last. */
   readonly firstMs: UnixMs;
-  /** These are the objects of a revert, and not only the suspects. */
+  /** The objects come from a planned revert, and not only from the suspect changes. */
   readonly isPlanned: boolean;
 }
 
@@ -26,8 +31,11 @@ type Named = GitDeploy['workload'];
 
 const keyOf = ({ kind, name }: Named): string => `${kind}/${name}`;
 
-/** A row of a ConfigMap has no values, so each field begins with its path. A full list may have been cut. */
-const keysOf = (object: Named, suspects: readonly IncidentChange[]): { keys?: string[] } => {
+/**
+ * Returns the changed keys of a ConfigMap, if all of them are known. Each field of its change begins with its path. A
+ * list of fields that has reached its limit may have been cut.
+ */
+const changedKeysOf = (object: Named, suspects: readonly IncidentChange[]): { keys?: string[] } => {
   const paths = suspects
     .filter((each) => keyOf(each) === keyOf(object))
     .flatMap(({ fields }) => fields);
@@ -46,9 +54,9 @@ export const deployQuery = (
   const suspects = status?.changes?.filter(({ suspect }) => suspect) ?? [];
   const isFromGit = ({ type, manager = '', time }: IncidentChange): boolean =>
     (type === 'ConfigMap' || type === 'Service') && GIT_MANAGERS.has(manager) && time !== undefined;
-  // Other suspects may be from an earlier, good commit.
+  // Only the first suspect counts: the others may be from an earlier, good commit.
   const rows = suspects.slice(0, 1).filter(isFromGit);
-  // Nothing records who has deleted an object or a field.
+  // An empty manager counts too, because nothing records who has deleted an object or a field.
   const changed = planned?.objects.filter(
     ({ manager }) => manager === '' || GIT_MANAGERS.has(manager),
   );
@@ -59,7 +67,8 @@ export const deployQuery = (
       ...(kinds.includes('Replicas') && { replicas: true }),
     })) ?? rows.map(({ kind, name }) => ({ kind, name }));
   if (objects.length === 0) return undefined;
-  // Of a deletion that a poll has found, the revert has the earliest possible time, and the suspect the latest.
+  // A deletion that was found by polling has no exact time. The revert's object has the earliest possible one, and the
+  // suspect the latest.
   const suspectedMs = suspects
     .filter((each) => objects.map(keyOf).includes(keyOf(each)))
     .map(({ time = '' }) => Date.parse(time) || 0);
@@ -67,7 +76,7 @@ export const deployQuery = (
     planned?.lastMs ?? Math.max(...suspectedMs),
     ...(changed ?? []).map(({ atMs }) => atMs),
   );
-  // Commits in quick succession look like one deploy. Those before the first restored change are good.
+  // Commits in quick succession look like one deploy. The commits before the first change that is restored are good.
   const firstMs = Math.min(
     lastMs,
     ...(changed ?? []).flatMap(({ manager, atMs }) => (manager === '' ? [] : atMs)),
@@ -77,13 +86,13 @@ export const deployQuery = (
     workload: { kind, name },
     time: timeText(lastMs),
     objects: objects
-      .map((each) => ({ ...each, ...keysOf(each, suspects) }))
+      .map((each) => ({ ...each, ...changedKeysOf(each, suspects) }))
       .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)),
   };
   return { deploy, firstMs, isPlanned: planned !== undefined };
 };
 
-/** An object that is gone names no application, so that of the workload is taken. */
+/** Finds the application that deploys the objects. A deleted object names none, so the workload's is taken for it. */
 const readDeployer = async (
   ports: ReadPorts,
   { objects, workload }: GitDeploy,
@@ -94,20 +103,20 @@ const readDeployer = async (
     const raw = await readIfPermitted(ports, placeOf({ ...object, namespace }));
     if (raw.kind === 'unknown') return 'unknown';
     if (raw.value === null) return 'gone';
-    const found = await readApplication(ports, raw.value, argocdNamespace);
-    if (found.kind === 'unknown') return 'unknown';
-    return typeof found.value === 'string' ? 'none' : found.value;
+    const read = await readApplication(ports, raw.value, argocdNamespace);
+    if (read.kind === 'unknown') return 'unknown';
+    return typeof read.value === 'string' ? 'none' : read.value;
   };
   const gone: object[] = [];
   for (const object of objects) {
-    const found = await applicationOf(object);
-    if (found === 'gone') gone.push(stubOf({ ...object, namespace }));
-    else if (found !== 'none') return found;
+    const application = await applicationOf(object);
+    if (application === 'gone') gone.push(stubOf({ ...object, namespace }));
+    else if (application !== 'none') return application;
   }
-  const found = gone.length > 0 ? await applicationOf(workload) : 'none';
-  if (typeof found === 'string') return found === 'gone' ? 'none' : found;
-  // What it still lists was deleted by hand, and not by a commit.
-  return gone.some((each) => lists(found, found.raw, each)) ? 'none' : found;
+  const application = gone.length > 0 ? await applicationOf(workload) : 'none';
+  if (typeof application === 'string') return application === 'gone' ? 'none' : application;
+  // An object that the application still lists was deleted by hand, and not by a commit.
+  return gone.some((each) => lists(application, application.raw, each)) ? 'none' : application;
 };
 
 const findDeploy = async (
@@ -120,29 +129,33 @@ const findDeploy = async (
   const times = { previousMs: 0, firstMs, lastMs: Date.parse(deploy.time) };
   const origin = corrected(await readOrigin(ports, application, times, argocdNamespace));
   const keys = deploy.objects.map(keyOf);
-  const isSequel =
+  // A deploy continues an earlier bad one if they share an object, and no good commit is known between them.
+  const continuesEarlier =
     earlier?.release.deploy?.objects.some((each) => keys.includes(keyOf(each))) &&
     [undefined, earlier.release.badRevision].includes(origin.goodRevision);
-  return earlier && isSequel
+  return earlier && continuesEarlier
     ? originAfter(ports, origin, earlier, { workload: ref, isReused: true })
     : origin;
 };
 
-/** As {@link findRelease}, but a planned revert goes first, and a suspect that no release has made gets its own commit. */
+/**
+ * Finds the source of an Incident. The deploy is preferred if a revert is planned for it, or if no release has made the
+ * suspect change. Otherwise the result is that of {@link findRelease}.
+ */
 export const findSource = async (
   ports: ReadPorts,
   query: ReleaseQuery,
   changed: DeployQuery | undefined,
 ): ReturnType<typeof findRelease> => {
   const release = await findRelease(ports, query);
-  const isFound = typeof release !== 'string';
-  if (changed === undefined || release === 'unknown' || (isFound && !changed.isPlanned))
-    return release;
+  const hasRelease = typeof release !== 'string';
+  if (changed === undefined || release === 'unknown') return release;
+  if (hasRelease && !changed.isPlanned) return release;
   const origin = await findDeploy(ports, query, changed);
   if (origin === 'unknown') return origin;
   if (origin === 'none' || (origin.badRevision === undefined && !changed.isPlanned)) return release;
   const { deploy } = changed;
-  const hasTemplate = isFound && deploy.objects.map(keyOf).includes(keyOf(query.workload.ref));
+  const hasTemplate = hasRelease && deploy.objects.map(keyOf).includes(keyOf(query.workload.ref));
   const { templateHash, changes } = hasTemplate ? release : { templateHash: '', changes: [] };
   const source: IncidentSource = { ...origin, deploy, templateHash, changes };
   const revert = revertCommand(source);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the release that an Incident is about, if Flux or Argo CD deployed it. */
+/**
+ * Finds the release that an Incident is about, if Flux or Argo CD deployed it. The workload's revisions give the good
+ * and the bad pod template. The history of the application that deployed them gives the commits.
+ */
 import type { IncidentChange } from '../../../api/incident-changes.ts';
 import type { IncidentSource } from '../../../api/incident-source.ts';
 import type { WorkloadFacts } from '../../../base/domain/actions/healing.ts';
@@ -14,7 +17,10 @@ import { revertCommand } from '../../gitops/source-text.ts';
 import { planRollback, type RollbackPlan, reads } from '../diagnose/release/revisions.ts';
 import { templateChanges } from './template-changes.ts';
 
-/** An onset is the start of a bucket, and comes from a different clock than the API server's. */
+/**
+ * A release may seem this much later than its failure: an onset is rounded down, and comes from a different clock
+ * than the API server's.
+ */
 const ONSET_SLACK_MS = 60_000;
 /** Where no history says more, changes within this time belong to one deploy. */
 const ONE_DEPLOY_MS = 30_000;
@@ -26,6 +32,7 @@ export interface ReleaseQuery {
   /** Whether Homeostat has rolled the workload back for this Incident. */
   readonly isRolledBack: boolean;
   readonly argocdNamespace: string;
+  /** The previous bad release of this workload, if it was suspended and then fixed in Git. */
   readonly earlier?: EarlierRelease | undefined;
   /** Corrects what the application's history says. */
   readonly corrected?: (origin: Origin) => Origin;
@@ -33,23 +40,31 @@ export interface ReleaseQuery {
   readonly suspect?: IncidentChange | undefined;
 }
 
-/** Returns the suspension that a release follows, with no sound release in between. */
-const precededBy = ({ earlier }: ReleaseQuery, { from, to }: Pick<RollbackPlan, 'from' | 'to'>) =>
-  earlier?.release.templateHash &&
-  to.createdAtMs < Math.min(from.createdAtMs, earlier.rolledBackAtMs)
-    ? earlier
-    : undefined;
+/** Returns the earlier bad release if this one follows it directly: the good template is older than its rollback. */
+const precededBy = ({ earlier }: ReleaseQuery, { from, to }: Pick<RollbackPlan, 'from' | 'to'>) => {
+  if (!earlier?.release.templateHash) return undefined;
+  return to.createdAtMs < Math.min(from.createdAtMs, earlier.rolledBackAtMs) ? earlier : undefined;
+};
 
-const templatesOf = ({ from, to, revisions }: RollbackPlan, query: ReleaseQuery) => {
-  // Whoever else returned to an earlier template, it is not known which of the two is the bad one.
-  const isReturn = from.isReused && precededBy(query, { from, to }) === undefined;
-  const [good, bad] = isReturn ? (query.isRolledBack ? revisions : []) : [to, from];
+/** Returns the good and the bad revision, in this order; nothing if it is not known which is which. */
+const goodAndBad = ({ from, to, revisions }: RollbackPlan, query: ReleaseQuery) => {
+  const hasReturnedToOldTemplate = from.isReused && precededBy(query, { from, to }) === undefined;
+  if (!hasReturnedToOldTemplate) return [to, from];
+  // After Homeostat's rollback, the current template is the good one. After a return by anyone else, either may be bad.
+  return query.isRolledBack ? revisions : [];
+};
+
+/** Returns the revisions around the release, and when its first step was deployed; `null` if none precedes the failure. */
+const templatesOf = (plan: RollbackPlan, query: ReleaseQuery) => {
+  const [good, bad] = goodAndBad(plan, query);
   if (good === undefined || bad === undefined) return null;
-  if (!(bad.createdAtMs <= query.sinceMs + ONSET_SLACK_MS)) return null;
-  const steps = revisions.filter(({ number }) => number > good.number && number < bad.number);
+  const precedesFailure = bad.createdAtMs <= query.sinceMs + ONSET_SLACK_MS;
+  if (!precedesFailure) return null;
+  const steps = plan.revisions.filter(({ number }) => number > good.number && number < bad.number);
   return { good, bad, firstMs: Math.min(...[bad, ...steps].map((each) => each.createdAtMs)) };
 };
 
+/** The origin of a workload whose application cannot be read. */
 const unreadOrigin = (workload: unknown, missing: string): Origin => {
   const trackedBy = argoNameOf(workload);
   return trackedBy === undefined
@@ -68,10 +83,11 @@ const hasMade = async (
 ): Promise<boolean> => {
   if (manager !== undefined && !GIT_MANAGERS.has(manager)) return false;
   const atMs = Date.parse(time);
-  const [own, other] = [release, await originAt(atMs)].map(
+  const [releaseCommit, changeCommit] = [release, await originAt(atMs)].map(
     (each) => (each.hydrated ?? each).badRevision,
   );
-  return own && other ? own === other : Math.abs(atMs - release.atMs) <= ONE_DEPLOY_MS;
+  if (releaseCommit && changeCommit) return releaseCommit === changeCommit;
+  return Math.abs(atMs - release.atMs) <= ONE_DEPLOY_MS;
 };
 
 /**
@@ -86,9 +102,10 @@ export const findRelease = async (
   const places = reads(workload) as Record<'workload' | 'revisions', Place> & { holder?: Place };
   const raw = await readObject(ports, places.holder ?? places.workload);
   if (raw.kind === 'unknown') return 'unknown';
-  const found = await readApplication(ports, raw.value, argocdNamespace);
-  if (found.kind === 'unknown') return 'unknown';
-  const application = found.value;
+  const read = await readApplication(ports, raw.value, argocdNamespace);
+  if (read.kind === 'unknown') return 'unknown';
+  // A string says why there is no application to read.
+  const application = read.value;
   if (typeof application === 'string' && gitToolOf(raw.value, 'template') === null) return 'none';
   const revisions = await readList(ports, places.revisions);
   if (revisions.kind === 'unknown') return 'unknown';
@@ -113,12 +130,12 @@ export const findRelease = async (
   if (suspect && !(await hasMade({ ...origin, atMs: bad.createdAtMs }, suspect, originAt)))
     return 'unrelated';
   const earlier = precededBy(query, { from: bad, to: good });
-  const again = {
+  const repetition = {
     workload: workload.ref,
     isReused: bad.createdAtMs < (earlier?.rolledBackAtMs ?? 0),
   };
   const release = {
-    ...(earlier === undefined ? origin : await originAfter(ports, origin, earlier, again)),
+    ...(earlier === undefined ? origin : await originAfter(ports, origin, earlier, repetition)),
     templateHash: bad.hash,
     ...templateChanges(good, bad),
   };

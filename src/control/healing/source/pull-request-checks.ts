@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides whether an Incident gets a pull request. It has no guards of its own for the diagnosis: it follows a rollback
- * or a revert that has passed them, or that only Git's ownership has stopped.
+ * Checks whether a pull request may be opened now, and finds the steps and actions that it follows. A pull request
+ * does not check the diagnosis again: it follows a rollback or a revert that has passed those guards, or that was
+ * refused only because Git owns the objects.
  */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, isActingMode } from '../../../api/healing-policy.ts';
@@ -26,7 +27,11 @@ import type { HealingPorts } from '../ports.ts';
 import { pullRequestAction } from './pull-request-guards.ts';
 
 /** Waiting does not end a refusal of these guards. */
-const FINAL: readonly unknown[] = ['notRejected', 'sameTarget', 'ownership'] satisfies GuardId[];
+const FINAL_GUARDS: readonly unknown[] = [
+  'notRejected',
+  'sameTarget',
+  'ownership',
+] satisfies GuardId[];
 
 /** What the source controller uses. */
 export type SourcePorts = Pick<
@@ -40,7 +45,7 @@ export interface PullRequestSubject {
   readonly workload: WorkloadFacts;
 }
 
-/** Returns the action that undoes a release in the cluster. Only the settings of its own step count for the release. */
+/** Returns the action that undoes a source in the cluster. Only steps with that action can ask for its pull request. */
 export const actionFor = (source: IncidentSource | undefined) =>
   source?.deploy ? UNDO_OF.Objects : UNDO_OF.Template;
 
@@ -50,6 +55,7 @@ export const pullRequestSteps = ({ spec }: HealingPolicy, action: string) =>
     (step) => at(step, action, 'pullRequest') === true && isActingMode(step.mode ?? 'Auto'),
   );
 
+/** Returns whether a HealingAction is not a dry run, and nothing has stopped it. */
 export const isLive = (action: HealingAction): boolean =>
   action.spec.mode !== 'DryRun' && !['Blocked', 'Rejected', 'Expired'].includes(phaseOf(action));
 
@@ -57,22 +63,22 @@ export const isLive = (action: HealingAction): boolean =>
 export const isLiveRollback = (action: HealingAction): boolean =>
   restoresTemplate(actionIdOf(action)) && isLive(action);
 
-/** One that is older than a deploy was about another. */
-export const actionsAbout = (source: IncidentSource, actions: readonly HealingAction[]) =>
-  actions.filter(
-    (each) =>
-      actionIdOf(each) === actionFor(source) &&
-      !(
-        Date.parse(each.metadata.creationTimestamp) + 1_000 <
-        Date.parse(source.deploy?.time ?? '')
-      ),
-  );
+/** A creation timestamp has only whole seconds. */
+const TIMESTAMP_PRECISION_MS = 1_000;
+
+/** Lists the actions that undo a source. Ignores those that were created before its deploy. */
+export const actionsAbout = (source: IncidentSource, actions: readonly HealingAction[]) => {
+  const deployedMs = Date.parse(source.deploy?.time ?? '');
+  const predatesDeploy = ({ metadata }: HealingAction): boolean =>
+    Date.parse(metadata.creationTimestamp) + TIMESTAMP_PRECISION_MS < deployedMs;
+  return actions.filter((each) => actionIdOf(each) === actionFor(source) && !predatesDeploy(each));
+};
 
 /** Returns whether a real action that nothing has stopped undoes a release. */
 export const isBeingUndone = (source: IncidentSource, actions: readonly HealingAction[]): boolean =>
   actionsAbout(source, actions).some(isLive);
 
-const marksOf = (object: unknown) => ({
+const labelsAndAnnotationsOf = (object: unknown) => ({
   labels: textsAt(object, 'metadata', 'labels'),
   annotations: textsAt(object, 'metadata', 'annotations'),
 });
@@ -105,20 +111,25 @@ export const objectionToOpening = async (
   if (raw.kind === 'unknown') return { message: raw.missing };
   const controls = await readControls(ports, watched);
   const annotations = [raw.value, at(raw.value, 'spec', 'template')].map(
-    (each) => marksOf(each).annotations,
+    (each) => labelsAndAnnotationsOf(each).annotations,
   );
   const rejected = actionsAbout(source, actions).find((each) => phaseOf(each) === 'Rejected');
   const refusal =
     firstRefusal(pullRequestAction, {
-      // Again, for the state of the Lease after the reads.
+      // Gathered again, because the Lease may have been lost during the reads.
       ...gather(),
       ...controls,
       alsoChanged: [
-        { text: workloadText(workload.ref), protectedBy: protectingMark(marksOf(raw.value)) },
+        {
+          text: workloadText(workload.ref),
+          protectedBy: protectingMark(labelsAndAnnotationsOf(raw.value)),
+        },
       ],
       source,
       live: { uid: textAt(raw.value, 'metadata', 'uid'), annotations },
       rejected: isBeingUndone(source, actions) ? undefined : rejected?.metadata.name,
     }) ?? editedPolicy(watched, controls);
-  return refusal && { message: refusal.message, isFinal: FINAL.includes(at(refusal, 'guard')) };
+  return (
+    refusal && { message: refusal.message, isFinal: FINAL_GUARDS.includes(at(refusal, 'guard')) }
+  );
 };

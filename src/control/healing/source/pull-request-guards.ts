@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How a pull request answers the guards. They are evaluated right before each write to the Git host. */
+/**
+ * Says for each guard how it applies to a pull request, or why it does not. The guards are evaluated right before
+ * each write to the Git host.
+ */
 import type { IncidentSource } from '../../../api/incident-source.ts';
 import { isMarked, type Marks, NO_ROLLBACK } from '../../../base/domain/cluster/marks.ts';
 import { sharedFilesText } from '../../gitops/source-text.ts';
@@ -23,6 +26,7 @@ const NO_CHANGE = {
   exempt: 'because nothing in the cluster changes until a user merges it',
 } as const;
 
+/** Refuses with the message, or passes if there is none. */
 const refuse = (reason: Refusal['reason'], message: string | false): Refusal | null =>
   message === false ? null : { reason, message };
 

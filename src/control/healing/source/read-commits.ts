@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Completes the source of an Incident from the Git host: the commits, whose files they change, and the command. */
+/**
+ * Completes the source of an Incident from the Git host: the commits of the release, the files that they change and
+ * whom those belong to, and the command that reverts them.
+ */
 import {
   type IncidentSource,
   MAX_RELEASE_FILES,
@@ -20,6 +23,10 @@ import { readSuspects, type Suspect } from '../../gitops/scope/release-scope.ts'
 import { revertCommand, revertOfSuspects } from '../../gitops/source-text.ts';
 import type { SourcePorts } from './pull-request-checks.ts';
 
+const MAX_PATH_LENGTH = 512;
+const MAX_TEXT_LENGTH = 128;
+
+/** With Argo CD's source hydrator, the synced commits are generated. Finds the commits that they were made from. */
 const withDryCommits = async (
   { git }: SourcePorts,
   source: IncidentSource,
@@ -36,6 +43,7 @@ const withDryCommits = async (
   return { ...rest, goodRevision, badRevision };
 };
 
+/** Divides what the application deploys into the objects of this release, and the others, which a revert must not touch. */
 const readNeighbourhood = async (
   ports: SourcePorts,
   { application, parent, deploy }: IncidentSource,
@@ -44,32 +52,40 @@ const readNeighbourhood = async (
   const deployer = parent ?? application;
   const raw = deployer && (await readNamed(ports, deployer));
   if (raw === undefined) return null;
-  const first = { ...workload, ...deploy?.workload };
+  const main = { ...workload, ...deploy?.workload };
   const restored = (deploy?.objects ?? [])
-    .filter(({ kind, name }) => isReleased(kind) && (kind !== first.kind || name !== first.name))
+    .filter(({ kind, name }) => isReleased(kind) && (kind !== main.kind || name !== main.name))
     .map(({ kind, name }) => ({ kind, namespace: workload.namespace, name }));
-  const own = [first, ...restored, ...(parent && application ? [application] : [])];
+  const own = [main, ...restored, ...(parent && application ? [application] : [])];
   const isOwn = ({ kind, namespace, name }: ObjectName): boolean =>
     own.some((each) => each.kind === kind && each.namespace === namespace && each.name === name);
   return { own, others: deployedBy(raw).filter((each) => !isOwn(each)) };
 };
 
-const OWNERS: readonly ReleaseFile['owner'][] = ['Shared', 'Workload', 'Other'];
+const OWNER_ORDER: readonly ReleaseFile['owner'][] = ['Shared', 'Workload', 'Other'];
 
-/** What stops a revert comes first, so that it survives the cut, and wins for a file that several commits changed. */
+/**
+ * Lists each changed file once. Shared files, which block a revert, come first: they must not be lost when the list is
+ * cut, or when several commits changed the same file.
+ */
 const filesOf = (suspects: readonly Suspect[]): readonly ReleaseFile[] =>
   suspects
     .flatMap(({ files }) => files)
     .map(
       (file): ReleaseFile =>
-        file.path.length <= 512
+        file.path.length <= MAX_PATH_LENGTH
           ? file
-          : { path: file.path.slice(0, 512), owner: 'Shared', note: 'has too long a name' },
+          : {
+              path: file.path.slice(0, MAX_PATH_LENGTH),
+              owner: 'Shared',
+              note: 'has too long a name',
+            },
     )
-    .toSorted((a, b) => OWNERS.indexOf(a.owner) - OWNERS.indexOf(b.owner))
+    .toSorted((a, b) => OWNER_ORDER.indexOf(a.owner) - OWNER_ORDER.indexOf(b.owner))
     .filter(({ path }, index, all) => all.findIndex((each) => each.path === path) === index)
     .slice(0, MAX_RELEASE_FILES);
 
+/** Adds the commits and files. Without the complete range of commits, the files are not read. */
 const withCommits = async (
   ports: SourcePorts,
   repository: GitRepository,
@@ -86,8 +102,8 @@ const withCommits = async (
   const suspected = suspects?.map(({ commit }) => commit) ?? range.suspects;
   const commits = range.commits.map((commit) => ({
     revision: commit.sha,
-    author: commit.author.name.slice(0, 128),
-    subject: commit.subject.slice(0, 128),
+    author: commit.author.name.slice(0, MAX_TEXT_LENGTH),
+    subject: commit.subject.slice(0, MAX_TEXT_LENGTH),
     isSuspect: suspected.includes(commit),
   }));
   const revert = suspects === null ? revertCommand(source) : revertOfSuspects(source, suspects);
@@ -106,7 +122,10 @@ const withCommits = async (
   };
 };
 
-/** Returns what can be added now. A host that fails is asked again later. */
+/**
+ * Returns the source with all that can be read now. If the host fails, it is unchanged, and the caller tries again
+ * later.
+ */
 export const readCommits = async (
   ports: SourcePorts,
   before: IncidentSource,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Describes what a release changed, for a user who has to find that in a manifest. Pure. */
+/** Describes what a release changed in the pod template, for a user who has to find that in a manifest. */
 import { type GitRelease, MAX_LISTED, MAX_SOURCE_PATCH } from '../../../api/incident-source.ts';
 import { maskedTemplate } from '../../../kubernetes/objects/masked-template.ts';
 import { at, textAt } from '../../../kubernetes/objects/raw-json.ts';
@@ -13,31 +13,48 @@ const MAX_TEXT = 256;
 
 const isTree = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-/** Containers, variables and volumes are matched by name, as their positions may differ. */
+/**
+ * Returns the members of an object or a list, by their step in a path; `null` for a value that is compared whole. List
+ * items such as containers, variables and volumes are matched by name, as their positions may differ.
+ */
 const membersOf = (value: unknown): ReadonlyMap<string, unknown> | null => {
   if (!isTree(value)) return null;
   if (!Array.isArray(value))
     return new Map(Object.entries(value).map(([key, each]) => [`.${key}`, each]));
   const named = new Map(value.map((each) => [`[${textAt(each, 'name')}]`, each]));
-  return named.size === value.length && !named.has('[]') ? named : null;
+  const hasUniqueNames = named.size === value.length && !named.has('[]');
+  return hasUniqueNames ? named : null;
 };
 
 const textOf = (value: unknown): string =>
   (typeof value === 'string' ? value : JSON.stringify(value)).slice(0, MAX_TEXT);
 
-/** @param forms the good and the bad value, which are compared, then their masked forms, which are shown */
-const changesOf = (forms: readonly unknown[], field: string): readonly Change[] => {
-  const [good, bad, shownGood, shownBad] = forms;
+/** One field in both templates. The real values are compared, but only the masked ones are shown. */
+type Versions = Readonly<Record<'good' | 'bad' | 'shownGood' | 'shownBad', unknown>>;
+
+const mapVersions = <T>(versions: Versions, pick: (value: unknown) => T) => ({
+  good: pick(versions.good),
+  bad: pick(versions.bad),
+  shownGood: pick(versions.shownGood),
+  shownBad: pick(versions.shownBad),
+});
+
+const changesOf = (versions: Versions, field: string): readonly Change[] => {
+  const { good, bad, shownGood, shownBad } = versions;
   if (difference(good, bad).length === 0) return [];
-  const members = forms.map(membersOf);
-  const [before, after] = members;
-  if (before && after)
-    return [...new Set([...before.keys(), ...after.keys()])].flatMap((key) =>
-      changesOf(
-        members.map((each) => each?.get(key)),
-        `${field}${key}`,
-      ),
-    );
+  const members = mapVersions(versions, membersOf);
+  if (members.good && members.bad) {
+    const keys = new Set([...members.good.keys(), ...members.bad.keys()]);
+    return [...keys].flatMap((key) => {
+      const member = {
+        good: members.good?.get(key),
+        bad: members.bad?.get(key),
+        shownGood: members.shownGood?.get(key),
+        shownBad: members.shownBad?.get(key),
+      };
+      return changesOf(member, `${field}${key}`);
+    });
+  }
   return [
     {
       field: field.slice(1, MAX_TEXT),
@@ -55,17 +72,22 @@ export const templateChanges = (
   good: Revision,
   bad: Revision,
 ): Pick<GitRelease, 'changes' | 'patch' | 'goodTemplateHash'> => {
-  const templates = [good.template, bad.template];
-  const forms = [...templates, ...templates.map(maskedTemplate)];
+  const templates = {
+    good: good.template,
+    bad: bad.template,
+    shownGood: maskedTemplate(good.template),
+    shownBad: maskedTemplate(bad.template),
+  };
   const changes = ['spec', 'metadata']
     .flatMap((part) =>
       changesOf(
-        forms.map((each) => at(each, part)),
+        mapVersions(templates, (each) => at(each, part)),
         `.${part}`,
       ),
     )
     .slice(0, MAX_LISTED);
   const operations = patchBack(good, bad);
+  // A patch with values that must be masked is not stored. The plugin rebuilds it from the good revision.
   if (maskedPatch(operations, good) !== operations) return { changes, goodTemplateHash: good.hash };
   const patch = JSON.stringify(operations);
   return { changes, ...(patch.length <= MAX_SOURCE_PATCH && { patch }) };

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Keeps `Incident.status.gitBaseline` current until a rollback or a revert suspends, so that no guard waits for a Git host. */
-
+/**
+ * Keeps `Incident.status.gitBaseline` current until a rollback or a revert suspends reconciliation. The baseline
+ * describes the bad release in Git, so that a later fix can be recognized. It is read ahead of time, so that no guard
+ * waits for a Git host.
+ */
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
 import { SUSPENDED_BY } from '../../../base/domain/cluster/marks.ts';
@@ -19,12 +22,15 @@ import type { HealingPorts } from '../ports.ts';
 export const maySuspend = ({ spec }: HealingPolicy): boolean =>
   spec.actions.some((step) => at(actionOf(step).params, 'git') === 'Suspend');
 
-/** An occurrence gets one rollback, and a deploy one revert, so its baseline is final from then on, also after the suspension. */
+/**
+ * Returns whether the baseline must no longer change, because the release was undone. That also holds after the
+ * suspension has ended: an occurrence gets only one rollback, and a deploy only one revert.
+ */
 const isFinal = ({ state }: HealingPorts, incident: Incident): boolean => {
   const { namespace, name } = incident.metadata;
-  const own = state.actions(namespace).filter(({ spec }) => spec.incidentRef.name === name);
+  const actions = state.actions(namespace).filter(({ spec }) => spec.incidentRef.name === name);
   const deployedMs = Date.parse(incident.status?.source?.deploy?.time ?? '') || 0;
-  return ofOccurrence(incident, own).some(
+  return ofOccurrence(incident, actions).some(
     (each) => isSuspending(each) || (restoredAtMs(each) ?? 0) > deployedMs,
   );
 };
@@ -36,21 +42,22 @@ const refresh = async (ports: HealingPorts, incident: Incident): Promise<void> =
   const live = await readObject(ports, { ...collectionOf(kind), namespace, name });
   if (live.kind === 'unknown' || live.value === null || status?.source === undefined) return;
   const deployHash = deployHashOf(status.source.deploy);
-  // The watch may not show the HealingAction yet.
+  // The label shows a suspension whose HealingAction the watch may not show yet.
   if (!deployHash && at(live.value, 'metadata', 'labels', SUSPENDED_BY) !== undefined) return;
   const next = {
     ...(await readBaseline(ports, status.source, workload, live.value)),
     ...(deployHash && { deployHash }),
   };
   const before = status.gitBaseline;
-  // What was read stays true while the host fails, or the application is between two commits.
-  const isLoss =
+  // A usable baseline of the same release is kept while the host fails, or the application is between two commits.
+  const wouldLoseBaseline =
     next.refusal !== undefined &&
     before?.templateHash === next.templateHash &&
     before.deployHash === deployHash &&
     before.refusal === undefined;
+  if (wouldLoseBaseline || isSameStatus(before, next)) return;
   // The host may have taken so long that a rollback has begun.
-  if (isLoss || isSameStatus(before, next) || isFinal(ports, incident)) return;
+  if (isFinal(ports, incident)) return;
   await recordGitBaseline(ports.cluster, metadata, next);
 };
 

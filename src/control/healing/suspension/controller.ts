@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Watches over the suspensions that rollbacks and reverts have made. All state is in the HealingActions, so a new leader continues
- * them, and they outlast their policy.
+ * Ends the suspensions that rollbacks and reverts have made. A suspension keeps Flux or Argo CD from deploying the bad
+ * release again, until Git is fixed. The leader's loop (`operator/manager/loop.ts`) runs the tasks of this controller:
+ * each reads the suspended objects and Git, lets `decide.ts` choose the next state, and resumes or escalates. All state
+ * is in the HealingActions, so a new leader continues a suspension, and it outlasts its policy.
+ *
+ * A hold is one HealingAction's share in a suspension: several can suspend the same Application. A parent is what
+ * manages that Application, and may switch its sync back on.
  *
  * ```
  *   Suspended --`suspendFor`--> Overdue, and the Incident is Escalated
@@ -40,19 +45,29 @@ import { recordSuspension, resume, resumeFailure } from './resume.ts';
 
 const INTERVAL_MS = 5_000;
 const ORPHANS_INTERVAL_MS = 300_000;
+const MAX_NOTE_LENGTH = 1024;
 
-/** A fix in Git need not wait for the verification, but it must not race with a write to the workload. */
-const isWritten = (record: HealingAction): boolean =>
-  !isOpen(record) ||
-  record.spec.intents.slice(record.status?.doneAt?.length).every(({ verb }) => verb === 'evict');
+/**
+ * Returns whether an action has at most evictions left. A resume need not wait for its verification, but must not
+ * race with its writes.
+ */
+const hasFinishedWriting = (action: HealingAction): boolean =>
+  !isOpen(action) ||
+  action.spec.intents.slice(action.status?.doneAt?.length).every(({ verb }) => verb === 'evict');
 
 const objectIn = (fact: Fact<unknown>): unknown => (fact.kind === 'known' ? fact.value : undefined);
 
-/** A suspension that its parent has undone has healed nothing, so its Incident ends only with the symptoms. */
+/**
+ * What the Incident reports when a suspension is late, and when it has ended. A suspension that a parent has undone has
+ * healed nothing, so its Incident is resolved only when the symptoms end.
+ */
 const reportsFor = (reason: SuspensionStatus['reason']) =>
   reason === 'RestoredByParent'
-    ? ({ late: reason, ended: { state: 'Escalated' } } as const)
-    : ({ late: 'SuspensionOverdue', ended: { state: 'Resolved', outcome: 'Healed' } } as const);
+    ? ({ lateReason: reason, ended: { state: 'Escalated' } } as const)
+    : ({
+        lateReason: 'SuspensionOverdue',
+        ended: { state: 'Resolved', outcome: 'Healed' },
+      } as const);
 
 export class SuspensionController {
   readonly #ports: HealingPorts;
@@ -74,13 +89,14 @@ export class SuspensionController {
     const nowMs = clock.monoMs();
     if (nowMs < this.#dueAtMs) return [];
     this.#dueAtMs = nowMs + INTERVAL_MS;
-    const watching = state.actions().flatMap((record): Task[] => {
-      const { metadata, spec } = record;
+    const watching = state.actions().flatMap((action): Task[] => {
+      const { metadata, spec } = action;
       const { suspension } = spec;
       if (suspension === undefined) return [];
       const run = async (): Promise<void> => {
-        await this.#reportOnIncident(record);
-        if (isSuspending(record) && isWritten(record)) await this.#reconcile(record, suspension);
+        await this.#reportOnIncident(action);
+        if (isSuspending(action) && hasFinishedWriting(action))
+          await this.#reconcile(action, suspension);
       };
       return [{ namespace: metadata.namespace, run }];
     });
@@ -96,32 +112,36 @@ export class SuspensionController {
       .find((each) => each.metadata.name === spec.incidentRef.name);
   }
 
-  /** Escalates the Incident, and resolves it again. Until then the root cause controller reports on it. */
-  async #reportOnIncident(record: HealingAction): Promise<void> {
-    const { state, message, error, reason } = record.status?.suspension ?? {};
-    const incident = state === undefined || isOpen(record) ? undefined : this.#incidentOf(record);
+  /**
+   * Escalates the Incident of a late suspension, and ends that escalation on resume. The root cause controller
+   * reports all else.
+   */
+  async #reportOnIncident(action: HealingAction): Promise<void> {
+    const { state, message, error, reason } = action.status?.suspension ?? {};
+    const incident = state === undefined || isOpen(action) ? undefined : this.#incidentOf(action);
     if (incident?.status === undefined) return;
-    const isOurs = isSuspensionReason(incident.status.reason);
+    const isEscalatedHere = isSuspensionReason(incident.status.reason);
     const isLate =
-      state === 'Overdue' || (error !== undefined && isOverdue(record, this.#ports.clock.wallMs()));
-    const { late, ended } = reportsFor(reason);
-    if (isLate && (isOurs || !isHandedOver(incident.status)))
+      state === 'Overdue' || (error !== undefined && isOverdue(action, this.#ports.clock.wallMs()));
+    const { lateReason, ended } = reportsFor(reason);
+    if (isLate && (isEscalatedHere || !isHandedOver(incident.status)))
       await this.#incidents.report(incident, {
         state: 'Escalated',
-        reason: late,
+        reason: lateReason,
         message: error ?? message,
       });
-    if (state === 'Resumed' && isOurs)
+    if (state === 'Resumed' && isEscalatedHere)
       await this.#incidents.report(incident, { ...ended, reason: 'Resumed', message });
   }
 
-  async #askGit(record: HealingAction, isLost: boolean): Promise<BadTemplateAnswer> {
-    const { source: release, gitBaseline: baseline } = this.#incidentOf(record)?.status ?? {};
+  /** Finds out whether Git still has the bad release. @param isLost a parent has undone the suspension */
+  async #askGit(action: HealingAction, isLost: boolean): Promise<BadTemplateAnswer> {
+    const { source: release, gitBaseline: baseline } = this.#incidentOf(action)?.status ?? {};
     if (release === undefined)
       return { answer: 'Unknown', message: 'the Incident with the bad revision was deleted' };
-    const workload = { ...record.spec.workload, namespace: record.metadata.namespace };
+    const workload = { ...action.spec.workload, namespace: action.metadata.namespace };
     // Once the sync is on again, being in sync may mean that the bad release is back.
-    const goodSinceMs = isLost ? null : restoredAtMs(record);
+    const goodSinceMs = isLost ? null : restoredAtMs(action);
     return holdsBadTemplate(
       this.#ports,
       { ...asSuspended(release), baseline },
@@ -130,46 +150,45 @@ export class SuspensionController {
     );
   }
 
-  async #reconcile(record: HealingAction, suspension: Suspension): Promise<void> {
+  async #reconcile(action: HealingAction, suspension: Suspension): Promise<void> {
     const ports = this.#ports;
-    const { kind, name } = record.spec.workload;
-    const { namespace } = record.metadata;
-    // Read before Git is asked: if an Application fetches another revision meanwhile, the write conflicts.
-    const hold = holdOf(record, suspension);
+    const { kind, name } = action.spec.workload;
+    const { namespace } = action.metadata;
+    // The objects are read before Git, so that the resume conflicts if an Application fetches another revision meanwhile.
+    const hold = holdOf(action, suspension);
     const objects = await Promise.all(
       partsOf(hold).map(({ object }) => readObject(ports, placeOf(object))),
     );
     const workload = await readObject(ports, { ...collectionOf(kind), namespace, name });
     const read = { objects: objects.map(objectIn), workload: objectIn(workload) };
-    const baseline = this.#incidentOf(record)?.status?.gitBaseline;
+    const baseline = this.#incidentOf(action)?.status?.gitBaseline;
     const facts = {
-      record,
+      record: action,
       suspension,
       baseline,
       ...read,
-      isTakenBack: isTakenBack(record, ports.state.actions(namespace)),
-      isJoined: recordedHolds(this.#sharing(record)).length > 0,
+      isTakenBack: isTakenBack(action, ports.state.actions(namespace)),
+      isJoined: recordedHolds(this.#sharing(action)).length > 0,
       nowMs: ports.clock.wallMs(),
     };
-    const before = record.status?.suspension;
+    const before = action.status?.suspension;
     const unread = objects.find((each) => each.kind === 'unknown');
     if (unread !== undefined) {
-      await this.#store(
-        record,
+      const status =
         before?.state === 'Resuming'
           ? { ...before, error: resumeFailure(hold, unread.missing) }
-          : afterAnswer(facts, { answer: 'Unknown', message: unread.missing }),
-      );
+          : afterAnswer(facts, { answer: 'Unknown', message: unread.missing });
+      await this.#store(action, status);
       return;
     }
     const next =
       withoutPurpose(facts) ??
-      afterAnswer(facts, await this.#askGit(record, lossOf(facts) !== null));
+      afterAnswer(facts, await this.#askGit(action, lossOf(facts) !== null));
     if (next.state === 'Resuming') await this.#resume(facts, next);
-    else await this.#store(record, next);
+    else await this.#store(action, next);
   }
 
-  /** The other HealingActions that are planned to suspend the same Application under a parent, or do so. */
+  /** For an Application with a parent, lists the other HealingActions that suspend it or are about to. */
   #sharing({ metadata, spec: { suspension } }: HealingAction): readonly HealingAction[] {
     return (suspension?.parent ? this.#ports.state.actions() : []).filter(
       (each) =>
@@ -179,54 +198,60 @@ export class SuspensionController {
     );
   }
 
-  /** Reads live, after this one is Resuming: from the cache, two that end together could each leave it to the other. `null`: unknown. */
-  async #isJoined(record: HealingAction): Promise<boolean | null> {
+  /**
+   * Returns whether another HealingAction still suspends the Application; `null` if that is unknown. It reads live, after
+   * this action is stored as Resuming. With the cache, two that end together could each leave the resume to the other.
+   */
+  async #isJoined(action: HealingAction): Promise<boolean | null> {
     const reads = await Promise.all(
-      this.#sharing(record).map(({ metadata: { namespace, name } }) =>
+      this.#sharing(action).map(({ metadata: { namespace, name } }) =>
         readObject(this.#ports, { ...RECORDS, namespace, name }),
       ),
     );
     if (reads.some(({ kind }) => kind === 'unknown')) return null;
-    return (
-      recordedHolds(reads.flatMap((each) => parseHealingAction(objectIn(each)) ?? [])).length > 0
-    );
+    const others = reads.flatMap((each) => parseHealingAction(objectIn(each)) ?? []);
+    return recordedHolds(others).length > 0;
   }
 
+  /** Stores Resuming before it writes, so that a new leader can finish. After a failed write, the next task tries again. */
   async #resume(
-    { record, suspension, objects }: SuspensionFacts,
+    { record: action, suspension, objects }: SuspensionFacts,
     { error: _, ...next }: SuspensionStatus,
   ): Promise<void> {
-    const before = record.status?.suspension;
+    const before = action.status?.suspension;
     const error = before?.error;
-    const stored = await this.#store(record, { ...next, ...(error && { error }) });
-    const isJoined = stored && (await this.#isJoined(record));
-    if (stored === null || isJoined === null) return;
-    const hold = { ...holdOf(record, suspension), isJoined };
-    for (const [at, part] of partsOf(hold).entries()) {
-      const reply = await resume(this.#ports, part, objects[at]);
+    const stored = await this.#store(action, { ...next, ...(error && { error }) });
+    if (stored === null) return;
+    const isJoined = await this.#isJoined(action);
+    if (isJoined === null) return;
+    const hold = { ...holdOf(action, suspension), isJoined };
+    for (const [index, part] of partsOf(hold).entries()) {
+      const reply = await resume(this.#ports, part, objects[index]);
       if (reply.kind === 'refused' && reply.status !== 409)
         await this.#store(stored, { ...next, error: resumeFailure(hold, reply.message) });
       if (reply.kind !== 'ok') return;
     }
-    // A sync of the parent that began before this write applies the field as it was then, so look once more.
+    // A sync of the parent that began before this write may suspend the Application again, so the next task checks
+    // once more.
     if (suspension.parent?.kind === 'Application' && before?.state !== 'Resuming') return;
     await this.#store(stored, { ...next, state: 'Resumed' });
   }
 
-  async #store(record: HealingAction, next: SuspensionStatus): Promise<HealingAction | null> {
-    const before = record.status?.suspension;
-    if (isSameStatus(before, next)) return record;
-    const stored = await recordSuspension(this.#ports, record, next);
+  /** Stores the status, and reports a new state. Returns the stored action; `null` if the write failed. */
+  async #store(action: HealingAction, next: SuspensionStatus): Promise<HealingAction | null> {
+    const before = action.status?.suspension;
+    if (isSameStatus(before, next)) return action;
+    const stored = await recordSuspension(this.#ports, action, next);
     if (stored === null || before?.state === next.state || next.state === 'Resuming') return stored;
-    const { namespace, name } = record.metadata;
+    const { namespace, name } = action.metadata;
     const detail = next.message;
     this.#ports.log.info('a suspension has changed', { entity: `${namespace}/${name}`, detail });
     this.#ports.events.emit({
       type: next.state === 'Overdue' ? 'Warning' : 'Normal',
       reason: 'SuspensionChanged',
-      action: actionIdOf(record),
-      note: detail.slice(0, 1024),
-      regarding: { ...record.spec.workload, namespace },
+      action: actionIdOf(action),
+      note: detail.slice(0, MAX_NOTE_LENGTH),
+      regarding: { ...action.spec.workload, namespace },
     });
     return stored;
   }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides whether a suspension goes on. Pure. It never ends one in a way that would redeploy the bad template. */
+/**
+ * Decides the next state of a suspension. It never ends one in a way that would deploy the bad template again. The
+ * controller first calls `withoutPurpose`. If that decides nothing, it queries Git and calls `afterAnswer`.
+ */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { GitBaseline, Suspension, SuspensionStatus } from '../../../api/suspension.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
@@ -23,6 +26,9 @@ import {
 } from '../../gitops/suspension.ts';
 import { noticeOf } from '../report/suspension-text.ts';
 
+const MAX_ANSWER_LENGTH = 1024;
+const MAX_MESSAGE_LENGTH = 2048;
+
 /** What was read live about one suspension. */
 export interface SuspensionFacts {
   readonly record: HealingAction;
@@ -31,12 +37,14 @@ export interface SuspensionFacts {
   readonly objects: readonly unknown[];
   readonly workload: unknown;
   readonly baseline?: GitBaseline | undefined;
+  /** The revert did harm, and was itself undone. */
   readonly isTakenBack?: boolean;
+  /** Another HealingAction suspends the same Application. */
   readonly isJoined?: boolean;
   readonly nowMs: UnixMs;
 }
 
-/** Says that the parent has undone the suspension, which is final. */
+/** Returns a message if the Application's parent has switched its sync back on. Such a suspension stays lost. */
 export const lossOf = ({ record, suspension, objects }: SuspensionFacts): string | null => {
   const before = record.status?.suspension;
   return before?.reason === 'RestoredByParent'
@@ -55,32 +63,34 @@ const resuming = (
   return { state: 'Resuming', reason, message: `${suspendedText(suspension)} ${outcome}: ${why}` };
 };
 
-/** Returns the end of a suspension that protects nothing any more; `null` if Git decides. */
+/** Ends a suspension that no longer protects anything. Returns `null` if the next state depends on Git. */
 export const withoutPurpose = (facts: SuspensionFacts): SuspensionStatus | null => {
   const { record, suspension, objects, workload, baseline } = facts;
   const before = record.status?.suspension;
-  const isHeld = partsOf(holdOf(record, suspension)).some((each, at) =>
-    isInEffect(each, objects[at]),
+  const isStillSuspended = partsOf(holdOf(record, suspension)).some((each, index) =>
+    isInEffect(each, objects[index]),
   );
-  if (!isHeld && before?.state === 'Resuming') return before;
+  if (!isStillSuspended && before?.state === 'Resuming') return before;
   if (lossOf(facts) !== null) return null;
   if (restoredAtMs(record) === null)
     return resuming(facts, 'NotRolledBack', `the ${actionIdOf(record)} was not carried out`);
   if (facts.isTakenBack) return resuming(facts, 'NotRolledBack', 'the revert was taken back');
-  if (!isHeld) {
+  if (!isStillSuspended) {
     const message = `${suspendedText(suspension)} is no longer the operator's to resume: somebody has changed or deleted it`;
     return { state: 'Resuming', reason: 'ChangedByUser', message };
   }
-  // A revert may leave the template as it is. If its values are deployed again, the next one joins this suspension.
+  // A revert need not change the template, so the template proves nothing here. If the bad values are deployed again,
+  // the next revert joins this suspension.
   if (undoesDeploy(record)) return null;
-  return templateHashOf(workload) === suspension.badTemplate ||
-    unlabelledHashOf(workload) === baseline?.templateHash
-    ? resuming(
-        facts,
-        'Redeployed',
-        'a manual sync or an upgrade has deployed the bad template again',
-      )
-    : null;
+  const isRedeployed =
+    templateHashOf(workload) === suspension.badTemplate ||
+    unlabelledHashOf(workload) === baseline?.templateHash;
+  if (!isRedeployed) return null;
+  return resuming(
+    facts,
+    'Redeployed',
+    'a manual sync or an upgrade has deployed the bad template again',
+  );
 };
 
 /** Returns whether a suspension has lasted longer than its policy allows. */
@@ -88,37 +98,41 @@ export const isOverdue = ({ spec, status, metadata }: HealingAction, nowMs: Unix
   nowMs - Date.parse(status?.actedAt ?? metadata.creationTimestamp) >=
   durationMs(spec.suspension?.escalateAfter ?? '0s');
 
-/** Returns the state of a suspension that follows from Git. An unknown answer keeps it, and so does the deadline. */
+/**
+ * Returns the next state, given whether Git still has the bad release. Only `No` resumes a suspension that is in effect:
+ * an unknown answer does not, and the deadline only makes it Overdue.
+ */
 export const afterAnswer = (
   facts: SuspensionFacts,
   { answer, message: whole, revertedIn }: BadTemplateAnswer,
 ): SuspensionStatus => {
   const { record, suspension, nowMs } = facts;
-  const message = whole.slice(0, 1024);
+  const message = whole.slice(0, MAX_ANSWER_LENGTH);
   const loss = lossOf(facts);
-  // Without self-heal, the bad release returns only with the next commit, so the Incident stays open.
-  // Nothing is held, so the deadline ends the wait for a fix that cannot be recognized.
-  if (loss !== null)
-    return answer === 'No' || (answer === 'Unknown' && isOverdue(record, nowMs))
-      ? {
-          state: 'Resuming',
-          reason: 'RestoredByParent',
-          message,
-          ...(revertedIn && { revertedIn }),
-        }
-      : { state: 'Overdue', reason: 'RestoredByParent', message: loss };
+  if (loss !== null) {
+    // The Incident stays open until Git is fixed: without self-heal, the bad release returns with the next commit.
+    // But nothing is suspended any more, so the deadline ends the wait for a fix that cannot be recognized.
+    const isOver = answer === 'No' || (answer === 'Unknown' && isOverdue(record, nowMs));
+    if (!isOver) return { state: 'Overdue', reason: 'RestoredByParent', message: loss };
+    return {
+      state: 'Resuming',
+      reason: 'RestoredByParent',
+      message,
+      ...(revertedIn && { revertedIn }),
+    };
+  }
   if (answer === 'No')
     return { ...resuming(facts, 'FixedInGit', message), ...(revertedIn && { revertedIn }) };
-  const what = suspendedText(suspension);
+  const suspended = suspendedText(suspension);
   const why = answer === 'Yes' ? message : `it is not known whether Git is fixed: ${message}`;
   const { escalateAfter } = suspension;
   if (!isOverdue(record, nowMs))
     return {
       state: 'Suspended',
-      message: `${noticeOf(record, facts.baseline)}. Now ${why}`.slice(0, 2048),
+      message: `${noticeOf(record, facts.baseline)}. Now ${why}`.slice(0, MAX_MESSAGE_LENGTH),
     };
   return {
     state: 'Overdue',
-    message: `${what} has been suspended for more than ${escalateAfter}. Revert the bad release in Git. To resume regardless, which deploys what Git has: \`${resumeCommand(holdOf(record, suspension))}\`. Now ${why}`,
+    message: `${suspended} has been suspended for more than ${escalateAfter}. Revert the bad release in Git. To resume regardless, which deploys what Git has: \`${resumeCommand(holdOf(record, suspension))}\`. Now ${why}`,
   };
 };

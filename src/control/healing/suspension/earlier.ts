@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the suspension that a new bad release follows. */
-
+/**
+ * Looks up what earlier suspensions say about a new bad release. `source/controller.ts` needs that to find the last
+ * good commit.
+ */
 import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import { restoredAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import type { EarlierRelease } from '../../gitops/next-release.ts';
@@ -8,7 +10,10 @@ import type { Origin } from '../../gitops/read-release.ts';
 import { SEQUEL_MS } from '../actions/rollback/repeated.ts';
 import type { HealingPorts } from '../ports.ts';
 
-/** Returns the workload's last rollback or revert, if Git has ended its suspension and it belongs to another Incident. */
+/**
+ * Returns the release that the workload's last rollback or revert for another Incident undid, if it was then fixed in
+ * Git.
+ */
 export const earlierRelease = (
   { state, clock }: Pick<HealingPorts, 'state' | 'clock'>,
   { namespace, uid }: WorkloadRef,
@@ -19,9 +24,8 @@ export const earlierRelease = (
     .filter(({ spec }) => spec.workload.uid === uid && spec.incidentRef.name !== incident)
     .flatMap((record) => {
       const rolledBackAtMs = restoredAtMs(record);
-      return rolledBackAtMs === null || clock.wallMs() - rolledBackAtMs > SEQUEL_MS
-        ? []
-        : [{ ...record, rolledBackAtMs }];
+      if (rolledBackAtMs === null || clock.wallMs() - rolledBackAtMs > SEQUEL_MS) return [];
+      return [{ ...record, rolledBackAtMs }];
     })
     .toSorted((a, b) => a.rolledBackAtMs - b.rolledBackAtMs)
     .at(-1);
@@ -34,8 +38,9 @@ export const earlierRelease = (
 };
 
 /**
- * Argo CD does not sync a revert whose values are live already, so its history still ends with the bad commit. Taken
- * for the last good one, the next pull request would bring that release back.
+ * Corrects a "good" commit that was the bad one of an earlier Incident, to the commit that reverted it. Argo CD does not
+ * sync a revert whose values are live already, so its history still ends with the bad commit. If that were taken for
+ * the last good one, the next pull request would bring the bad release back.
  */
 export const afterReverts = (
   { state }: Pick<HealingPorts, 'state'>,
@@ -44,7 +49,7 @@ export const afterReverts = (
 ): Origin => {
   const { application, goodRevision, badRevision, hydrated } = origin;
   if (goodRevision === undefined || hydrated !== undefined) return origin;
-  const incidents = state
+  const blamingIncidents = state
     .incidents(namespace)
     .filter(
       ({ status }) =>
@@ -54,7 +59,7 @@ export const afterReverts = (
     .map(({ metadata }) => metadata.name);
   const revertedIn = state
     .actions(namespace)
-    .filter(({ spec }) => incidents.includes(spec.incidentRef.name))
+    .filter(({ spec }) => blamingIncidents.includes(spec.incidentRef.name))
     .flatMap(({ status }) => status?.suspension?.revertedIn ?? [])
     .at(-1);
   if (revertedIn === undefined || revertedIn === badRevision) return origin;

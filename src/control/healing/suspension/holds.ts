@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds holds by their markers, for those whose HealingAction was deleted, and ends all of them at uninstall. */
-
+/**
+ * Finds holds by the labels and annotations on the suspended objects, which works even if their HealingAction was
+ * deleted. Also ends all holds at uninstall. A hold is one HealingAction's share in a suspension.
+ */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { LABELLED_KINDS } from '../../../api/suspension.ts';
 import { SUSPENDED_BY } from '../../../base/domain/cluster/marks.ts';
@@ -43,22 +45,23 @@ export const readApplicationHolds = async (
 ): Promise<FoundHolds> => {
   const holds: Hold[] = [];
   const unread: string[] = [];
-  // A pattern needs the list of its namespace.
-  const reads = new Set(argocdSuspendable.map((each) => each.replace(/\/.*\*.*/, '')));
-  for (const [namespace = '', name] of [...reads].map((each) => each.split('/'))) {
-    if (name !== undefined && reads.has(namespace)) continue;
+  // An entry with a wildcard becomes just its namespace, whose Applications are all listed.
+  const places = new Set(argocdSuspendable.map((each) => each.replace(/\/.*\*.*/, '')));
+  for (const place of places) {
+    const [namespace = '', name] = place.split('/');
+    const isCoveredByList = name !== undefined && places.has(namespace);
+    if (isCoveredByList) continue;
     const read = await readIfPermitted(ports, {
       ...collectionFor('Application'),
       namespace,
       ...(name && { name }),
     });
-    if (read.kind === 'unknown') unread.push(read.missing);
-    else
-      holds.push(
-        ...(name ? [read.value] : listAt(read.value, 'items')).flatMap((each) =>
-          holdsOn('Application', each),
-        ),
-      );
+    if (read.kind === 'unknown') {
+      unread.push(read.missing);
+      continue;
+    }
+    const applications = name ? [read.value] : listAt(read.value, 'items');
+    holds.push(...applications.flatMap((each) => holdsOn('Application', each)));
   }
   const isOwn = ({ action, object }: Hold): boolean =>
     isAmong(argocdSuspendable, object) &&
@@ -68,14 +71,14 @@ export const readApplicationHolds = async (
 
 type Ports = ReadPorts & { readonly log: Log };
 
-/** @returns what is still to do */
+/** Ends one hold at uninstall. Returns a message for the user if that fails. */
 const release = async (ports: Ports, hold: Hold, record?: HealingAction): Promise<string[]> => {
-  const what = suspendedText(hold);
+  const suspended = suspendedText(hold);
   const status = {
     reason: 'Uninstalled',
-    message: `${what} is resumed: the operator was uninstalled`,
+    message: `${suspended} is resumed: the operator was uninstalled`,
   } as const;
-  // The suspension must end even if its record cannot be written.
+  // The suspension must end even if its HealingAction cannot be written.
   const announced =
     record && (await recordSuspension(ports, record, { ...status, state: 'Resuming' }));
   for (const part of partsOf(hold)) {
@@ -84,35 +87,37 @@ const release = async (ports: Ports, hold: Hold, record?: HealingAction): Promis
     const reply = await resume(ports, part, read.value);
     if (reply.kind !== 'ok') return [resumeFailure(hold, reply.message)];
   }
-  ports.log.warn('reconciliation was resumed, and deploys whatever Git has', { entity: what });
+  ports.log.warn('reconciliation was resumed, and deploys whatever Git has', { entity: suspended });
   if (announced) await recordSuspension(ports, announced, { ...status, state: 'Resumed' });
   return [];
 };
 
-/** Ends every suspension once, whatever Git has: nothing would end it later. @returns what is still to do */
+/** Ends every suspension once, whatever Git has: nothing would end it later. Returns messages about what failed. */
 export const releaseSuspensions = async (
   ports: Ports,
   scope: SuspensionScope,
 ): Promise<readonly string[]> => {
-  const left: string[] = [];
+  const failures: string[] = [];
   const reply = await ports.cluster.send({ verb: 'list', ...RECORDS });
   const items = reply.kind === 'ok' ? listAt(reply.body, 'items') : [];
   for (const record of items.map(parseHealingAction)) {
     if (record?.spec.suspension !== undefined && isSuspending(record))
-      left.push(...(await release(ports, holdOf(record, record.spec.suspension), record)));
+      failures.push(...(await release(ports, holdOf(record, record.spec.suspension), record)));
   }
-  const found = await readApplicationHolds(ports, scope);
-  const holds = [...found.holds];
+  // Holds that remain now have no HealingAction, or could not be ended above.
+  const onApplications = await readApplicationHolds(ports, scope);
+  const holds = [...onApplications.holds];
   for (const kind of LABELLED_KINDS) {
-    // The other kinds may not be installed, or the operator may not list them.
+    // Kinds other than workloads may not be installed, or the operator may not list them.
+    const isOptional = !isSuspendable(kind);
     const list = await readList(
       ports,
       { ...collectionFor(kind), labelSelector: SUSPENDED_BY },
-      !isSuspendable(kind),
+      isOptional,
     );
-    if (list.kind === 'unknown') left.push(list.missing);
+    if (list.kind === 'unknown') failures.push(list.missing);
     else holds.push(...list.value.flatMap((each) => holdsOn(kind, each)));
   }
-  for (const hold of holds) left.push(...(await release(ports, hold)));
-  return [...found.unread, ...left];
+  for (const hold of holds) failures.push(...(await release(ports, hold)));
+  return [...onApplications.unread, ...failures];
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-
+/**
+ * Finds suspensions whose HealingAction was deleted, and reports them in an Event. The controller runs this every
+ * five minutes.
+ */
 import { UNDO_OF } from '../../../base/domain/actions/action-traits.ts';
 import { SUSPENDED_BY } from '../../../base/domain/cluster/marks.ts';
 import { isSuspendable } from '../../../base/domain/cluster/workload-kinds.ts';
@@ -17,6 +20,8 @@ import {
 import { readApplicationHolds, type SuspensionScope } from './holds.ts';
 import { resume } from './resume.ts';
 
+const MAX_NOTE_LENGTH = 1024;
+
 const workloadHolds = ({ state }: ControllerPorts): readonly Hold[] =>
   [...new Set(state.policies().map(({ metadata }) => metadata.namespace))]
     .flatMap((namespace) => state.workloads(namespace))
@@ -26,8 +31,8 @@ const workloadHolds = ({ state }: ControllerPorts): readonly Hold[] =>
     );
 
 /**
- * Reports the holds whose HealingAction was deleted. Without it nothing says what was bad, so resuming is left to a
- * user; the marker is removed once they have.
+ * Only the HealingAction says which release was bad, so without it resuming is left to a user. Once the user has resumed,
+ * the label or annotation of the hold is removed.
  */
 export const reportOrphans = async (
   ports: ControllerPorts,
@@ -38,10 +43,11 @@ export const reportOrphans = async (
     const { namespace, name } = hold.action;
     if (ports.shard?.namespaces().has(namespace) === false) continue;
     if (ports.state.actions(namespace).some(({ metadata }) => metadata.name === name)) continue;
-    const record = await readObject(ports, { ...RECORDS, namespace, name });
+    const action = await readObject(ports, { ...RECORDS, namespace, name });
     const place = placeOf(hold.object);
     const object = await readObject(ports, place);
-    if (record.kind === 'unknown' || record.value !== null || object.kind === 'unknown') continue;
+    const isActionDeleted = action.kind !== 'unknown' && action.value === null;
+    if (!isActionDeleted || object.kind === 'unknown') continue;
     if (!isInEffect(hold, object.value)) {
       await resume(ports, hold, object.value);
       continue;
@@ -52,7 +58,7 @@ export const reportOrphans = async (
       type: 'Warning',
       reason: 'SuspensionLeftOver',
       action: UNDO_OF.Template,
-      note: note.slice(0, 1024),
+      note: note.slice(0, MAX_NOTE_LENGTH),
       regarding: { ...hold.object, apiVersion: `${place.group}/${place.version}` },
     });
   }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Ends a suspension. As with every undo of the operator's own change, no guard and no pause holds it back. */
+/**
+ * The writes that end a suspension. They only undo the operator's own change, so no guard and no pause blocks them.
+ */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { SuspensionStatus } from '../../../api/suspension.ts';
 import type { ApiReply } from '../../../base/domain/cluster/cluster.ts';
@@ -17,12 +19,16 @@ import {
   suspendedText,
 } from '../../gitops/suspension.ts';
 
-/** Stores the state of a suspension. @returns the new record; `null` if it was not stored, or the given one is outdated */
+/**
+ * Stores the state of a suspension. Returns the updated HealingAction; `null` if the write failed or the given one is
+ * outdated.
+ */
 export const recordSuspension = async (
   { cluster }: ReadPorts,
   { metadata: { namespace, name, uid, resourceVersion } }: HealingAction,
   status: SuspensionStatus,
 ): Promise<HealingAction | null> => {
+  // In a merge patch, `null` removes what the previous state has set.
   const suspension = { reason: null, error: null, revertedIn: null, ...status };
   const reply = await cluster.send({
     ...RECORDS,
@@ -37,7 +43,7 @@ export const recordSuspension = async (
 };
 
 /**
- * Removes a hold, and returns the restored fields to their manager. It can be repeated after a crash.
+ * Removes a hold, and hands the restored fields back to their field manager. It can be repeated after a crash.
  * @param object the suspended object as it was evaluated; `null` if it is gone
  * @returns the response to the last write; `ok`: it is done
  */

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Warns a policy with `git: Suspend`, before any bad release, of a fix in Git that would not be recognized, and of a parent that would undo the suspension. It asks no Git host. */
-
+/**
+ * Builds two conditions that warn of a policy with `git: Suspend` before any bad release. `FixRecognizable` is False
+ * if the operator could not recognize a fix, as when the administrator has not listed the Git repository.
+ * `Suspendable` is False if the parent of an Application would undo the suspension.
+ *
+ * `status/policies.ts` calls this when it refreshes a policy's status. No Git host is queried.
+ */
 import type { ConditionResult } from '../../../api/conditions.ts';
 import { actionOf } from '../../../api/healing-policy.ts';
 import type { WorkloadFacts } from '../../../base/domain/actions/healing.ts';
@@ -27,14 +32,18 @@ const MAX_AGE_MS = 60_000;
 /** The status waits for these reads. Further applications follow at its next refresh. */
 const APPLICATIONS_AT_ONCE = 10;
 
+/** The last result for one application. */
 interface SourceCheckResult {
   readonly atMs: MonoMs;
+  /** Why a fix in Git would not be recognized. */
   readonly problems: readonly string[];
+  /** Why a parent would undo a suspension. */
   readonly parents: readonly string[];
 }
 
 const UNCHECKED: SourceCheckResult = { atMs: -Number.MAX_SAFE_INTEGER, problems: [], parents: [] };
 
+/** Shapes the cached facts of a workload like its object, as far as is needed to find its application. */
 const objectOf = ({ ref, labels, annotations }: WorkloadFacts) => ({
   ...ref,
   metadata: { ...ref, labels, annotations },
@@ -87,7 +96,7 @@ export class UnlistedSources {
     this.#argocdNamespace = argocdNamespace;
   }
 
-  /** Forgets the other policies. */
+  /** Forgets all policies but these. */
   retain(uids: ReadonlySet<string>): void {
     for (const uid of this.#checked.keys()) if (!uids.has(uid)) this.#checked.delete(uid);
   }
@@ -101,7 +110,8 @@ export class UnlistedSources {
       Object.keys(applicationPlaces(objectOf(workload), this.#argocdNamespace)).join();
     const suspendable = healableIn(targets).filter(({ ref }) => isSuspendable(ref.kind));
     const before = this.#checked.get(policy.metadata.uid);
-    const oldestFirst = [...new Map(suspendable.map((each) => [keyOf(each), each]))]
+    const onePerApplication = new Map(suspendable.map((each) => [keyOf(each), each]));
+    const oldestFirst = [...onePerApplication]
       .map(([key, workload]) => ({ key, workload, last: before?.get(key) ?? UNCHECKED }))
       .sort((a, b) => a.last.atMs - b.last.atMs);
     const checked = new Map(oldestFirst.map(({ key, last }) => [key, last]));
@@ -123,20 +133,26 @@ export class UnlistedSources {
 
   /** What cannot be read now keeps its last result. */
   async #check(workload: WorkloadFacts, last: SourceCheckResult): Promise<SourceCheckResult> {
-    const found = await readApplication(this.#ports, objectOf(workload), this.#argocdNamespace);
-    if (found.kind === 'unknown') return last;
-    if (typeof found.value === 'string') return { ...UNCHECKED, atMs: last.atMs };
+    const application = await readApplication(
+      this.#ports,
+      objectOf(workload),
+      this.#argocdNamespace,
+    );
+    if (application.kind === 'unknown') return last;
+    if (typeof application.value === 'string') return { ...UNCHECKED, atMs: last.atMs };
     return {
       atMs: last.atMs,
-      problems: (await this.#problemsOf(found.value, workload)) ?? last.problems,
-      parents: (await this.#parentsOf(found.value)) ?? last.parents,
+      problems: (await this.#problemsOf(application.value, workload)) ?? last.problems,
+      parents: (await this.#parentsOf(application.value)) ?? last.parents,
     };
   }
 
+  /** Says why a parent would undo the suspension of an Application; `null` if a read failed. */
   async #parentsOf(application: Application): Promise<readonly string[] | null> {
     const { kind, raw } = application;
-    const isWanted = kind === 'Application' && isAmong(this.#suspendable, application);
-    if (!isWanted || noteFor(raw, '', []) === null) return [];
+    if (kind !== 'Application' || !isAmong(this.#suspendable, application)) return [];
+    const hasNothingToSuspend = noteFor(raw, '', []) === null;
+    if (hasNothingToSuspend) return [];
     const read: Record<string, unknown> = {};
     for (const [name, place] of Object.entries(parentPlaces(raw, this.#argocdNamespace))) {
       const fact = await readIfPermitted(this.#ports, place);
@@ -147,6 +163,7 @@ export class UnlistedSources {
     return typeof parent === 'string' ? [parent] : [];
   }
 
+  /** Says why a fix in Git would not be recognized; `null` if a read failed. */
   async #problemsOf(
     application: Application,
     workload: WorkloadFacts,
