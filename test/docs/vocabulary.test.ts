@@ -64,7 +64,10 @@ describe('the vocabulary check', () => {
   });
 
   it('finds no avoided word in the messages and descriptions of src', () => {
-    const files = projectFiles(/^src\/.*\.ts$/);
+    // That file lists the words of other programs' logs.
+    const files = projectFiles(/^src\/.*\.ts$/).filter(
+      (path) => !path.endsWith('quote/vocabulary.ts'),
+    );
     expect(files.length).toBeGreaterThan(150);
     expect(
       files.flatMap((path) => findings(textOf(path)).map((finding) => `${path}: ${finding}`)),
