@@ -10,36 +10,49 @@ import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { configMapsOf } from '../../../kubernetes/objects/configuration.ts';
 
 const SWEEP_MS = 10_000;
-/** Between two reads of one ConfigMap: usually, and while its workload has a fault. With many, the rate decides. */
+/** How often a ConfigMap is read: usually, and while its workload has a fault. `perSecond` limits all reads together. */
 const USUAL = { intervalMs: 60_000, perSecond: 5 } as const;
 const URGENT = { intervalMs: 5_000, perSecond: 20 } as const;
-/** The permission is optional, and steady denials would fire the alert HomeostatRightMissing. */
+/** The pause after a denied read. The permission is optional, and steady denials would fire the alert HomeostatRightMissing. */
 const DENIED_MS = { usual: 3_600_000, urgent: 60_000 } as const;
-/** Outlasts the time without pods when a workload is recreated. */
+/** How long a ConfigMap that no pod uses is followed. A workload that is recreated has no pods for a while. */
 const UNUSED_MS = 300_000;
 const MAX_MAPS = { all: 2_048, ofWorkload: 16 } as const;
 
+/** A ConfigMap that is polled. Its times are monotonic. */
 interface Followed {
   readonly namespace: string;
   readonly name: string;
+  /** When a pod last referred to it. */
   usedMs: number;
+  /** When a workload with a fault last needed it. */
   urgentMs: number;
+  /** When it was last read; Infinity while a read is in progress. */
   readMs: number;
   /** Resolves to false if the last read failed, other than for lack of the permission. */
   read: Promise<boolean>;
 }
 
-/** Orders them so that namespaces take turns. */
+const neverRead = (namespace: string, name: string): Followed => ({
+  namespace,
+  name,
+  usedMs: 0,
+  urgentMs: -Infinity,
+  readMs: -Infinity,
+  read: Promise.resolve(true),
+});
+
+/** Orders items so that namespaces take turns. */
 export const inTurn = <T extends { readonly namespace: string }>(all: readonly T[]): readonly T[] =>
   [...Map.groupBy(all, ({ namespace }) => namespace).values()]
-    .flatMap((own) => own.map((each, turn) => ({ each, turn })))
+    .flatMap((items) => items.map((each, turn) => ({ each, turn })))
     .sort((a, b) => a.turn - b.turn)
     .map(({ each }) => each);
 
 export class ConfigMapPoll {
   readonly #ports: Pick<ControllerPorts, 'state' | 'cluster' | 'clock'>;
   readonly #followed = new Map<string, Followed>();
-  /** By namespace. */
+  /** When a read was last denied, by namespace. */
   readonly #deniedMs = new Map<string, number>();
   #urgentIntervalMs: number = URGENT.intervalMs;
   #sweepAtMs = -Infinity;
@@ -58,7 +71,7 @@ export class ConfigMapPoll {
     if (nowMs < this.#sweepAtMs) return;
     for (const [namespace, ms] of this.#deniedMs)
       if (nowMs - ms > DENIED_MS.usual) this.#deniedMs.delete(namespace);
-    // Also those that no policy selects: a flag server breaks others, and shows no fault itself.
+    // Workloads that no policy selects are followed too: a feature flag server breaks others, and shows no fault itself.
     const allowed = [...namespaces].filter((each) => this.#mayPoll(each));
     for (const { ref } of allowed.flatMap((each) => state.workloads(each)))
       if (this.#follow(ref).length > 0) state.changes.followStarts(ref);
@@ -75,7 +88,7 @@ export class ConfigMapPoll {
 
   /**
    * Brings the ConfigMaps of a workload with a fault up to date.
-   * @param onsetMs a read from before cannot show the edit that caused the fault
+   * @param onsetMs when the fault began. An earlier read cannot show the edit that caused it.
    * @returns false if one could not be read, although that is allowed
    */
   async refresh(workload: WorkloadRef, onsetMs: UnixMs): Promise<boolean> {
@@ -108,24 +121,15 @@ export class ConfigMapPoll {
     return configMapsOf(newestFirst)
       .slice(0, MAX_MAPS.ofWorkload)
       .map((name) => {
-        const never = {
-          usedMs: 0,
-          urgentMs: -Infinity,
-          readMs: -Infinity,
-          read: Promise.resolve(true),
-        };
-        const followed = this.#followed.get(`${namespace}/${name}`) ?? {
-          namespace,
-          name,
-          ...never,
-        };
-        this.#followed.set(`${namespace}/${name}`, followed);
+        const key = `${namespace}/${name}`;
+        const followed = this.#followed.get(key) ?? neverRead(namespace, name);
+        this.#followed.set(key, followed);
         followed.usedMs = clock.monoMs();
         return followed;
       });
   }
 
-  /** Stops following those that are unused or beyond the share of their namespace, and returns the others. */
+  /** Stops following the ConfigMaps that are unused or beyond the share of their namespace, and returns the others. */
   #prune(nowMs: number): readonly Followed[] {
     const used = [...this.#followed.values()].filter(({ usedMs }) => nowMs - usedMs < UNUSED_MS);
     const urgent = used.filter(({ urgentMs }) => nowMs - urgentMs < USUAL.intervalMs);
@@ -157,6 +161,7 @@ export class ConfigMapPoll {
         const status = 'status' in reply ? reply.status : 0;
         if (status === 403) this.#deniedMs.set(namespace, clock.monoMs());
         if (reply.kind !== 'ok' && status !== 404) return status === 403;
+        // The permission exists here, so from now on a denial counts only for its own namespace.
         this.#isByNamespace = true;
         this.#deniedMs.delete(namespace);
         if (this.#followed.get(`${namespace}/${name}`) === followed)

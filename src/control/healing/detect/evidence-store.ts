@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Holds the evidence that the analysis and the other detectors produce, for the stages that follow. */
+
 import { type Evidence, subjectKey } from '../../../base/domain/evidence/evidence.ts';
 import { sharingParts } from '../../../base/domain/runtime/shared-parts.ts';
 
@@ -6,7 +8,7 @@ import { sharingParts } from '../../../base/domain/runtime/shared-parts.ts';
 export interface WatchedSubjects {
   /** Keys of containers and workloads (see `subjectKey`). */
   readonly subjects: ReadonlySet<string>;
-  /** Uids of the workloads that are scaled to zero. Only that itself can be wrong with them. */
+  /** Uids of the workloads that are scaled to zero. Only evidence about that scaling is kept for them. */
   readonly stopped?: ReadonlySet<string>;
   readonly triggers: ReadonlySet<string>;
 }
@@ -41,10 +43,10 @@ export class EvidenceStore {
         version: 0,
       };
       const row = `${trigger}/${subjectKey(incoming)}`;
-      const each = sharingParts(stored.rows.get(row) ?? last, incoming);
-      last = each;
-      stored.rows.set(row, each);
-      if (each.firing) stored.firing.set(row, each);
+      const compacted = sharingParts(stored.rows.get(row) ?? last, incoming);
+      last = compacted;
+      stored.rows.set(row, compacted);
+      if (compacted.firing) stored.firing.set(row, compacted);
       else stored.firing.delete(row);
       stored.version += 1;
       this.#byPolicy.set(policyUid, stored);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns the evaluations of InvariantSpecs into the evidence of the triggers that name them. */
+/**
+ * Turns the evaluations of InvariantSpecs into the evidence of the triggers that name them. Each evaluation arrives
+ * through `note`. Every five seconds, `round` stores the newest one for each trigger and workload.
+ */
 
 import type { BoundTelemetry } from '../../../api/binding.ts';
 import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
@@ -16,7 +19,7 @@ import type { InvariantResult } from '../../safety/invariant.ts';
 import type { EvidenceStore } from './evidence-store.ts';
 
 const INTERVAL_MS = 5_000;
-/** Evaluations are at most ten seconds apart, and stop when the InvariantSpec is deleted or no longer applies. */
+/** An older evaluation is ignored. Evaluations are at most ten seconds apart, and stop when the InvariantSpec is deleted or no longer applies. */
 const STALE_MS = 30_000;
 
 interface Reading extends Pick<InvariantResult, 'verdict' | 'values'> {
@@ -28,7 +31,7 @@ interface Reading extends Pick<InvariantResult, 'verdict' | 'values'> {
   readonly isPolled?: boolean;
 }
 
-/** Any expression can also read `requests`, which may come over OTLP. */
+/** Returns whether all its data is polled. Any expression can also read `requests`, which may be pushed over OTLP. */
 const readsOnlyPrometheus = (spec: InvariantSpec['spec'], telemetry: BoundTelemetry): boolean =>
   telemetry.size > 0 &&
   [...telemetry.values()].every((each) => each.kind === 'known' && each.value.isPolled) &&
@@ -37,8 +40,8 @@ const readsOnlyPrometheus = (spec: InvariantSpec['spec'], telemetry: BoundTeleme
 const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
   spec.triggers.flatMap((each) => {
     const { type, params } = detectorOf(each);
-    const name =
-      type === invariantTrigger.id && invariantTrigger.params.safeParse(params).data?.name;
+    if (type !== invariantTrigger.id) return [];
+    const name = invariantTrigger.params.safeParse(params).data?.name;
     const trigger: TriggerRef = {
       policyUid: metadata.uid,
       policyNamespace: metadata.namespace,
@@ -51,12 +54,12 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
 );
 
 const WORDING_BY_VERDICT = {
-  True: ['healthy', 'holds'],
-  False: ['violated', 'does not hold'],
-  Unknown: ['unknown', 'cannot be evaluated'],
+  True: { classification: 'healthy', text: 'holds' },
+  False: { classification: 'violated', text: 'does not hold' },
+  Unknown: { classification: 'unknown', text: 'cannot be evaluated' },
 } as const;
 
-const UNREAD: Reading = {
+const NOT_EVALUATED: Reading = {
   verdict: 'Unknown',
   values: 'check that it exists and applies to this workload',
   atMs: 0,
@@ -70,7 +73,7 @@ const evidenceOf = (
   workload: WorkloadRef,
   { verdict, values, atMs, sinceMs, samples, firing, isPolled }: Reading,
 ): Evidence => {
-  const [classification, text] = WORDING_BY_VERDICT[verdict];
+  const { classification, text } = WORDING_BY_VERDICT[verdict];
   return {
     detector: invariantTrigger.id,
     trigger,
@@ -115,7 +118,8 @@ export class InvariantTriggers {
     telemetry: BoundTelemetry = new Map(),
   ): boolean {
     const key = `${metadata.name}/${ref.uid}`;
-    const [before, atMs] = [this.#readings.get(key), this.#clock.wallMs()];
+    const before = this.#readings.get(key);
+    const atMs = this.#clock.wallMs();
     if (before === undefined) return false;
     // The status has the onset that an earlier leader saw.
     const row = status?.workloads?.find(
@@ -153,9 +157,9 @@ export class InvariantTriggers {
           .map(({ ref }) => ({ trigger, ref, key: `${trigger.name}/${ref.uid}` })),
       ),
     );
-    this.#readings = new Map(rows.map(({ key }) => [key, recent.get(key) ?? UNREAD]));
+    this.#readings = new Map(rows.map(({ key }) => [key, recent.get(key) ?? NOT_EVALUATED]));
     this.newest = rows.map(({ trigger, ref, key }) =>
-      evidenceOf(trigger, ref, recent.get(key) ?? UNREAD),
+      evidenceOf(trigger, ref, recent.get(key) ?? NOT_EVALUATED),
     );
     this.#store.add(this.newest);
   }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Reads the memory and CPU use of pods from metrics.k8s.io, a second source beside their own telemetry. */
+
 import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import type { ResourceReading } from '../../../base/domain/telemetry/telemetry.ts';
 import { parseQuantity } from '../../../base/domain/text/quantity-text.ts';
@@ -81,7 +83,7 @@ export class ResourceMetricsPoll {
     const namespaceOf = (item: unknown): string => list ?? textAt(item, 'metadata', 'namespace');
     const readings = [...Map.groupBy(listAt(reply.body, 'items'), namespaceOf)]
       .filter(([namespace]) => namespaces.has(namespace))
-      .flatMap(([namespace, own]) => this.#readingsOf(namespace, own));
+      .flatMap(([namespace, items]) => this.#readingsOf(namespace, items));
     metrics.add(readings);
     analysis.observe(readings);
   }
@@ -97,11 +99,13 @@ export class ResourceMetricsPoll {
         const bytes = parseQuantity(textAt(container, 'usage', 'memory'));
         const name = textAt(container, 'name');
         const isLimited = pod.containers.some((each) => each.name === name && each.cpuLimitCores);
-        const cores =
-          isLimited || !pod.ready ? parseQuantity(textAt(container, 'usage', 'cpu')) : null;
-        return bytes === null || name === ''
-          ? []
-          : [{ podUid: pod.uid, container: name, timeMs, bytes, ...(cores !== null && { cores }) }];
+        if (bytes === null || name === '') return [];
+        // CPU use is kept only if a limit can throttle the container, or its pod is not Ready.
+        const needsCpu = isLimited || !pod.ready;
+        const cores = needsCpu ? parseQuantity(textAt(container, 'usage', 'cpu')) : null;
+        return [
+          { podUid: pod.uid, container: name, timeMs, bytes, ...(cores !== null && { cores }) },
+        ];
       });
     });
   }

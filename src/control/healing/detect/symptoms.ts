@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What `detect` hands to `diagnose`: the evidence about whole workloads. That of a leak is about one container. */
+/**
+ * The entry point of `detect`. The analysis and the detectors of this folder put their evidence into the
+ * `EvidenceStore`. These functions pick the symptoms from it for `diagnose`: the evidence about whole workloads. The
+ * evidence of a leak is about one container, and is left out.
+ */
 
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';

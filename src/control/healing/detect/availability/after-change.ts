@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides when `afterChange` applies: a total outage just after a change will not pass by itself. Pure. */
+/**
+ * Decides when the shorter wait `afterChange` applies. A total outage just after a change is unlikely to end by
+ * itself.
+ */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import { isOwnChange, type WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
@@ -9,7 +12,8 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 export const CHANGED_MS = 180_000;
 
 /**
- * A drain and a scaling are expected to move pods, and an installation has yet to start them.
+ * Returns whether a change can be what broke a workload. A drain and a scaling are expected to move pods, and a new
+ * installation has yet to start them.
  * @param hasServed the workload has been seen available
  */
 export const mayBreak = (change: WorkloadChange, hasServed: boolean): boolean => {
@@ -23,17 +27,22 @@ export const mayBreak = (change: WorkloadChange, hasServed: boolean): boolean =>
 const updatesWithGap = ({ rollout, desiredReplicas }: WorkloadFacts): boolean => {
   if (rollout === null) return desiredReplicas === 1;
   const { strategy, maxSurge, maxUnavailable } = rollout;
-  const given = Number.parseInt(maxUnavailable, 10);
-  const pods = maxUnavailable.endsWith('%') ? Math.floor((given * desiredReplicas) / 100) : given;
+  const value = Number.parseInt(maxUnavailable, 10);
+  const unavailable = maxUnavailable.endsWith('%')
+    ? Math.floor((value * desiredReplicas) / 100)
+    : value;
   // Without a surge, the controller takes one pod down in any case.
-  const least = Number(Number.parseInt(maxSurge, 10) === 0);
-  return strategy === 'Recreate' || Math.max(pods, least) >= desiredReplicas;
+  const leastUnavailable = Number.parseInt(maxSurge, 10) === 0 ? 1 : 0;
+  return strategy === 'Recreate' || Math.max(unavailable, leastUnavailable) >= desiredReplicas;
 };
 
 /** The watch of pods may be this far ahead of the watch of workloads. */
 const LAG_MS = 10_000;
 
-/** An update does not explain a gap that began before it, as when somebody restarts a workload that is down. */
+/**
+ * Returns whether the update strategy explains why no pod is Ready. It does not if the workload was down before the
+ * update, as when somebody restarts a broken workload.
+ */
 export const explainsGap = (
   workload: WorkloadFacts,
   changes: readonly WorkloadChange[],

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A scanner or a queue makes a Job for each item, and one cause fails them all. Pure. */
+/**
+ * Reports Jobs that fail in the same way only once. A scanner or a queue makes a Job for each item, and one cause
+ * fails them all.
+ */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
@@ -17,14 +20,15 @@ interface Failed {
   readonly finding?: Finding | undefined;
 }
 
+/** Removes the last part of a Job's name, and any other generated part. */
 const stemOf = (name: string): string => {
   const [first, ...rest] = name.split('-');
   return [first, ...rest.slice(0, -1).filter((each) => !GENERATED.test(each))].join('-');
 };
 
 /**
- * Returns by uid the findings that change: one Job speaks for those that fail alike, and the others get `null`.
- * @param isReported such a Job keeps its finding
+ * Returns by uid the findings that change: one Job is reported for all that fail alike, and the others get `null`.
+ * @param isReported whether a Job has been reported already. It then keeps its finding.
  */
 export const foldAlikeJobs = (
   all: readonly Failed[],
@@ -41,11 +45,11 @@ export const foldAlikeJobs = (
     [namespace, stemOf(name), finding.reason, finding.signature].join(),
   );
   const folded = new Map<string, Finding | null>();
-  for (const same of groups.values()) {
+  for (const group of groups.values()) {
     const isSeries =
-      same.length >= LEAST_NAMED ||
-      same.every(({ name }) => GENERATED.test(name.split('-').at(-1) ?? ''));
-    const [first, ...rest] = same;
+      group.length >= LEAST_NAMED ||
+      group.every(({ name }) => GENERATED.test(name.split('-').at(-1) ?? ''));
+    const [first, ...rest] = group;
     const others = rest.filter(({ isKept }) => !isKept);
     if (!first || others.length === 0 || !isSeries) continue;
     const alike = `the same in at least ${counted(others.length, 'other Job')}: ${someOf(others.map(({ name }) => name))}`;

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Evaluates the trigger `unavailable`. Its evidence never reaches the analysis, so it makes no action more likely. */
+/**
+ * Evaluates the trigger `unavailable`. The root cause controller calls `round` in each pass. Every five seconds,
+ * that checks each selected workload with a `WorkloadWatch`, lets the `PlatformWatch` look for a cause that many
+ * workloads share, and stores the results as evidence.
+ *
+ * This evidence never reaches the analysis, so it cannot make an action more likely.
+ */
 
 import { detectorOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
@@ -37,6 +43,7 @@ const INTERVAL_MS = 5_000;
 /** Unchanged evidence is stored again after this time. */
 const RENEWAL_MS = 60_000;
 
+/** The `unavailable` triggers of a policy, with their parameters. A trigger with invalid parameters is left out. */
 const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
   spec.triggers.flatMap((each) => {
     const { type, params } = detectorOf(each);
@@ -64,48 +71,42 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
   }),
 );
 
-/** The outages that open Incidents record, by namespace and name of the workload. */
-const recalledIn = oncePer(
-  (incidents: readonly Incident[]): ReadonlyMap<string, Recalled> =>
-    new Map(
-      incidents.filter(isUnresolved).flatMap(({ metadata, spec, status }) => {
-        const { outage, diagnosis } = status ?? {};
-        if (outage === undefined || diagnosis === undefined) return [];
-        const suspect = status?.changes?.find((each) => each.suspect);
-        const recalled = {
-          message: outage.message,
-          advice: nextStepOf(diagnosis),
-          ...(suspect && { object: { kind: suspect.kind, name: suspect.name } }),
-          reason: outage.reason,
-          service: outage.service,
-          sinceMs: Date.parse(diagnosis.since),
-        };
-        // A CronJob often has the name of a Deployment.
-        const { workload } = spec.subject;
-        return [
-          [
-            `${metadata.namespace}/${isBatch(workload) ? workload.uid : outage.workload}`,
-            recalled,
-          ] as const,
-        ];
-      }),
-    ),
-);
+/** The outages that open Incidents record, by namespace and name of the workload (its uid for a Job or CronJob). */
+const recalledIn = oncePer((incidents: readonly Incident[]): ReadonlyMap<string, Recalled> => {
+  const outages = new Map<string, Recalled>();
+  for (const { metadata, spec, status } of incidents.filter(isUnresolved)) {
+    const { outage, diagnosis } = status ?? {};
+    if (outage === undefined || diagnosis === undefined) continue;
+    const suspect = status?.changes?.find((change) => change.suspect);
+    // A CronJob often has the name of a Deployment.
+    const { workload } = spec.subject;
+    const id = isBatch(workload) ? workload.uid : outage.workload;
+    outages.set(`${metadata.namespace}/${id}`, {
+      message: outage.message,
+      advice: nextStepOf(diagnosis),
+      ...(suspect && { object: { kind: suspect.kind, name: suspect.name } }),
+      reason: outage.reason,
+      service: outage.service,
+      sinceMs: Date.parse(diagnosis.since),
+    });
+  }
+  return outages;
+});
 
-const fitting = (text: string): string => text.slice(0, OUTAGE_LIMITS.message).toWellFormed();
+const truncated = (text: string): string => text.slice(0, OUTAGE_LIMITS.message).toWellFormed();
 
-const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outage => {
-  const { reason, message, fix, command, service, object, doubt, causedBy, pods = [] } = found;
+const outageOf = (finding: Finding, ready: number, workload: WorkloadFacts): Outage => {
+  const { reason, message, fix, command, service, object, doubt, causedBy, pods = [] } = finding;
   const nodes = new Set(pods.flatMap(({ nodeName }) => nodeName ?? []));
   return {
     reason,
-    message: fitting(message),
-    advice: found.advice ?? {
+    message: truncated(message),
+    advice: finding.advice ?? {
       text: fix,
       command: `kubectl ${command} -n ${workload.ref.namespace}`,
     },
-    ...(found.parts && {
-      parts: { fact: fitting(found.parts.fact), quote: fitting(found.parts.quote) },
+    ...(finding.parts && {
+      parts: { fact: truncated(finding.parts.fact), quote: truncated(finding.parts.quote) },
     }),
     ready,
     desired: isBatch(workload.ref) ? 0 : workload.desiredReplicas,
@@ -113,8 +114,8 @@ const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outag
     ...(service !== undefined && { service }),
     ...(causedBy && { causedBy }),
     ...(object && { object }),
-    ...(found.status !== undefined && { status: found.status }),
-    ...(found.isUnexplained && { isUnexplained: true }),
+    ...(finding.status !== undefined && { status: finding.status }),
+    ...(finding.isUnexplained && { isUnexplained: true }),
     ...(doubt !== undefined && { doubt }),
   };
 };
@@ -123,13 +124,13 @@ const stateText = (
   { state, ready, finding, note }: AvailabilityVerdict,
   desiredReplicas: number,
 ): string => {
+  if (note !== undefined) return finding?.message ?? note;
   const count = `${ready} of ${desiredReplicas} replicas are Ready`;
-  const wait =
-    ready < desiredReplicas
-      ? 'the others may still be starting'
-      : 'checking that it stays available';
-  const detail = finding ? `: ${finding.message}` : state === 'waiting' ? `; ${wait}` : '';
-  return note === undefined ? count + detail : (finding?.message ?? note);
+  if (finding) return `${count}: ${finding.message}`;
+  if (state !== 'waiting') return count;
+  return ready < desiredReplicas
+    ? `${count}; the others may still be starting`
+    : `${count}; checking that it stays available`;
 };
 
 const evidenceOf = (
@@ -172,7 +173,7 @@ const evidenceOf = (
   };
 };
 
-const FOLDED: AvailabilityVerdict = {
+const REPORTED_WITH_OTHER_JOB: AvailabilityVerdict = {
   state: 'waiting',
   ready: 0,
   note: 'it is reported with a Job that has failed alike',
@@ -184,7 +185,13 @@ type Watches = Map<
   { readonly watch: WorkloadWatch; readonly verdict: AvailabilityVerdict }
 >;
 
-/** Runs on every replica, so that a new leader knows which Services have led to a workload. */
+interface EvaluatedTrigger {
+  readonly trigger: TriggerRef;
+  readonly platform: boolean;
+  readonly subjects: readonly (AvailabilityVerdict & { readonly workload: WorkloadFacts })[];
+}
+
+/** Runs on every replica of the operator, so that a new leader knows which Services used to select a workload. */
 export class Availability {
   readonly #ports: ControllerPorts;
   readonly #store: EvidenceStore;
@@ -212,61 +219,54 @@ export class Availability {
     const { clock, state } = this.#ports;
     if (clock.monoMs() < this.#dueAtMs) return;
     this.#dueAtMs = clock.monoMs() + INTERVAL_MS;
-    const [nowMs, before] = [clock.wallMs(), this.#watches];
+    const nowMs = clock.wallMs();
+    const previousWatches = this.#watches;
     this.#watches = new Map();
-    this.#stops.round(
-      watched
-        .flatMap(({ policy, targets }) => (triggersOf(policy).length > 0 ? targets.workloads : []))
-        .flatMap(({ ref, desiredReplicas }) => (desiredReplicas > 0 ? ref : [])),
-    );
+    const runningWorkloads = watched
+      .filter(({ policy }) => triggersOf(policy).length > 0)
+      .flatMap(({ targets }) => targets.workloads)
+      .filter(({ desiredReplicas }) => desiredReplicas > 0);
+    this.#stops.round(runningWorkloads.map(({ ref }) => ref));
     const watchers = watched.flatMap(({ policy, targets }) =>
       triggersOf(policy).map(({ trigger, ...limits }) => {
-        const symptoms = this.#store
+        const otherSymptoms = this.#store
           .firing(policy.metadata.uid)
           .filter((each) => each.symptom && !each.outage);
-        const byWorkload = Map.groupBy(symptoms, subjectKey);
-        const subjects = targets.workloads.map((workload) => ({
-          ...this.#verdictOn(
+        const symptomsByWorkload = Map.groupBy(otherSymptoms, subjectKey);
+        const subjects = targets.workloads.map((workload) => {
+          const symptoms = symptomsByWorkload.get(workload.ref.uid) ?? [];
+          return {
+            ...this.#verdictOn(workload, { ...limits, nowMs }, previousWatches, symptoms),
             workload,
-            { ...limits, nowMs },
-            before,
-            byWorkload.get(workload.ref.uid),
-          ),
-          workload,
-          pods: isBatch(workload.ref) ? [] : state.podsOf(workload.ref.uid),
-          symptomMs: byWorkload
-            .get(workload.ref.uid)
-            ?.map(beganAtMs)
-            .sort((a, b) => a - b)[0],
-        }));
+            pods: isBatch(workload.ref) ? [] : state.podsOf(workload.ref.uid),
+            symptomMs: symptoms.map(beganAtMs).sort((a, b) => a - b)[0],
+          };
+        });
         return { ...limits, policy, trigger, subjects };
       }),
     );
     this.#platform.routes.round(watched, this.#store);
     this.#platform.look(watchers, this.#lookups, isLeading);
-    for (const { trigger, subjects, platform } of watchers) {
-      const folded = foldAlikeJobs(
-        subjects,
-        (job) =>
-          this.#recalled(job) !== undefined ||
-          this.#store.get(trigger.policyUid, trigger.trigger, job.ref.uid)?.firing === true,
-      );
-      const evidence = subjects.map(({ workload, ...verdict }) => {
-        const { uid } = workload.ref;
-        const own = folded.has(uid) ? folded.get(uid) : verdict.finding;
-        const finding = own && platform ? this.#platform.explained(uid, own) : own;
-        return evidenceOf(
-          trigger,
-          workload,
-          own === null ? FOLDED : { ...verdict, ...(finding && { finding }) },
-          nowMs,
-        );
-      });
-      this.#store.add(
-        evidence.filter((each) => this.#isNews(each)).map((each) => this.#withReplicas(each)),
-      );
-    }
+    for (const watcher of watchers) this.#storeEvidence(watcher, nowMs);
     this.#lookups.refresh(isLeading);
+  }
+
+  #storeEvidence({ trigger, subjects, platform }: EvaluatedTrigger, nowMs: UnixMs): void {
+    const isReported = (job: WorkloadFacts): boolean =>
+      this.#recalled(job) !== undefined ||
+      this.#store.get(trigger.policyUid, trigger.trigger, job.ref.uid)?.firing === true;
+    const folded = foldAlikeJobs(subjects, isReported);
+    const evidence = subjects.map(({ workload, ...verdict }) => {
+      const { uid } = workload.ref;
+      const finding = folded.has(uid) ? folded.get(uid) : verdict.finding;
+      if (finding === null) return evidenceOf(trigger, workload, REPORTED_WITH_OTHER_JOB, nowMs);
+      if (finding === undefined) return evidenceOf(trigger, workload, verdict, nowMs);
+      const explained = platform ? this.#platform.explained(uid, finding) : finding;
+      return evidenceOf(trigger, workload, { ...verdict, finding: explained }, nowMs);
+    });
+    this.#store.add(
+      evidence.filter((each) => this.#shouldStore(each)).map((each) => this.#withReplicas(each)),
+    );
   }
 
   #recalled({ ref }: WorkloadFacts): Recalled | undefined {
@@ -278,8 +278,8 @@ export class Availability {
   #verdictOn(
     workload: WorkloadFacts,
     limits: Limits,
-    before: Watches,
-    symptoms: readonly Evidence[] = [],
+    previousWatches: Watches,
+    symptoms: readonly Evidence[],
   ): AvailabilityVerdict {
     const { state } = this.#ports;
     const { nodes, failuresAt } = this.#lookups;
@@ -288,11 +288,12 @@ export class Availability {
       this.#lookups.eventsOf(object)?.map((each) => withQuotedOutput(each, isWithheld)) ?? null;
     const key = `${workload.ref.uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform}`;
     const recalled = this.#recalled(workload);
+    // Triggers with the same parameters share one watch, which is evaluated once a round.
     const known = this.#watches.get(key);
     if (known !== undefined) return known.verdict;
-    const watch = before.get(key)?.watch ?? new WorkloadWatch(recalled, limits.nowMs);
-    if (recalled && !before.has(key)) this.#stops.recall(workload.ref, recalled);
-    // A stop may be meant, so it must not take the place of a fault that is not.
+    const watch = previousWatches.get(key)?.watch ?? new WorkloadWatch(recalled, limits.nowMs);
+    if (recalled && !previousWatches.has(key)) this.#stops.recall(workload.ref, recalled);
+    // Stopped responses may be intended, so they are not reported while another trigger sees failures.
     const isFailing = symptoms.some(({ detector }) => !DELAY_DETECTORS.includes(detector));
     const failingNodes = limits.platform ? this.#platform.failingNodes : undefined;
     const verdict = watch.look(
@@ -320,7 +321,7 @@ export class Availability {
     return { ...evidence, replicas: withCount(stored?.replicas ?? [], count) };
   }
 
-  #isNews({ trigger, subject, summary, classification, newestSampleMs }: Evidence): boolean {
+  #shouldStore({ trigger, subject, summary, classification, newestSampleMs }: Evidence): boolean {
     const stored = this.#store.get(trigger.policyUid, trigger.trigger, subject.workload?.uid ?? '');
     return (
       stored?.summary !== summary ||

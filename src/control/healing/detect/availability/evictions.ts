@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Remembers the pods of a workload that a kubelet has evicted. One eviction is no outage. It is reported if the
+ * replacement is evicted too, or finds no node.
+ */
 
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
 
-/** A replacement has escaped when it has lived twice as long as the last evicted pod, within these bounds. */
+/**
+ * An eviction loop is over when a replacement has lived twice as long as the last evicted pod, within these bounds.
+ * `afterThree` replaces `most` after three evictions in a row.
+ */
 const CALM_MS = { least: 120_000, most: 600_000, afterThree: 86_400_000 } as const;
 const MAX_EVICTIONS = 8;
 /** A replacement is created, and the status of the evicted pod is written, within this time. */
@@ -14,48 +21,51 @@ const SAME_TIME_MS = 60_000;
 interface Eviction {
   readonly pod: PodFacts;
   readonly atMs: UnixMs;
-  /** Missing if only an Event can say why it has ended, as when its containers exit with 0. */
-  readonly words: string | undefined;
+  /** From the pod's status. Missing if only an Event says why the pod ended, as when its containers exit with 0. */
+  readonly explanation: string | undefined;
 }
 
 /** Returns whether the containers of a pod will not run again. */
 export const hasEnded = ({ phase }: PodFacts): boolean =>
   phase === 'Failed' || phase === 'Succeeded';
 
-/** A node that shuts down ends its pods in the same way, which is as ordinary as a drain. */
+/** Returns the pod's eviction, if any. A node shutdown ends pods in the same way, but is as ordinary as a drain. */
 const evictionOf = ({ facts, obstacle }: ObservedPod): readonly Eviction[] => {
   if (!hasEnded(facts) || /Terminated|Shutdown/.test(obstacle?.reason ?? '')) return [];
   // A deleted pod ends too, in every rollout.
   if (facts.deleting && obstacle === undefined) return [];
   const ends = facts.containers.map(({ lastTermination }) => lastTermination?.finishedAtMs ?? 0);
   const atMs = Math.max(facts.createdAtMs, facts.notReadySinceMs ?? 0, ...ends);
-  return [{ pod: facts, atMs, words: obstacle && quoted(obstacle) }];
+  return [{ pod: facts, atMs, explanation: obstacle && quoted(obstacle) }];
 };
 
-const wordsOf = ({ pod, words }: Eviction, { eventsOf }: Evaluation): string | undefined => {
-  if (words !== undefined) return words;
+const explanationOf = (
+  { pod, explanation }: Eviction,
+  { eventsOf }: Evaluation,
+): string | undefined => {
+  if (explanation !== undefined) return explanation;
   const event = eventsOf(pod)?.find(({ reason }) => reason === 'Evicted');
   return event && quoted(event);
 };
 
-const findingOf = ({ pod }: Eviction, sinceMs: UnixMs, words: string): Finding => ({
+const findingOf = ({ pod }: Eviction, sinceMs: UnixMs, explanation: string): Finding => ({
   reason: 'Evicted',
-  message: `the kubelet has ended pod ${pod.name}: ${words}`,
+  message: `the kubelet has ended pod ${pod.name}: ${explanation}`,
   fix: "compare the pod's use of memory and ephemeral storage with its requests and limits, and relieve the node",
   command: `describe pod/${pod.name}`,
   pods: [pod],
   sinceMs,
 });
 
-/** The last pods of a workload that a kubelet has evicted or rejected. A StatefulSet deletes them at once. */
+/** The last pods of a workload that a kubelet has evicted or rejected. They are remembered because a StatefulSet deletes them at once. */
 export class Evictions {
   /** Newest first. */
-  #known: readonly Eviction[] = [];
+  #recent: readonly Eviction[] = [];
 
   follow(pods: readonly ObservedPod[]): void {
-    const all = [...pods.flatMap(evictionOf), ...this.#known];
+    const all = [...pods.flatMap(evictionOf), ...this.#recent];
     if (all.length === 0) return;
-    this.#known = [...new Map(all.map((each) => [each.pod.uid, each])).values()]
+    this.#recent = [...new Map(all.map((each) => [each.pod.uid, each])).values()]
       .sort((a, b) => b.atMs - a.atMs)
       .slice(0, MAX_EVICTIONS);
   }
@@ -63,39 +73,46 @@ export class Evictions {
   /** Finds that a replacement was evicted as well. The workload may have all its replicas in between. */
   loop(evaluation: Evaluation): Finding | null {
     const { nowMs } = evaluation;
-    const [last] = this.#known;
+    const [last] = this.#recent;
     if (last === undefined) return null;
     const livedMs = last.atMs - last.pod.createdAtMs;
-    const replaced = this.#replacedBy(last);
-    // Two evictions that are hours apart may be chance.
-    const mostMs = replaced && this.#replacedBy(replaced) ? CALM_MS.afterThree : CALM_MS.most;
+    const previous = this.#predecessorOf(last);
+    if (previous === undefined) return null;
+    // Two evictions that are hours apart may be chance, but three are not.
+    const mostMs = this.#predecessorOf(previous) ? CALM_MS.afterThree : CALM_MS.most;
     const calmMs = Math.min(mostMs, Math.max(CALM_MS.least, 2 * livedMs));
-    if (replaced === undefined || livedMs >= calmMs || nowMs - last.atMs >= calmMs) return null;
-    // The words of the earlier one bridge the time in which the Events of the last are read.
-    const [words, before] = [last, replaced].map((each) => wordsOf(each, evaluation));
-    if ((words ?? before) === undefined) return null;
-    const sequel = 'that happens to the replacements too';
-    const found = findingOf(
-      words ? last : replaced,
-      replaced.atMs,
-      `${words ?? before}; ${sequel}`,
+    if (livedMs >= calmMs || nowMs - last.atMs >= calmMs) return null;
+    // The previous eviction is quoted while the Events of the last one are being read.
+    const lastExplanation = explanationOf(last, evaluation);
+    const previousExplanation = explanationOf(previous, evaluation);
+    const explanation = lastExplanation ?? previousExplanation;
+    if (explanation === undefined) return null;
+    const finding = findingOf(
+      lastExplanation ? last : previous,
+      previous.atMs,
+      `${explanation}; that happens to the replacements too`,
     );
-    return { ...found, isLatent: nowMs - last.atMs >= CALM_MS.most };
+    return { ...finding, isLatent: nowMs - last.atMs >= CALM_MS.most };
   }
 
-  #replacedBy({ pod: { createdAtMs } }: Eviction): Eviction | undefined {
-    return this.#known.find(
+  /** Finds the evicted pod that this pod was created to replace. */
+  #predecessorOf({ pod: { createdAtMs } }: Eviction): Eviction | undefined {
+    return this.#recent.find(
       ({ pod, atMs }) =>
         pod.createdAtMs < createdAtMs && Math.abs(createdAtMs - atMs) <= SAME_TIME_MS,
     );
   }
 
-  /** Puts the eviction first, if the pod that finds no node replaces an evicted one. */
-  behind(found: Finding, evaluation: Evaluation): Finding {
-    const [pod] = found.pods ?? [];
-    if (pod?.nodeName !== null) return found;
-    const cause = this.#known.find(({ atMs }) => Math.abs(pod.createdAtMs - atMs) <= SAME_TIME_MS);
-    const words = cause && wordsOf(cause, evaluation);
-    return cause && words ? findingOf(cause, found.sinceMs, `${words}; ${found.message}`) : found;
+  /** Reports the eviction as the reason, if the pod that finds no node replaces an evicted pod. */
+  explain(finding: Finding, evaluation: Evaluation): Finding {
+    const [pod] = finding.pods ?? [];
+    if (pod?.nodeName !== null) return finding;
+    const eviction = this.#recent.find(
+      ({ atMs }) => Math.abs(pod.createdAtMs - atMs) <= SAME_TIME_MS,
+    );
+    if (eviction === undefined) return finding;
+    const explanation = explanationOf(eviction, evaluation);
+    if (!explanation) return finding;
+    return findingOf(eviction, finding.sinceMs, `${explanation}; ${finding.message}`);
   }
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** The types that the availability checks share, and helpers that quote Kubernetes in the message of a finding. */
 
 import type { NodeFacts, PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
@@ -20,23 +21,24 @@ export interface Finding
   readonly command: string;
   /** Replaces `fix` and `command`. */
   readonly advice?: Advice | undefined;
-  /** The reason of the Event, the wait or the termination that the message has. */
+  /** The reason of the Event, waiting state or termination that the message quotes. */
   readonly cites?: string | undefined;
   readonly parts?: Outage['parts'];
   /** The pods that have this reason; the message is about the first. */
   readonly pods?: readonly PodFacts[];
   readonly container?: string;
-  /** The admission webhook that could not be called. `isConnectionError`: a Ready backend ends that, unlike a bad certificate. */
+  /** The admission webhook that could not be called. */
   readonly webhook?: {
     readonly name: string;
     readonly error: string;
+    /** A Ready backend would end the error, which is not true of a bad certificate. */
     readonly isConnectionError: boolean;
   };
-  /** Of a failed Job: the same for all that have failed in the same way. */
+  /** Only for a failed Job. Jobs that failed in the same way have the same signature. */
   readonly signature?: string;
-  /** It is only expected to recur, so it must not hide what is wrong now. */
+  /** The fault may be doing no harm right now, so any other finding comes first. */
   readonly isLatent?: boolean;
-  /** It has lasted for `afterChange`, and perhaps not yet for `after`. */
+  /** The fault follows a change and has lasted for `afterChange`, but perhaps not yet for `after`. */
   readonly followsChange?: boolean;
 }
 
@@ -54,7 +56,7 @@ export type EventsOf = (object: {
   readonly uid: string;
 }) => readonly ObjectEvent[] | null;
 
-/** What the timestamps of the objects say, for a scan, which has no earlier evaluation to remember. */
+/** History taken from the timestamps of objects. A one-time scan needs it, since it has no earlier evaluation. */
 export interface Past {
   /** The pods of the workload, also those whose ReplicaSet was not read. */
   readonly pods: readonly ObservedPod[];
@@ -89,14 +91,14 @@ export const quoted = ({ reason, message }: Pick<ObjectEvent, 'reason' | 'messag
   return line === '' ? reason : `${reason} (${line})`;
 };
 
-/** Ends a fact with the words of Kubernetes, and also keeps the two apart. */
+/** Builds a message from our fact and a quote of Kubernetes. `parts` has the two separately. */
 export const saying = (
   fact: string,
   event: Pick<ObjectEvent, 'reason' | 'message'> | undefined,
   joint = ': ',
 ): Pick<Finding, 'message' | 'parts' | 'cites'> => {
   if (event === undefined) return { message: fact };
-  // The reason of a failed probe says nothing.
+  // `Unhealthy`, the reason of every failed probe, adds nothing to the fact.
   const named = event.reason === 'Unhealthy' ? fact : fact + joint + event.reason;
   return {
     message: fact + joint + quoted(event),
@@ -105,15 +107,15 @@ export const saying = (
   };
 };
 
-const OBSTACLES = [
-  ['ResourceQuota', /(?:exceeded|failed) quota: ([\w.-]+)/],
-  ['ConfigMap', /(?:configmap "|in ConfigMap [\w-]+\/)([\w.-]+)/],
-  ['Secret', /(?:secret "|in Secret [\w-]+\/)([\w.-]+)/],
+const NAMED_OBJECTS = [
+  { kind: 'ResourceQuota', pattern: /(?:exceeded|failed) quota: ([\w.-]+)/ },
+  { kind: 'ConfigMap', pattern: /(?:configmap "|in ConfigMap [\w-]+\/)([\w.-]+)/ },
+  { kind: 'Secret', pattern: /(?:secret "|in Secret [\w-]+\/)([\w.-]+)/ },
 ] as const;
 
 /** Finds the object that a message of the kubelet or the API server is about. They have no field for it. */
 export const obstacleIn = (message = ''): Pick<Finding, 'object'> => {
-  for (const [kind, pattern] of OBSTACLES) {
+  for (const { kind, pattern } of NAMED_OBJECTS) {
     const name = pattern.exec(message)?.[1];
     if (name !== undefined) return { object: { kind, name } };
   }

@@ -1,4 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Reads Events and Nodes for the few objects whose status does not say what is wrong. Watching them would mean
+ * receiving every failed probe and every heartbeat of the cluster.
+ *
+ * A lookup never waits. It returns the last result, or `null` if there is none yet, and `refresh` starts the reads.
+ */
 
 import type { NodeFacts } from '../../../../base/domain/actions/healing.ts';
 import type { MonoMs } from '../../../../base/domain/runtime/clock.ts';
@@ -11,19 +17,19 @@ import { type Place, readList } from '../../../gather/reads.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { Evaluation, EventsOf, ObjectEvent } from './finding.ts';
 
-/** A list is read again after a quarter of the time for which it has been asked for, within these bounds. */
+/** A list is read again after a quarter of the time since it was first needed, within these bounds. */
 const REREAD_MS = { least: 15_000, most: 300_000 } as const;
 /** The API server has no cache for Events, so each read goes to etcd. */
 const MAX_READS = 20;
 const MAX_EVENTS = 8;
-const FAILURES_MS = 120_000;
+const FAILURE_WINDOW_MS = 120_000;
 const CORE = { group: '', version: 'v1' } as const;
 
 type Ports = Pick<HealingPorts, 'cluster' | 'clock' | 'analysis'>;
 
 interface Entry<T = unknown> {
   readonly namespace: string | undefined;
-  /** `null`: it has failed. */
+  /** Resolves to `null` if the read fails. */
   readonly read: () => Promise<readonly T[] | null>;
   /** The longest time between two reads. */
   readonly mostMs: number;
@@ -43,14 +49,10 @@ export const eventOf = (raw: unknown): ObjectEvent => ({
     0,
 });
 
-/**
- * Reads Events and Nodes for the few objects whose status does not say what is wrong. Watching them would mean
- * receiving every failed probe and every heartbeat of the cluster.
- */
 export class Lookups {
   readonly #ports: Ports;
   #entries = new Map<string, Entry>();
-  #asked = new Map<string, Entry>();
+  #requested = new Map<string, Entry>();
   #reading = 0;
 
   constructor(ports: Ports) {
@@ -72,7 +74,7 @@ export class Lookups {
   readonly nodes = (): readonly NodeFacts[] | null =>
     this.#list('nodes', { ...CORE, resource: 'nodes' }, (items) => items.map(nodeFacts));
 
-  /** Of a namespace that another shard watches. */
+  /** Lists pods in a namespace that another shard watches. */
   pods(namespace: string, labelSelector: string): readonly ObservedPod[] | null {
     const place = { ...CORE, resource: 'pods', namespace, labelSelector };
     return this.#list(
@@ -83,16 +85,25 @@ export class Lookups {
     );
   }
 
-  readonly failuresAt: Evaluation['failuresAt'] = ({ namespace, name }, fromMs) =>
-    this.#ask(`${namespace}/${name}`, namespace, async () => {
+  readonly failuresAt: Evaluation['failuresAt'] = ({ namespace, name }, fromMs) => {
+    const counts = this.#lookUp(`${namespace}/${name}`, namespace, async () => {
       const { analysis, clock } = this.#ports;
-      const sinceMs = Math.max(fromMs, clock.wallMs() - FAILURES_MS);
-      return [(await analysis.query({ kind: 'ingress-failures', namespace, name, sinceMs })).count];
-    })?.[0] ?? null;
+      const sinceMs = Math.max(fromMs, clock.wallMs() - FAILURE_WINDOW_MS);
+      const { count } = await analysis.query({
+        kind: 'ingress-failures',
+        namespace,
+        name,
+        sinceMs,
+      });
+      return [count];
+    });
+    return counts?.[0] ?? null;
+  };
 
-  /** Forgets what was not asked for since the last call, and starts the reads that are due. */
+  /** Forgets what was not requested since the last call, and starts the reads that are due. */
   refresh(mayRead: boolean): void {
-    [this.#entries, this.#asked] = [this.#asked, new Map()];
+    this.#entries = this.#requested;
+    this.#requested = new Map();
     if (!mayRead) return;
     const nowMs = this.#ports.clock.monoMs();
     const due = [...this.#entries.values()]
@@ -100,7 +111,7 @@ export class Lookups {
       .sort((a, b) => a.dueMs - b.dueMs);
     // Namespaces take turns, so that one with many broken workloads does not delay the others.
     const inTurn = [...Map.groupBy(due, ({ namespace }) => namespace).values()]
-      .flatMap((own) => own.map((entry, turn) => ({ entry, turn })))
+      .flatMap((entries) => entries.map((entry, turn) => ({ entry, turn })))
       .sort((a, b) => a.turn - b.turn);
     for (const { entry } of inTurn.slice(0, MAX_READS - this.#reading)) void this.#read(entry);
   }
@@ -111,7 +122,7 @@ export class Lookups {
     parse: (items: readonly unknown[]) => readonly T[],
     mostMs?: number,
   ) {
-    return this.#ask(
+    return this.#lookUp(
       key,
       place.namespace,
       async () => {
@@ -122,16 +133,16 @@ export class Lookups {
     );
   }
 
-  #ask<T>(
+  #lookUp<T>(
     key: string,
     namespace: string | undefined,
     read: Entry<T>['read'],
     mostMs: number = REREAD_MS.most,
   ): readonly T[] | null {
     const nowMs = this.#ports.clock.monoMs();
-    const known = (this.#asked.get(key) ?? this.#entries.get(key)) as Entry<T> | undefined;
+    const known = (this.#requested.get(key) ?? this.#entries.get(key)) as Entry<T> | undefined;
     const entry = known ?? { namespace, read, mostMs, firstMs: nowMs, dueMs: nowMs, items: null };
-    this.#asked.set(key, entry);
+    this.#requested.set(key, entry);
     return entry.items;
   }
 
@@ -143,7 +154,7 @@ export class Lookups {
     const nowMs = this.#ports.clock.monoMs();
     const pauseMs = Math.max(REREAD_MS.least, (nowMs - entry.firstMs) / 4);
     entry.dueMs = nowMs + Math.min(entry.mostMs, pauseMs);
-    // Without them an outage is still reported, with fewer words.
+    // A failed read must not leave `null`: the outage is then reported with less detail.
     entry.items = items ?? entry.items ?? [];
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Says why the controller of a workload does not create its pods. Pure. */
+/** Says why the controller of a workload does not create its pods. */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import { workloadKind } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -15,36 +15,43 @@ export interface Vacancy {
   readonly pods: readonly ObservedPod[];
 }
 
-export const ofRefusal = (refusal: string, describe: string): Omit<Finding, 'sinceMs'> => {
+/**
+ * Explains the message with which the API server has refused a pod.
+ * @param describe the kubectl arguments that describe the pod's owner
+ */
+export const refusalFinding = (refusal: string, describe: string): Omit<Finding, 'sinceMs'> => {
   // Each attempt has another pod name, which says nothing.
-  const words = refusal.replace(/^.*?pods "[^"]*" is /, '');
-  const said = saying('its pods cannot be created', { reason: 'FailedCreate', message: words });
-  if (/(?:exceeded|failed|insufficient) quota/.test(words)) {
+  const detail = refusal.replace(/^.*?pods "[^"]*" is /, '');
+  const description = saying('its pods cannot be created', {
+    reason: 'FailedCreate',
+    message: detail,
+  });
+  if (/(?:exceeded|failed|insufficient) quota/.test(detail)) {
     const fix = 'raise the ResourceQuota, or change what the pods request';
     return {
       reason: 'QuotaExceeded',
-      ...said,
+      ...description,
       fix,
       command: 'describe resourcequota',
-      ...obstacleIn(words),
+      ...obstacleIn(detail),
     };
   }
-  if (/serviceaccount "[^"]+" not found/.test(words)) {
+  if (/serviceaccount "[^"]+" not found/.test(detail)) {
     const fix = 'create the ServiceAccount, or correct serviceAccountName';
-    return { reason: 'ServiceAccountMissing', ...said, fix, command: 'get serviceaccounts' };
+    return { reason: 'ServiceAccountMissing', ...description, fix, command: 'get serviceaccounts' };
   }
   const [, name, error = ''] =
-    /failed calling (?:admission )?webhook "([^"]+)": (.*)/s.exec(words) ?? [];
+    /failed calling (?:admission )?webhook "([^"]+)": (.*)/s.exec(detail) ?? [];
   if (name !== undefined)
     return {
       reason: 'PodsNotCreated',
-      ...said,
+      ...description,
       fix: 'have the backend of that webhook repaired; the pod template is not at fault',
       command: describe,
       webhook: { name, error, isConnectionError: !/x509|tls:/.test(error) },
     };
   const fix = 'change the pod template, or the admission rule that refuses it';
-  return { reason: 'PodsNotCreated', ...said, fix, command: describe };
+  return { reason: 'PodsNotCreated', ...description, fix, command: describe };
 };
 
 /** Returns why pods are overdue; `null`: they are not, or Events are being read. */
@@ -58,21 +65,30 @@ export const missingPodsFinding = (
   const waitedMs = nowMs - sinceMs - Math.max(0, ...leaving.map(({ graceMs = 30_000 }) => graceMs));
   if (waitedMs < afterMs) return null;
   const command = `describe ${ref.kind.toLowerCase()}/${ref.name}`;
-  // Only a ReplicaSet has a condition for it.
+  // A ReplicaSet reports a refusal in a condition. StatefulSets and DaemonSets report it only in Events.
+  const reportsInEvents = workloadKind(ref.kind)?.revisions === 'controllerrevisions';
+  const events = reportsInEvents ? eventsOf(ref) : [];
   const newestMs = pods.reduce((most, { facts }) => Math.max(most, facts.createdAtMs), 0);
-  const events = workloadKind(ref.kind)?.revisions === 'controllerrevisions' ? eventsOf(ref) : [];
   if (events === null) return null;
   const refusal =
     createFailure ??
     events.find(({ reason, lastMs }) => reason === 'FailedCreate' && lastMs >= newestMs)?.message;
-  if (refusal !== undefined) return { ...ofRefusal(refusal, command), sinceMs };
+  if (refusal !== undefined) return { ...refusalFinding(refusal, command), sinceMs };
   if (waitedMs < deadlineMs) return null;
   const stuck = leaving[0]?.facts.name;
+  if (stuck)
+    return {
+      reason: 'PodsNotCreated',
+      message: `pod ${stuck} is still Terminating`,
+      fix: "check the pod's finalizers and its node",
+      command: `describe pod/${stuck}`,
+      sinceMs,
+    };
   return {
     reason: 'PodsNotCreated',
-    message: stuck ? `pod ${stuck} is still Terminating` : 'its controller creates no further pod',
-    fix: stuck ? "check the pod's finalizers and its node" : 'check whether it is paused',
-    command: stuck ? `describe pod/${stuck}` : command,
+    message: 'its controller creates no further pod',
+    fix: 'check whether it is paused',
+    command,
     sinceMs,
   };
 };

@@ -1,71 +1,77 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When the CronJob controller starts the next run. Pure. */
+/**
+ * Computes when the CronJob controller starts the next run. A "wall" time is the time on a clock in the schedule's
+ * zone.
+ */
+
 import { nearestMinute, type Schedule, scheduleOf } from '../../../../api/schedule.ts';
 import type { CronFacts } from '../../../../base/domain/cluster/workloads/batch.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { zoneOffsetMs } from '../../../../base/domain/runtime/time-zone.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
 
-const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
+const MINUTE_MS = 60_000;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 86_400_000;
+/** The range of each field of a schedule: minute, hour, day of the month, month, day of the week. */
 const FIRST_VALUES = [0, 0, 1, 1, 0];
 const LAST_VALUES = [59, 23, 31, 12, 6];
-/** From UTC-12 to UTC+14. */
+/** Daylight saving skips at most two hours, and a schedule has at most one run a minute. */
+const MAX_SKIPPED_RUNS = 120;
+/** The offsets of all time zones, from UTC-12 to UTC+14 in half hours. */
 const OFFSETS_MS = Array.from({ length: 53 }, (_, index) => (index / 2 - 12) * HOUR_MS);
 
-/** A step beyond the range of its field leaves the first value. */
+/** A step that is longer than the range of its field matches only the first value. */
 const withoutLongStep = (whole: string, first: string, step: number, index: number): string => {
   if (step <= (LAST_VALUES[index] ?? 0)) return whole;
   return first === '*' ? String(FIRST_VALUES[index]) : first;
 };
 
-/** Rewrites what Kubernetes reads differently from croner: `?`, a step of one, and `5/10`. */
-const parsed = (text: string): Schedule =>
-  scheduleOf(
-    text
-      .replace('@midnight', '@daily')
-      .replaceAll('?', '*')
-      .split(/\s+/)
-      .map((field, index) =>
-        /(?:^|,)\*(?:\/1)?(?:,|$)/.test(field)
-          ? '*'
-          : field
-              .replaceAll(/(?<=^|,)(\w+)\//g, `$1-${LAST_VALUES[index]}/`)
-              .replaceAll(/(\*|\w+)(?:-\w+)?\/(\d+)/g, (whole, first, step) =>
-                withoutLongStep(whole, first, Number(step), index),
-              ),
-      )
-      .join(' '),
+/** Rewrites what Kubernetes reads differently from croner: a wildcard in a list or with a step of one, and `5/10`. */
+const normalizedField = (field: string, index: number): string => {
+  const matchesEveryValue = /(?:^|,)\*(?:\/1)?(?:,|$)/.test(field);
+  if (matchesEveryValue) return '*';
+  const withRanges = field.replaceAll(/(?<=^|,)(\w+)\//g, `$1-${LAST_VALUES[index]}/`);
+  return withRanges.replaceAll(/(\*|\w+)(?:-\w+)?\/(\d+)/g, (whole, first, step) =>
+    withoutLongStep(whole, first, Number(step), index),
   );
+};
+
+const parsed = (text: string): Schedule => {
+  const fields = text.replace('@midnight', '@daily').replaceAll('?', '*').split(/\s+/);
+  return scheduleOf(fields.map(normalizedField).join(' '));
+};
 
 const nextOnWall = (schedule: Schedule, wallMs: number): number =>
   MINUTE_MS * nearestMinute(schedule, Math.floor(wallMs / MINUTE_MS) + 1, 1);
 
 /** A time that daylight saving skips has no run. */
-const nextIn = (zone: string, schedule: Schedule, afterMs: UnixMs): UnixMs => {
+const nextInZone = (zone: string, schedule: Schedule, afterMs: UnixMs): UnixMs => {
   let wallMs = afterMs + zoneOffsetMs(zone, afterMs);
-  for (let skipped = 0; skipped <= 120; skipped += 1) {
+  for (let skipped = 0; skipped <= MAX_SKIPPED_RUNS; skipped += 1) {
     wallMs = nextOnWall(schedule, wallMs);
     if (wallMs === Infinity) break;
-    const found = [-DAY_MS, DAY_MS]
+    // Converts back with the zone's offset of the day before and of the day after. A skipped time fits neither.
+    const runMs = [-DAY_MS, DAY_MS]
       .map((shiftMs) => wallMs - zoneOffsetMs(zone, wallMs + shiftMs))
       .find((atMs) => atMs > afterMs && atMs + zoneOffsetMs(zone, atMs) === wallMs);
-    if (found !== undefined) return found;
+    if (runMs !== undefined) return runMs;
   }
   return Infinity;
 };
 
-/** No object has the time zone of the controller manager, so any counts that fits the last run. */
-const nextAnywhere = (schedule: Schedule, lastMs: UnixMs, afterMs: UnixMs): UnixMs => {
+/** No object says in which time zone the controller manager runs. Returns the latest time among the zones that fit the last run. */
+const nextInUnknownZone = (schedule: Schedule, lastMs: UnixMs, afterMs: UnixMs): UnixMs => {
   const next = (fromMs: UnixMs, offsetMs: number) =>
     nextOnWall(schedule, fromMs + offsetMs) - offsetMs;
   const fitting = OFFSETS_MS.filter((each) => lastMs > 0 && next(lastMs - 1, each) === lastMs);
   const offsets = fitting.length > 0 ? fitting : OFFSETS_MS;
   const nextMs = Math.max(...offsets.map((each) => next(afterMs, each)));
-  // Daylight saving may end in between.
+  // Outside UTC, daylight saving may end before the run, which delays it by an hour.
   return offsets.includes(0) && nextMs === next(afterMs, 0) ? nextMs : nextMs + HOUR_MS;
 };
 
-/** Returns by when a run follows a moment; Infinity: never, or the schedule cannot be read. */
+/** Returns the time by which the first run after `afterMs` is due; Infinity: never, or the schedule cannot be read. */
 export const nextRunMs = (
   {
     schedule,
@@ -78,10 +84,12 @@ export const nextRunMs = (
   const [, zone = timeZone, text = ''] =
     /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.{1,512})$/s.exec(schedule.trim()) ?? [];
   try {
-    if (text.startsWith('@every ')) return afterMs + (durationMs(text.slice(7)) || Infinity);
-    return zone === ''
-      ? nextAnywhere(parsed(text), scheduledMs >= editedMs ? scheduledMs : 0, afterMs)
-      : nextIn(zone, parsed(text), afterMs);
+    if (text.startsWith('@every '))
+      return afterMs + (durationMs(text.slice('@every '.length)) || Infinity);
+    if (zone !== '') return nextInZone(zone, parsed(text), afterMs);
+    // A run from before the last edit followed another schedule.
+    const lastRunMs = scheduledMs >= editedMs ? scheduledMs : 0;
+    return nextInUnknownZone(parsed(text), lastRunMs, afterMs);
   } catch {
     return Infinity;
   }

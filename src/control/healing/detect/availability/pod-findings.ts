@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Says why one pod is not Ready, once that has lasted longer than its start may take. Pure. */
+/**
+ * Says why one pod is not Ready, once it has been unready for longer than its start may take. `reasonOf` shows the
+ * order of the checks. A check that does not apply returns `null`.
+ */
 
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { NODE_DELETION } from '../../../../base/domain/evidence/platform.ts';
@@ -11,9 +14,9 @@ import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, saying } f
 import { schedulingFinding } from './scheduling.ts';
 import { isVolumeEvent, MISSING_CONFIG, startFailureIn, volumeHolder } from './start-failure.ts';
 
-/** What a start may take if neither a startup probe nor an earlier pod of the template says. */
+/** The time allowed for a start, if neither a startup probe nor an earlier pod of the template shows it. */
 const UNKNOWN_START_MS = 240_000;
-/** The same if a probe uses a port that the pod does not declare. */
+/** Replaces `UNKNOWN_START_MS` if a probe uses a port that the pod does not declare. */
 const DOUBTFUL_START_MS = 30_000;
 
 /** What the workload knows about one of its pods. */
@@ -23,15 +26,17 @@ export interface PodContext {
   readonly isCrashing: boolean;
   /** No replica is Ready. */
   readonly isDown: boolean;
-  /** The limit for init containers and image pulls, of which nothing says how long they take. */
+  /** The time allowed for init containers and image pulls, whose usual duration is not known. */
   readonly deadlineMs: number;
   /** How long the containers of its template have taken to become Ready. */
   readonly usualStartMs: number | undefined;
-  /** What a start may take if its template has had none yet, and the same if a probe uses an undeclared port. */
+  /** Overrides `UNKNOWN_START_MS`. */
   readonly firstStartMs?: number | undefined;
+  /** Overrides `DOUBTFUL_START_MS`. */
   readonly doubtfulStartMs?: number | undefined;
   /** Ports on which probes of the workload have passed. */
   readonly provenPorts: readonly Port[];
+  /** All pods of the workload. */
   readonly peers?: readonly PodFacts[];
 }
 
@@ -42,13 +47,13 @@ const CONFIG_FIX =
   'create the ConfigMap or Secret with that name and key, or correct the reference';
 export const CONTAINER_FIX = "correct the container's command, mounts or security context";
 
-/** Unlike a volume that is still attached to another node, these do not pass. */
+/** Mount errors that do not end by themselves, unlike a volume that is still attached to another node. */
 const BROKEN_VOLUME =
   /hostPath type check failed|no such file|does not exist|access denied|bad superblock/i;
 /** Events are read less often than pods. */
 const KILL_SLACK_MS = 300_000;
 
-/** When the last of a pod's containers started, without those that are Ready while others are not; `null`: none runs. */
+/** The latest start among the unready containers that run, or else among all that run; `null`: none runs. */
 export const startedAtMs = ({ facts, readyContainers }: ObservedPod): UnixMs | null => {
   const running = facts.containers.filter((each) => each.startedAtMs !== null);
   const unready = running.filter(({ name }) => !readyContainers?.includes(name));
@@ -56,56 +61,62 @@ export const startedAtMs = ({ facts, readyContainers }: ObservedPod): UnixMs | n
   return times.length === 0 ? null : Math.max(...times);
 };
 
-/** A container that the kubelet cannot create. */
-const ofStuck = ({ facts, obstacle }: ObservedPod): Reason | null => {
+/** Finds a container that the kubelet cannot create. */
+const containerNotCreated = ({ facts, obstacle }: ObservedPod): Reason | null => {
   if (obstacle?.container === undefined || obstacle.reason === 'CrashLoopBackOff') return null;
   const { container } = obstacle;
-  const said = saying(`container ${container} of pod ${facts.name} is in`, obstacle, ' ');
+  const description = saying(`container ${container} of pod ${facts.name} is in`, obstacle, ' ');
   if (IMAGE.test(obstacle.reason)) {
     const fix = "check the image's name and tag, the registry and the imagePullSecrets";
-    return { reason: 'ImageUnavailable', ...said, fix, container };
+    return { reason: 'ImageUnavailable', ...description, fix, container };
   }
   if (MISSING_CONFIG.test(obstacle.message))
     return {
       reason: 'ConfigMissing',
-      ...said,
+      ...description,
       fix: CONFIG_FIX,
       container,
       ...obstacleIn(obstacle.message),
     };
-  return { reason: 'ContainerNotCreated', ...said, fix: CONTAINER_FIX, container };
+  return { reason: 'ContainerNotCreated', ...description, fix: CONTAINER_FIX, container };
 };
 
 /** Istio and Consul point the probes at these ports of their proxies. */
 const isMeshProbePort = (port: Port): boolean =>
   port === 15_020 || port === 15_021 || (Number(port) >= 20_300 && Number(port) < 20_600);
 
+/** @param kind `liveness`, `readiness` or `startup` */
+const probeFailureIn = (events: readonly ObjectEvent[], kind: string): ObjectEvent | undefined =>
+  events.find(
+    ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
+  );
+
 /** Finds a probe on a port that the pod does not declare, unless something has answered there. */
-const ofProbePort = (
+const wrongProbePort = (
   pod: ObservedPod,
   { provenPorts, isCrashing }: PodContext,
   events: readonly ObjectEvent[],
 ): Reason | null => {
   const { facts, ports, readyContainers } = pod;
   const { declared = [], probed = [] } = ports ?? {};
-  const undeclared = probed.filter(
-    ({ port, container }) =>
-      (isCrashing
-        ? crashingContainers(pod).some(({ name }) => name === container)
-        : !readyContainers?.includes(container)) &&
-      declared.length > 0 &&
-      !declared.includes(port) &&
-      !provenPorts.includes(port) &&
-      !isMeshProbePort(port),
+  if (declared.length === 0) return null;
+  const isFailing = (container: string): boolean =>
+    isCrashing
+      ? crashingContainers(pod).some(({ name }) => name === container)
+      : !readyContainers?.includes(container);
+  const isPlausible = (port: Port): boolean =>
+    declared.includes(port) || provenPorts.includes(port) || isMeshProbePort(port);
+  const suspects = probed.filter(
+    ({ port, container }) => isFailing(container) && !isPlausible(port),
   );
-  for (const { container, probe, port } of undeclared) {
+  for (const { container, probe, port } of suspects) {
     const kind = probe.replace('Probe', '');
-    const failure = events.find(
-      ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
-    );
-    const isKilledByIt = events.some(({ message }) => message.includes(`failed ${kind} probe`));
+    const failure = probeFailureIn(events, kind);
+    // An HTTP status shows that something listens on the port.
     if (failure?.message.includes('statuscode')) continue;
-    if (isCrashing ? !isKilledByIt : probe === 'livenessProbe') continue;
+    const hasKilled = events.some(({ message }) => message.includes(`failed ${kind} probe`));
+    const explainsFailure = isCrashing ? hasKilled : probe !== 'livenessProbe';
+    if (!explainsFailure) continue;
     return {
       reason: 'ProbePort',
       ...saying(
@@ -119,8 +130,8 @@ const ofProbePort = (
   return null;
 };
 
-/** The kubelet limits how often it repeats an Event, so the last one may be about an earlier kill. */
-const ofProbeKill = (pod: ObservedPod, events: readonly ObjectEvent[]): Reason | null => {
+/** Finds a container that the kubelet keeps killing because its liveness or startup probe fails. */
+const killedByProbe = (pod: ObservedPod, events: readonly ObjectEvent[]): Reason | null => {
   const { facts, graceMs = 30_000 } = pod;
   for (const { name: container, lastTermination: end } of crashingContainers(pod)) {
     const kill = events.find(
@@ -129,10 +140,10 @@ const ofProbeKill = (pod: ObservedPod, events: readonly ObjectEvent[]): Reason |
     );
     const kind = /failed (liveness|startup) probe/.exec(kill?.message ?? '')?.[1];
     if (!kill || !kind || end === null || end.reason === 'OOMKilled') continue;
-    if (!end.isStopped && kill.lastMs < end.finishedAtMs - graceMs - KILL_SLACK_MS) continue;
-    const failure = events.find(
-      ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
-    );
+    // The kubelet limits how often it repeats an Event, so an old Event still counts if the container was stopped.
+    const isAboutEarlierRun = kill.lastMs < end.finishedAtMs - graceMs - KILL_SLACK_MS;
+    if (isAboutEarlierRun && !end.isStopped) continue;
+    const failure = probeFailureIn(events, kind);
     return {
       reason: 'KilledByProbe',
       ...saying(
@@ -146,9 +157,9 @@ const ofProbeKill = (pod: ObservedPod, events: readonly ObjectEvent[]): Reason |
   return null;
 };
 
-const ofCrash = (pod: ObservedPod): Reason => {
-  const [{ facts }, [last]] = [pod, crashingContainers(pod)];
-  const { name: container = '', lastTermination } = last ?? {};
+const crashReason = (pod: ObservedPod): Reason => {
+  const { facts } = pod;
+  const { name: container = '', lastTermination } = crashingContainers(pod)[0] ?? {};
   const message = `container ${container} of pod ${facts.name} keeps terminating: ${lastTermination?.reason || 'Error'}`;
   if (lastTermination?.reason === 'OOMKilled') {
     const fix = 'raise its memory limit, or find out why it needs more than before';
@@ -162,44 +173,56 @@ const ofCrash = (pod: ObservedPod): Reason => {
   return { reason: 'Crashing', message, cites: lastTermination?.reason, fix, command, container };
 };
 
-/** A pod of which no container runs. The status of one whose volume is missing says only `ContainerCreating`. */
-const ofUnstarted = (
+/** Explains a pod in which no container runs. Its status says only `ContainerCreating`, so this needs its Events. */
+const notStarted = (
   { facts }: ObservedPod,
   isOverdue: boolean,
   events: readonly ObjectEvent[],
 ): Reason | null => {
   const failure = startFailureIn(events);
-  const said = saying(`pod ${facts.name} has not started`, failure);
+  const description = saying(`pod ${facts.name} has not started`, failure);
   if (MISSING_CONFIG.test(failure?.message ?? ''))
-    return { reason: 'ConfigMissing', ...said, fix: CONFIG_FIX, ...obstacleIn(failure?.message) };
+    return {
+      reason: 'ConfigMissing',
+      ...description,
+      fix: CONFIG_FIX,
+      ...obstacleIn(failure?.message),
+    };
   if (failure && isVolumeEvent(failure) && (isOverdue || BROKEN_VOLUME.test(failure.message)))
     return {
       reason: 'VolumeUnavailable',
-      ...said,
+      ...description,
       fix: 'check the volume, its driver, and whether another node still has it',
     };
   if (!isOverdue) return null;
   return failure === undefined
-    ? { reason: 'NotReady', ...said, fix: 'check its init containers, its image pull and its node' }
-    : { reason: 'ContainerNotCreated', ...said, fix: 'check its node and the network plugin' };
+    ? {
+        reason: 'NotReady',
+        ...description,
+        fix: 'check its init containers, its image pull and its node',
+      }
+    : {
+        reason: 'ContainerNotCreated',
+        ...description,
+        fix: 'check its node and the network plugin',
+      };
 };
 
-const ofHeldVolume = (
+const volumeHeldByPeer = (
   { facts }: ObservedPod,
   { peers = [] }: PodContext,
   events: readonly ObjectEvent[],
 ): Reason | null => {
   const failure = startFailureIn(events);
-  return failure && facts.phase === 'Pending' && volumeHolder(failure, peers)
-    ? {
-        reason: 'VolumeUnavailable',
-        ...saying(`pod ${facts.name} has not started`, failure),
-        fix: 'a ReadWriteOnce volume fits one node at a time: run one replica with the strategy Recreate, which stops the old pod first, or give each replica its own claim',
-      }
-    : null;
+  if (!failure || facts.phase !== 'Pending' || !volumeHolder(failure, peers)) return null;
+  return {
+    reason: 'VolumeUnavailable',
+    ...saying(`pod ${facts.name} has not started`, failure),
+    fix: 'a ReadWriteOnce volume fits one node at a time: run one replica with the strategy Recreate, which stops the old pod first, or give each replica its own claim',
+  };
 };
 
-const ofUnready = (
+const notReady = (
   { facts, trouble, readyContainers }: ObservedPod,
   events: readonly ObjectEvent[],
 ): Reason => {
@@ -218,20 +241,22 @@ const ofUnready = (
   };
 };
 
-const ofRunning = (
+const runningButUnready = (
   pod: ObservedPod,
   context: PodContext,
   { runMs, events }: { readonly runMs: number; readonly events: readonly ObjectEvent[] },
 ): Reason | null => {
   const { usualStartMs, sinceMs } = context;
+  // A container that started before the pod became unready is past its start, so it gets no more time.
   const hasServed = (startedAtMs(pod) ?? 0) < sinceMs;
-  if (hasServed) return ofUnready(pod, events);
-  const wrongPort = ofProbePort(pod, context, events);
+  if (hasServed) return notReady(pod, events);
+  const wrongPort = wrongProbePort(pod, context, events);
   const { startupMs = 0 } = pod;
   const { firstStartMs = UNKNOWN_START_MS, doubtfulStartMs = DOUBTFUL_START_MS } = context;
   const unknownMs = wrongPort === null ? firstStartMs : doubtfulStartMs;
-  const allowedMs = Math.max(startupMs, usualStartMs === undefined ? unknownMs : 2 * usualStartMs);
-  return runMs < allowedMs ? null : (wrongPort ?? ofUnready(pod, events));
+  const expectedMs = usualStartMs === undefined ? unknownMs : 2 * usualStartMs;
+  if (runMs < Math.max(startupMs, expectedMs)) return null;
+  return wrongPort ?? notReady(pod, events);
 };
 
 const reasonOf = (pod: ObservedPod, context: PodContext, evaluation: Evaluation): Reason | null => {
@@ -244,30 +269,27 @@ const reasonOf = (pod: ObservedPod, context: PodContext, evaluation: Evaluation)
       fix: `repair the node. ${NODE_DELETION}`,
       command: `describe node/${facts.nodeName}`,
     };
-  // A scheduler that has tried leaves a condition.
+  // A scheduler that had tried would have left the condition Unschedulable, which `podFinding` handles.
   if (facts.nodeName === null && facts.phase === 'Pending')
     return {
       reason: 'NotScheduled',
       message: `pod ${facts.name} is Pending, and no scheduler has tried to place it`,
       fix: 'check its schedulerName, and that this scheduler runs',
     };
-  const stuck = ofStuck(pod);
+  const stuck = containerNotCreated(pod);
   if (stuck !== null) return stuck;
   const events = eventsOf(facts);
   if (events === null) return null;
   if (context.isCrashing)
-    return ofProbePort(pod, context, events) ?? ofProbeKill(pod, events) ?? ofCrash(pod);
-  const held = ofHeldVolume(pod, context, events);
+    return wrongProbePort(pod, context, events) ?? killedByProbe(pod, events) ?? crashReason(pod);
+  const held = volumeHeldByPeer(pod, context, events);
   if (held !== null) return held;
   const startedMs = facts.phase === 'Pending' ? null : startedAtMs(pod);
-  return startedMs === null
-    ? ofUnstarted(
-        pod,
-        nowMs - context.sinceMs >= context.deadlineMs ||
-          evaluation.failingNodes?.has(facts.nodeName) === true,
-        events,
-      )
-    : ofRunning(pod, context, { runMs: nowMs - startedMs - afterMs, events });
+  if (startedMs !== null)
+    return runningButUnready(pod, context, { runMs: nowMs - startedMs - afterMs, events });
+  const isPastDeadline = nowMs - context.sinceMs >= context.deadlineMs;
+  const isOnFailingNode = evaluation.failingNodes?.has(facts.nodeName) === true;
+  return notStarted(pod, isPastDeadline || isOnFailingNode, events);
 };
 
 /** Returns why a pod is overdue; `null`: it is not, or its Events are being read. */

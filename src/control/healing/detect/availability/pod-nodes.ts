@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the nodes say about the failing pods of one workload. They are read only if the pods point to them. Pure. */
+/**
+ * Checks whether the nodes explain the failing pods of one workload. Nodes are read only if the pods point to them.
+ */
 
 import {
   type PodFacts,
@@ -12,10 +14,13 @@ import { counted } from '../../../../base/domain/text/format.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Evaluation, Finding } from './finding.ts';
 
-/** How an image for another platform fails. */
+/** The ways in which an image for another OS or architecture fails. */
 const WRONG_PLATFORM_REASONS = ['Crashing', 'ImageUnavailable', 'ContainerNotCreated'];
 
-/** A drain leaves the pods of DaemonSets and static pods, and some clouds keep the Node of a machine that they have stopped. */
+/**
+ * Finds the pods that fail only because their node was stopped on purpose. A drain leaves the pods of DaemonSets and
+ * static pods, and some clouds keep the Node of a machine that they have stopped.
+ */
 export const leftOnStoppedNodes = (
   { ref }: WorkloadFacts,
   pods: readonly ObservedPod[],
@@ -35,6 +40,16 @@ export const leftOnStoppedNodes = (
 const nodesOf = (pods: readonly PodFacts[]) =>
   new Set(pods.flatMap(({ nodeName }) => nodeName ?? []));
 
+/** Returns the distinct platforms of some nodes, such as `linux/arm64`. */
+const platformsOf = (names: ReadonlySet<string>, { nodes }: Evaluation): readonly string[] => {
+  const platforms = (nodes() ?? [])
+    .filter(({ name }) => names.has(name))
+    .map(({ labels }) =>
+      ['os', 'arch'].flatMap((key) => labels[`kubernetes.io/${key}`] ?? []).join('/'),
+    );
+  return [...new Set(platforms.filter(Boolean))];
+};
+
 /** Names the nodes of the failing pods, if the same template works on all others. */
 export const withNodes = (
   finding: Finding,
@@ -51,28 +66,18 @@ export const withNodes = (
     ),
   );
   if (working.size === 0 || [...failing].some((name) => working.has(name))) return finding;
-  const [here = [], there = []] = [failing, working].map((names) => [
-    ...new Set(
-      evaluation
-        .nodes()
-        ?.filter(({ name }) => names.has(name))
-        .map(({ labels }) =>
-          ['os', 'arch'].flatMap((key) => labels[`kubernetes.io/${key}`] ?? []).join('/'),
-        )
-        .filter(Boolean),
-    ),
-  ]);
-  const [place, others] = [
-    `node ${someOf([...failing].sort())}`,
-    counted(working.size, 'other node'),
-  ];
-  if (here.length > 0 && there.length > 0 && here.every((each) => !there.includes(each)))
+  const failingPlatforms = platformsOf(failing, evaluation);
+  const workingPlatforms = platformsOf(working, evaluation);
+  const place = `node ${someOf([...failing].sort())}`;
+  const others = counted(working.size, 'other node');
+  const arePlatformsKnown = failingPlatforms.length > 0 && workingPlatforms.length > 0;
+  if (arePlatformsKnown && failingPlatforms.every((each) => !workingPlatforms.includes(each)))
     return {
       ...finding,
-      message: `its pods fail on ${place} (${someOf(here)}) and work on ${others} (${someOf(there)}): ${finding.message}`,
-      fix: `check that the image is built for ${someOf(here)}, or keep the pods off such nodes with a nodeSelector`,
+      message: `its pods fail on ${place} (${someOf(failingPlatforms)}) and work on ${others} (${someOf(workingPlatforms)}): ${finding.message}`,
+      fix: `check that the image is built for ${someOf(failingPlatforms)}, or keep the pods off such nodes with a nodeSelector`,
     };
-  // Any replica of another kind has a node, which says nothing by itself.
+  // Only a DaemonSet has a pod on every node. For other kinds, the node of a failing replica may be chance.
   return isOnEachNode(ref.kind)
     ? { ...finding, message: `its pods fail on ${place} and work on ${others}: ${finding.message}` }
     : finding;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Ready replicas over time, which no object of Kubernetes keeps. Only changes are recorded. Pure. */
+/** Keeps the number of Ready replicas over time, which no object of Kubernetes does. Only changes are recorded. */
+
 import { type IncidentOutage, OUTAGE_LIMITS } from '../../../../api/unavailable.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 
@@ -15,7 +16,7 @@ export const withCount = (
   return isKnown ? history : [...history, count].slice(-OUTAGE_LIMITS.replicas);
 };
 
-/** Continues the stored history, which a restarted operator does not have. */
+/** Adds the counts in the evidence to the history in the Incident. After a restart, the evidence lacks the older ones. */
 export const withReplicas = (
   outage: IncidentOutage | undefined,
   before: IncidentOutage | undefined,

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the route that is meant for a workload, and names a Service or a port that does not exist. */
+/**
+ * Finds a route (Ingress or HTTPRoute) that is meant for a workload, but names a Service or a port that does not
+ * exist.
+ */
+
 import { AT_ONCE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { BrokenBackend } from '../../../../kubernetes/cache/route-index.ts';
@@ -7,37 +11,41 @@ import type { Evaluation, Finding } from './finding.ts';
 import { isPartOf, type ServiceContext, stemOf } from './services.ts';
 import type { WithChanges } from './stopped.ts';
 
-/** ingress-nginx accepts that, and most other controllers do not. */
+/** The Ingress names the Service's targetPort instead of its port. ingress-nginx accepts that; most controllers do not. */
 const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
   kind === 'Ingress' && found?.targetPorts.includes(port) === true;
 
-const isMeant = (backend: BrokenBackend, { workload, pods, recalled }: ServiceContext): boolean => {
-  const { found, ledTo, service, name, isOnly } = backend;
+const isMeantForWorkload = (
+  backend: BrokenBackend,
+  { workload, pods, recalled }: ServiceContext,
+): boolean => {
+  const { found: existingService, ledTo: previousSelector, service, name, isOnly } = backend;
   if (service === recalled) return true;
-  if (namesTargetPort(backend) && ledTo === undefined) return false;
-  const selector = found?.selector ?? ledTo;
+  if (namesTargetPort(backend) && previousSelector === undefined) return false;
+  const selector = existingService?.selector ?? previousSelector;
   if (selector !== undefined)
     return (
       Object.keys(selector).length > 0 && pods.some(({ facts }) => isPartOf(selector, facts.labels))
     );
-  // Charts have paths for components that are turned off, so the name of a route with several says nothing.
-  const own = stemOf(workload.ref.name);
-  return stemOf(service) === own || (isOnly && name.replace(/-(?:ingress|route)$/, '') === own);
+  const workloadStem = stemOf(workload.ref.name);
+  if (stemOf(service) === workloadStem) return true;
+  // Charts have paths for components that are turned off, so the route's name counts only if it has one backend.
+  return isOnly && name.replace(/-(?:ingress|route)$/, '') === workloadStem;
 };
 
 export const routeFinding = (backend: BrokenBackend, sinceMs: UnixMs): Finding => {
-  const { kind, name, service, port, found } = backend;
-  const target = found
-    ? `port ${port} of Service ${service}, which has only ${found.ports.slice(0, 8).join(', ')}`
+  const { kind, name, service, port, found: existingService } = backend;
+  const target = existingService
+    ? `port ${port} of Service ${service}, which has only ${existingService.ports.slice(0, 8).join(', ')}`
     : `Service ${service}, which does not exist`;
   return {
     reason: 'RouteBackend',
     message: `${kind} ${name} sends requests to ${target}`,
-    fix: `correct the backend of the ${kind}, or ${found ? 'the ports of' : 'create'} the Service`,
+    fix: `correct the backend of the ${kind}, or ${existingService ? 'the ports of' : 'create'} the Service`,
     command: `describe ${kind.toLowerCase()}/${name}`,
     service,
     sinceMs,
-    // It may have been so for months, and must not hide why pods are missing.
+    // The route may have been broken for months, and must not hide why pods are missing.
     isLatent: true,
     ...(namesTargetPort(backend) && { doubt: 'some ingress controllers accept a targetPort' }),
   };
@@ -48,36 +56,41 @@ const wasMisdirected = (
   backend: BrokenBackend,
   { changesSince }: WithChanges,
   sinceMs: UnixMs,
-): boolean =>
-  backend.isOnly &&
-  !namesTargetPort(backend) &&
-  (changesSince?.(sinceMs - AT_ONCE_MS) ?? []).some(({ object, operation }) =>
-    object.kind === 'Service'
-      ? operation === 'Updated' && backend.found !== undefined && object.name === backend.service
-      : backend.ledTo !== undefined && object.kind === backend.kind && object.name === backend.name,
-  );
+): boolean => {
+  if (!backend.isOnly || namesTargetPort(backend)) return false;
+  const changes = changesSince?.(sinceMs - AT_ONCE_MS) ?? [];
+  const serviceExists = backend.found !== undefined;
+  const hasWorked = backend.ledTo !== undefined;
+  return changes.some(({ object, operation }) => {
+    if (object.kind === 'Service')
+      return serviceExists && operation === 'Updated' && object.name === backend.service;
+    return hasWorked && object.kind === backend.kind && object.name === backend.name;
+  });
+};
 
 export class RouteWatch {
   #sinceMs: UnixMs | undefined;
 
-  /** Returns a backend that has stayed broken; `pending`: there is only a new one. */
+  /** Returns a backend that has stayed broken; `pending`: there is one, but it has not lasted yet. */
   look(
     served: ServiceContext & WithChanges,
     { nowMs, afterMs, afterChangeMs = Infinity, past }: Evaluation,
   ): Finding | 'pending' | null {
     const broken = served.state.routes
       .brokenIn(served.workload.ref.namespace)
-      .find((each) => isMeant(each, served));
+      .find((each) => isMeantForWorkload(each, served));
+    if (broken === undefined) {
+      this.#sinceMs = undefined;
+      return null;
+    }
     const changedMs =
-      broken &&
       past &&
       Math.max(
         past.changedAtMs(broken.kind, broken.name),
         past.changedAtMs('Service', broken.service),
       );
     const sinceMs = this.#sinceMs ?? changedMs ?? nowMs;
-    this.#sinceMs = broken && sinceMs;
-    if (broken === undefined) return null;
+    this.#sinceMs = sinceMs;
     if (nowMs - sinceMs >= afterChangeMs && wasMisdirected(broken, served, sinceMs))
       return { ...routeFinding(broken, sinceMs), followsChange: true };
     return nowMs - sinceMs < afterMs ? 'pending' : routeFinding(broken, sinceMs);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Says what is wrong with the runs of a CronJob, or with a Job. Pure: it reads only objects and their timestamps. */
+/**
+ * Says what is wrong with a Job, or with the runs of a CronJob. It reads only objects and their timestamps.
+ * `evaluateRuns`, at the end, shows the order of the checks. A check that does not apply returns `null`.
+ */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -8,40 +11,45 @@ import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts'
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { hasEnded } from './evictions.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
-import { ofRefusal } from './missing-pods.ts';
+import { refusalFinding } from './missing-pods.ts';
 import { nextRunMs } from './next-run.ts';
 import { podFinding } from './pod-findings.ts';
 import { isGated } from './scheduling.ts';
 
-/** A Job without a CronJob that failed longer ago is no news. */
+/** A Job without a CronJob is not reported if it failed longer ago than this. */
 export const NEWS_MS = 86_400_000;
-/** A run is overdue at this multiple of the longest recent success, if there are enough of those. */
-const USUAL = { factor: 3, leastRuns: 3, leastMs: 600_000 } as const;
-/** Without them, a run may keep the next from starting for this long. */
+/** A run is overdue after `factor` times the longest recent success, and after `leastMs`. That needs `leastRuns` successes. */
+const OVERDUE = { factor: 3, leastRuns: 3, leastMs: 600_000 } as const;
+/** With fewer successes, a run is overdue when it has kept the next run from starting for this long. */
 const BLOCKING_MS = 3_600_000;
-const PILE = 3;
-/** The controller manager may be electing a leader. */
+const PILE_UP_RUNS = 3;
+/** A run may start this late, because the controller manager may be electing a leader. */
 const LATE_MS = 60_000;
 const SCHEDULE_EVENTS = /^(?:FailedCreate|MissSchedule|TooManyMissedTimes|UnknownTimeZone)$/;
 
 interface History extends Evaluation {
   readonly state: Pick<ClusterState, 'podsOf'>;
   readonly workload: WorkloadFacts;
-  /** Both oldest first. */
+  /** `runs` and `active` are sorted oldest first. */
   readonly runs: readonly Run[];
   readonly active: readonly Run[];
+  /** When a run last succeeded; 0: never. */
   readonly succeededMs: UnixMs;
 }
 
-/** Its name is the same for the same failure, so that running the command twice starts one Job. */
-const rerun = ({ ref: { name } }: WorkloadFacts, sinceMs: UnixMs): string =>
+/** The Job's name is the same for the same failure, so that running the command twice starts one Job. */
+const rerunCommand = ({ ref: { name } }: WorkloadFacts, sinceMs: UnixMs): string =>
   `create job ${name}-r${Math.floor(sinceMs / 1_000).toString(36)} --from=cronjob/${name}`;
 
 const IF_SAFE = 'then wait for the next run or, if that is safe, start one';
 
-/** Kubernetes keeps one failed Job, so to a scan the failure of a frequent run always looks new. */
+/**
+ * Dates a failure for a scan. Kubernetes keeps only one failed Job, so the failure of a frequent run always looks new.
+ * If an earlier run was due after the last success, the failures began with that run.
+ */
 const failingSinceMs = (
   { cron }: WorkloadFacts,
   { startMs, endMs }: Run,
@@ -51,38 +59,48 @@ const failingSinceMs = (
   return dueMs + LATE_MS <= startMs ? dueMs : endMs;
 };
 
-const ofFailure = ({ state, workload, runs, succeededMs, past }: History): Finding | null => {
+/** A reason of the whole pod, such as an eviction, says more than the exit of a container. */
+const podFailureText = ({ exit, obstacle }: ObservedPod): string | undefined => {
+  if (obstacle && !obstacle.container) return quoted(obstacle);
+  return exit && `container ${exit.container} exited with code ${exit.code} (${exit.reason})`;
+};
+
+/** Finds that the runs since the last success have failed. */
+const failedRun = ({ state, workload, runs, succeededMs, past }: History): Finding | null => {
   const failed = runs
     .slice(runs.findLastIndex((run) => run.state === 'Succeeded') + 1)
     .filter((run) => run.state === 'Failed' && run.endMs > succeededMs);
-  const [first, last] = [failed[0], failed.at(-1)];
+  const first = failed[0];
+  const last = failed.at(-1);
   if (!first || !last?.failure) return null;
-  const [{ exit, obstacle } = {}] = state
+  const [newestPod] = state
     .podsOf(last.uid)
     .filter((pod) => pod.exit ?? pod.obstacle)
     .sort((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
-  const ofExit =
-    exit && `container ${exit.container} exited with code ${exit.code} (${exit.reason})`;
-  const detail = obstacle && !obstacle.container ? quoted(obstacle) : ofExit;
-  const look = exit ? `logs job/${last.name} -c ${exit.container}` : `describe job/${last.name}`;
+  const exit = newestPod?.exit;
+  const details = [quoted(last.failure), newestPod && podFailureText(newestPod)].filter(Boolean);
+  const inspect = exit ? `logs job/${last.name} -c ${exit.container}` : `describe job/${last.name}`;
   const cure = exit?.reason === 'OOMKilled' ? 'raise its memory limit' : 'fix the cause';
-  const hint = last.isDeleted ? '' : ` (see kubectl ${look} -n ${workload.ref.namespace})`;
-  return {
+  const failure = {
     reason: 'JobFailed',
-    message: `Job ${last.name} has failed: ${[quoted(last.failure), detail].filter(Boolean).join('; ')}`,
+    message: `Job ${last.name} has failed: ${details.join('; ')}`,
     sinceMs: past ? failingSinceMs(workload, first, succeededMs) : first.endMs,
     signature: `${last.failure.reason} ${exit?.reason} ${exit?.code}`,
-    ...(workload.cron
-      ? { fix: `${cure}${hint}, ${IF_SAFE}`, command: rerun(workload, last.endMs) }
-      : {
-          fix: `${cure}, then delete the Job and, if that is safe, create it again`,
-          command: look,
-        }),
+  } as const;
+  if (!workload.cron) {
+    const fix = `${cure}, then delete the Job and, if that is safe, create it again`;
+    return { ...failure, fix, command: inspect };
+  }
+  const hint = last.isDeleted ? '' : ` (see kubectl ${inspect} -n ${workload.ref.namespace})`;
+  return {
+    ...failure,
+    fix: `${cure}${hint}, ${IF_SAFE}`,
+    command: rerunCommand(workload, last.endMs),
   };
 };
 
-/** The status of a CronJob outlasts its Jobs. */
-const ofLostRun = (cron: CronFacts, history: History): Finding | null => {
+/** Finds a failed run whose Job is gone. The status of the CronJob still shows that it was scheduled. */
+const deletedRun = (cron: CronFacts, history: History): Finding | null => {
   const { workload, runs, succeededMs, nowMs, afterMs } = history;
   const { scheduledMs: sinceMs } = cron;
   const isLost = sinceMs > succeededMs && runs.every(({ startMs }) => startMs < sinceMs);
@@ -91,12 +109,13 @@ const ofLostRun = (cron: CronFacts, history: History): Finding | null => {
     reason: 'JobFailed',
     message: `the run of ${timeText(sinceMs)} did not succeed, and its Job was deleted`,
     fix: `keep failed Jobs (failedJobsHistoryLimit, ttlSecondsAfterFinished) to see why, ${IF_SAFE}`,
-    command: rerun(workload, sinceMs),
+    command: rerunCommand(workload, sinceMs),
     sinceMs,
   };
 };
 
-const ofStart = ({ uid, name, startMs }: Run, history: History): Finding | null => {
+/** Finds an active Job whose pod cannot be created, or does not start. */
+const startFailure = ({ uid, name, startMs }: Run, history: History): Finding | null => {
   const { state, workload, nowMs, afterMs, eventsOf } = history;
   const all = state.podsOf(uid).toSorted((a, b) => a.facts.createdAtMs - b.facts.createdAtMs);
   const pods = all.filter(({ facts }) => !hasEnded(facts) && !facts.deleting);
@@ -106,7 +125,7 @@ const ofStart = ({ uid, name, startMs }: Run, history: History): Finding | null 
     const events = nowMs - sinceMs < afterMs ? [] : eventsOf({ ...workload.ref, uid });
     const last = events?.find(({ reason }) => reason.endsWith('Create'));
     return last?.reason === 'FailedCreate'
-      ? { ...ofRefusal(last.message, `describe job/${name}`), sinceMs }
+      ? { ...refusalFinding(last.message, `describe job/${name}`), sinceMs }
       : null;
   }
   // The pods of a parallel Job may take turns, and a queue may hold them back.
@@ -120,33 +139,34 @@ const ofStart = ({ uid, name, startMs }: Run, history: History): Finding | null 
     usualStartMs: undefined,
     provenPorts: [],
   };
-  const found = podFinding(pod, context, history);
-  // Init containers may do the work of a Job.
-  if (found === null || found.reason === 'NotReady') return null;
+  const finding = podFinding(pod, context, history);
+  // Init containers may do the work of a Job, so a pod that is only slow to start is no fault.
+  if (finding === null || finding.reason === 'NotReady') return null;
   return {
-    ...found,
-    fix: `${found.fix}; Job ${name} keeps its template, so delete it if you change that`,
+    ...finding,
+    fix: `${finding.fix}; Job ${name} keeps its template, so delete it if you change that`,
   };
 };
 
-const ofDuration = (
+/** Finds runs that pile up, or one that takes much longer than usual. */
+const overlongRun = (
   cron: CronFacts,
   { runs, active, nowMs, succeededMs }: History,
 ): Finding | null => {
   const [oldest] = active;
   if (oldest === undefined) return null;
-  const times = runs
+  const durations = runs
     .filter(({ state }) => state === 'Succeeded')
     .map((run) => run.endMs - run.startMs);
-  const usualMs = times.reduce((most, ms) => Math.max(most, ms), 0);
+  const usualMs = durations.reduce((most, ms) => Math.max(most, ms), 0);
   const isReplacing = cron.concurrencyPolicy === 'Replace';
   const pile = isReplacing
     ? runs.filter((run) => run.state === 'Cancelled' && run.startMs > succeededMs)
     : active;
-  const limitMs = Math.max(USUAL.leastMs, USUAL.factor * usualMs);
+  const limitMs = Math.max(OVERDUE.leastMs, OVERDUE.factor * usualMs);
   const command = `describe job/${oldest.name}`;
   const sinceMs = oldest.startMs + limitMs;
-  if (isReplacing && pile.length >= PILE) {
+  if (isReplacing && pile.length >= PILE_UP_RUNS) {
     const message = `the last ${pile.length} runs were replaced before they had finished`;
     const fix = 'find out why they take so long, or schedule them less often';
     return { reason: 'RunsPileUp', message, fix, command, sinceMs: oldest.startMs };
@@ -158,14 +178,14 @@ const ofDuration = (
     command,
     sinceMs,
   };
-  if (pile.length >= PILE)
+  if (pile.length >= PILE_UP_RUNS)
     return {
       ...common,
       reason: 'RunsPileUp',
       message: `${pile.length} runs are active, and ${running}`,
     };
   if (oldest.hasDeadline) return null;
-  if (times.length >= USUAL.leastRuns)
+  if (durations.length >= OVERDUE.leastRuns)
     return {
       ...common,
       reason: 'RunTooLong',
@@ -173,31 +193,31 @@ const ofDuration = (
     };
   const isBlocking =
     cron.concurrencyPolicy === 'Forbid' && nowMs - nextRunMs(cron, oldest.startMs) >= BLOCKING_MS;
-  return isBlocking
-    ? {
-        ...common,
-        reason: 'RunTooLong',
-        message: `${running}, and keeps the next runs from starting`,
-      }
-    : null;
+  if (!isBlocking) return null;
+  return {
+    ...common,
+    reason: 'RunTooLong',
+    message: `${running}, and keeps the next runs from starting`,
+  };
 };
 
-const nextOf = oncePer((cron: CronFacts) => ({
+const nextScheduled = oncePer((cron: CronFacts) => ({
   atMs: nextRunMs(cron, Math.max(cron.scheduledMs, cron.editedMs)),
 }));
 
-const ofSchedule = (cron: CronFacts, history: History): Finding | null => {
+const missedSchedule = (cron: CronFacts, history: History): Finding | null => {
   const { workload, runs, succeededMs, nowMs, afterMs, eventsOf } = history;
   const isLate = (atMs: UnixMs): boolean => nowMs - atMs >= afterMs + LATE_MS;
   const isExclusive = cron.concurrencyPolicy === 'Forbid';
-  if (!isLate(nextOf(cron).atMs) || (isExclusive && cron.isActive)) return null;
+  if (!isLate(nextScheduled(cron).atMs) || (isExclusive && cron.isActive)) return null;
   // A run by hand makes up for a missed one, and Forbid skips those that are due during another.
   const coveredMs = runs.reduce(
     (most, run) => Math.max(most, run.startMs, isExclusive ? run.endMs : 0),
     succeededMs,
   );
-  const sinceMs = Math.max(nextOf(cron).atMs, nextRunMs(cron, coveredMs));
-  const events = isLate(sinceMs) ? eventsOf(workload.ref) : null;
+  const sinceMs = Math.max(nextScheduled(cron).atMs, nextRunMs(cron, coveredMs));
+  if (!isLate(sinceMs)) return null;
+  const events = eventsOf(workload.ref);
   if (events === null) return null;
   const event = events.find(
     ({ reason, lastMs }) => SCHEDULE_EVENTS.test(reason) && lastMs > coveredMs,
@@ -207,7 +227,7 @@ const ofSchedule = (cron: CronFacts, history: History): Finding | null => {
     reason: 'ScheduleMissed',
     message: `the run that was due by ${timeText(sinceMs)} (${schedule}) has not started${event ? `: ${quoted(event)}` : ''}`,
     fix: `check its Events, its startingDeadlineSeconds and the controller manager, ${IF_SAFE}`,
-    command: rerun(workload, sinceMs),
+    command: rerunCommand(workload, sinceMs),
     sinceMs,
   };
 };
@@ -215,11 +235,11 @@ const ofSchedule = (cron: CronFacts, history: History): Finding | null => {
 export interface RunsResult {
   readonly finding: Finding | null;
   readonly isWell: boolean;
-  /** What is known if nothing is found. */
+  /** The state to report if there is no finding. */
   readonly note: string;
 }
 
-const ofJob = (history: History, isReported: boolean): RunsResult => {
+const evaluateJob = (history: History, isReported: boolean): RunsResult => {
   const {
     runs: [run],
     state,
@@ -228,20 +248,20 @@ const ofJob = (history: History, isReported: boolean): RunsResult => {
   if (run?.state === 'Active') {
     const isWell =
       !isReported || state.podsOf(run.uid).some(({ facts }) => facts.phase === 'Running');
-    return { finding: ofStart(run, history), isWell, note: 'the Job is active' };
+    return { finding: startFailure(run, history), isWell, note: 'the Job is active' };
   }
-  const isNews = isReported || nowMs - (run?.endMs ?? 0) < NEWS_MS;
+  const isRecent = nowMs - (run?.endMs ?? 0) < NEWS_MS;
   const note =
     run?.state === 'Held' ? 'the Job is suspended' : `the Job has ${run?.state.toLowerCase()}`;
-  return { finding: isNews ? ofFailure(history) : null, isWell: true, note };
+  return { finding: isReported || isRecent ? failedRun(history) : null, isWell: true, note };
 };
 
-/** @param troubledMs when a problem began that has not ended yet; for a CronJob, only a later success ends it */
+/** @param failingFromMs when the open outage began, if there is one. For a CronJob, only a later success ends it. */
 export const evaluateRuns = (
   state: Pick<ClusterState, 'podsOf' | 'runsOf'>,
   workload: WorkloadFacts,
   evaluation: Evaluation,
-  troubledMs: UnixMs | undefined,
+  failingFromMs: UnixMs | undefined,
 ): RunsResult => {
   const { cron, ref } = workload;
   if (cron?.isSuspended) return { finding: null, isWell: true, note: 'the CronJob is suspended' };
@@ -260,14 +280,14 @@ export const evaluateRuns = (
     .reduce((most, ms) => Math.max(most, ms), 0);
   const active = runs.filter((run) => run.state === 'Active');
   const history = { ...evaluation, state, workload, runs, active, succeededMs };
-  if (cron === undefined) return ofJob(history, troubledMs !== undefined);
+  if (cron === undefined) return evaluateJob(history, failingFromMs !== undefined);
   const finding =
-    (active[0] && ofStart(active[0], history)) ??
-    ofFailure(history) ??
-    ofDuration(cron, history) ??
-    ofSchedule(cron, history) ??
-    ofLostRun(cron, history);
-  const isWell = succeededMs >= (troubledMs ?? 0);
+    (active[0] && startFailure(active[0], history)) ??
+    failedRun(history) ??
+    overlongRun(cron, history) ??
+    missedSchedule(cron, history) ??
+    deletedRun(cron, history);
+  const isWell = succeededMs >= (failingFromMs ?? 0);
   const note =
     isWell && succeededMs > 0
       ? `a run succeeded at ${timeText(succeededMs)}`

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads the scheduler's verdict on a pod, and decides whether its wait for a node is ordinary. Pure. */
+/**
+ * Reads the scheduler's message about a Pending pod, and decides whether its wait for a node is ordinary or a fault.
+ */
 
 import type { NodeFacts, PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { OutageReason } from '../../../../base/domain/evidence/outage.ts';
@@ -13,11 +15,14 @@ interface Obstacle {
   readonly reason: OutageReason;
   readonly pattern: RegExp;
   readonly fix: string;
-  /** Another node like the present ones, or the end of a drain, removes it. */
+  /** It may end by itself, when another such node is added or a drain ends. */
   readonly mayPass?: true;
 }
 
-/** The scheduler names the first filter that each node fails. A node that gets to these is one that the pod is meant for. */
+/**
+ * The scheduler names the first filter that each node fails, and applies these after taints and node affinity. So a
+ * node that fails one of these is a node that the pod is meant for.
+ */
 const LATE_FILTER_OBSTACLES: readonly Obstacle[] = [
   {
     reason: 'ClaimUnbound',
@@ -43,7 +48,7 @@ const LATE_FILTER_OBSTACLES: readonly Obstacle[] = [
   },
 ];
 
-/** The most telling first. */
+/** The most informative first. */
 const OBSTACLES: readonly Obstacle[] = [
   ...LATE_FILTER_OBSTACLES,
   {
@@ -83,15 +88,15 @@ const REFUSED = ['NotTriggerScaleUp', 'FailedScaleUp'];
 /** Larger placement rules cost too much to evaluate on every node. */
 const MAX_RULE_CHARS = 2_048;
 
-const verdictsFor = oncePer((_: readonly NodeFacts[]) => new Map<string, string>());
+const messageCacheFor = oncePer((_: readonly NodeFacts[]) => new Map<string, string>());
 
-/** Says in the scheduler's words what keeps a pod off the nodes that it selects; empty: that is not known. */
-const verdictOn = (nodes: readonly NodeFacts[], pod: PodFacts): string => {
+/** Builds the message that the scheduler would give for only the nodes that the pod selects; empty: not known. */
+const simulatedMessage = (nodes: readonly NodeFacts[], pod: PodFacts): string => {
   const rules = JSON.stringify(pod.placement ?? {});
-  // Which node the pod of a DaemonSet names is not kept.
+  // The pod of a DaemonSet selects its node by a field, whose value is not cached.
   if (pod.placement?.nodeTerms?.some(({ hasFields }) => hasFields)) return '';
   if (nodes.length === 0 || rules.length > MAX_RULE_CHARS) return '';
-  const known = verdictsFor(nodes).get(rules);
+  const known = messageCacheFor(nodes).get(rules);
   if (known !== undefined) return known;
   const selected = nodes.filter((node) => isSelectedNode(node, pod));
   const workers = selected.filter((node) => !isControlPlane(node));
@@ -104,38 +109,53 @@ const verdictOn = (nodes: readonly NodeFacts[], pod: PodFacts): string => {
   const words = [...keys].map((key) =>
     key === 'node.kubernetes.io/unschedulable' ? 'were unschedulable' : `taint {${key}}`,
   );
-  const verdict = selected.length === 0 ? 'affinity' : words.join();
-  verdictsFor(nodes).set(rules, verdict);
-  return verdict;
+  const message = selected.length === 0 ? 'affinity' : words.join();
+  messageCacheFor(nodes).set(rules, message);
+  return message;
 };
 
 const obstaclesIn = (message: string): readonly Obstacle[] =>
   OBSTACLES.filter(({ pattern }) => pattern.test(message));
 
-/** The scheduler counts cordoned and tainted nodes even if the pod is not meant for them. `null`: Nodes are being read. */
-const obstaclesOf = (pod: PodFacts, message: string, { nodes }: Evaluation) => {
+/**
+ * The scheduler counts cordoned and tainted nodes even if the pod is not meant for them. If its message names such
+ * nodes and no later filter, the Nodes are checked. `null`: they are being read.
+ */
+const obstaclesOf = (
+  pod: PodFacts,
+  message: string,
+  { nodes }: Evaluation,
+): readonly Obstacle[] | null => {
   const named = obstaclesIn(message);
-  const late = named.filter((each) => LATE_FILTER_OBSTACLES.includes(each));
-  if (late.length > 0 || !/taint|were unschedulable/.test(message)) return named;
-  const all = nodes();
-  const found = all && obstaclesIn(verdictOn(all, pod));
-  return found?.length === 0 ? named : found;
+  const namesLateFilter = named.some((each) => LATE_FILTER_OBSTACLES.includes(each));
+  if (namesLateFilter || !/taint|were unschedulable/.test(message)) return named;
+  const allNodes = nodes();
+  if (allNodes === null) return null;
+  const onSelectedNodes = obstaclesIn(simulatedMessage(allNodes, pod));
+  return onSelectedNodes.length > 0 ? onSelectedNodes : named;
 };
 
-/** A queue or another controller holds it back on purpose. */
+/** Returns whether a queue or another controller holds the pod back on purpose. */
 export const isGated = ({ obstacle }: ObservedPod): boolean =>
   obstacle?.reason === 'SchedulingGated';
 
-/** Returns whether a wait is likely to end by itself. @param autoscaler the reason of its last Event */
-const isOrdinary = (found: readonly Obstacle[], autoscaler: string, isDown: boolean): boolean => {
+/**
+ * Returns whether a wait is likely to end by itself.
+ * @param autoscaler the reason of the node autoscaler's last Event
+ */
+const isOrdinary = (
+  obstacles: readonly Obstacle[],
+  autoscaler: string,
+  isDown: boolean,
+): boolean => {
   // Without a refusal by the scheduler, the pod waits behind a gate that a queue opens.
-  const mayPass = found.length === 0 || found.some((each) => each.mayPass);
+  const mayPass = obstacles.length === 0 || obstacles.some((each) => each.mayPass);
   const isRefused =
-    REFUSED.includes(autoscaler) && !found.some(({ reason }) => reason === 'NodesCordoned');
+    REFUSED.includes(autoscaler) && !obstacles.some(({ reason }) => reason === 'NodesCordoned');
   return ANNOUNCED.includes(autoscaler) || (mayPass && !isDown && !isRefused);
 };
 
-/** Returns why a pod without a node is overdue; `null`: it is not. @param isDown no replica is Ready */
+/** Returns why a pod without a node is overdue; `null`: it is not. `isDown`: no replica of its workload is Ready. */
 export const schedulingFinding = (
   { facts, obstacle }: ObservedPod,
   { sinceMs, isDown }: { readonly sinceMs: number; readonly isDown: boolean },
@@ -144,21 +164,21 @@ export const schedulingFinding = (
   const { nowMs, afterMs, nodeWithinMs, eventsOf } = evaluation;
   if (nowMs - sinceMs < afterMs) return null;
   const message = (obstacle?.message ?? '').replace(/ (?:no new claims to|preemption:).*/s, '');
-  const [events, found] = [eventsOf(facts), obstaclesOf(facts, message, evaluation)];
-  if (events === null || found === null) return null;
+  const events = eventsOf(facts);
+  const obstacles = obstaclesOf(facts, message, evaluation);
+  if (events === null || obstacles === null) return null;
   const autoscaler = events.find(({ reason }) => [...ANNOUNCED, ...REFUSED].includes(reason));
-  if (isOrdinary(found, autoscaler?.reason ?? '', isDown) && nowMs - sinceMs < nodeWithinMs)
+  if (isOrdinary(obstacles, autoscaler?.reason ?? '', isDown) && nowMs - sinceMs < nodeWithinMs)
     return null;
-  const said = [{ reason: obstacle?.reason || 'not scheduled', message }, autoscaler ?? []].flat();
+  const quotes = [quoted({ reason: obstacle?.reason || 'not scheduled', message })];
+  if (autoscaler) quotes.push(quoted(autoscaler));
+  const fixes = obstacles.slice(0, 2).map(({ fix }) => fix);
   return {
-    reason: found[0]?.reason ?? 'Unschedulable',
-    message: `pod ${facts.name} is Pending: ${said.map(quoted).join('; ')}`,
-    fix:
-      found
-        .slice(0, 2)
-        .map(({ fix }) => fix)
-        .join('; or ') || 'check its scheduler and its scheduling gates',
-    command: found[0]?.reason === 'ClaimUnbound' ? 'describe pvc' : `describe pod/${facts.name}`,
+    reason: obstacles[0]?.reason ?? 'Unschedulable',
+    message: `pod ${facts.name} is Pending: ${quotes.join('; ')}`,
+    fix: fixes.length > 0 ? fixes.join('; or ') : 'check its scheduler and its scheduling gates',
+    command:
+      obstacles[0]?.reason === 'ClaimUnbound' ? 'describe pvc' : `describe pod/${facts.name}`,
     sinceMs,
   };
 };

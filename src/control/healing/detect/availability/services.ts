@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the Services that are meant for a workload, and no longer lead to its pods. */
+/**
+ * Finds the Services that are meant for a workload, but whose selector, port or protocol no longer fits its pods. A
+ * Service is taken to be meant for the workload if it selects the pods, did so until a change, has a similar name,
+ * or is blamed by an open Incident.
+ */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
@@ -15,7 +19,7 @@ import type { Evaluation, Finding } from './finding.ts';
 type Labels = Readonly<Record<string, string>>;
 type Mismatch = Pick<Finding, 'reason' | 'message' | 'fix' | 'doubt'>;
 
-/** Of one workload. */
+/** How many Services are checked for one workload. */
 const MAX_SERVICES = 16;
 
 const pairsOf = (labels: Labels): readonly string[] =>
@@ -27,7 +31,7 @@ export const isPartOf = (part: Labels, whole: Labels): boolean =>
 export const stemOf = (name: string): string =>
   name.replace(/-(?:svc|service|headless|deploy|deployment)$/, '');
 
-/** Lists the Services by namespace and each of name, stem of the name, and the rarest label of the selector. */
+/** Indexes the Services of each namespace three ways: by name, by stem of the name, and by the rarest label of the selector. */
 const indexOf = oncePer((services: readonly ServiceFacts[]) => {
   const uses = Map.groupBy(
     services.flatMap(({ namespace, selector }) =>
@@ -39,16 +43,18 @@ const indexOf = oncePer((services: readonly ServiceFacts[]) => {
     const countOf = (pair: string): number => uses.get(`${namespace}/${pair}`)?.length ?? 0;
     return pairsOf(selector).toSorted((a, b) => countOf(a) - countOf(b))[0];
   };
-  const by = (keyOf: (service: ServiceFacts) => string | undefined) => {
+  const indexBy = (keyOf: (service: ServiceFacts) => string | undefined) => {
     const groups = Map.groupBy(services, (each) => `${each.namespace}/${keyOf(each)}`);
     return (namespace: string, key: string) => groups.get(`${namespace}/${key}`) ?? [];
   };
   return {
-    named: by(({ name }) => name),
-    alike: by(({ name }) => stemOf(name)),
-    selecting: by(rarest),
+    named: indexBy(({ name }) => name),
+    alike: indexBy(({ name }) => stemOf(name)),
+    selecting: indexBy(rarest),
   };
 });
+
+const isNamedPort = (port: Port): boolean => typeof port === 'string';
 
 const listensOn = ({ ports }: ObservedPod, port: Port): boolean =>
   ports !== undefined &&
@@ -58,9 +64,9 @@ const listensOn = ({ ports }: ObservedPod, port: Port): boolean =>
 interface Match {
   readonly selector: string;
   readonly template: string;
-  /** How many of its target ports the pods had, and lacked. */
-  readonly found: number;
-  readonly lacking: number;
+  /** How many of its target ports the pods had, and how many they lacked. */
+  readonly matchingPorts: number;
+  readonly missingPorts: number;
   readonly isTcp: boolean;
 }
 
@@ -74,7 +80,7 @@ export interface ServiceContext {
   readonly recalled: string | undefined;
 }
 
-/** Without pods, only the selector of a workload shows their labels. */
+/** Returns whether a Service may select the pods of a workload. Without pods, only its selector shows their labels. */
 export const fitsLabels = ({ selector }: ServiceFacts, { podLabels }: WorkloadFacts): boolean =>
   Object.keys(podLabels).length > 0 &&
   (isPartOf(selector, podLabels) || isPartOf(podLabels, selector));
@@ -85,7 +91,7 @@ export const selectedBy = (
 ) =>
   state.pods(namespace).filter(({ facts }) => !hasEnded(facts) && isPartOf(selector, facts.labels));
 
-/** It selects other pods, or those that another workload would have if it were not scaled to zero. */
+/** Returns whether the Service selects other pods, or would select those of another workload that has none Ready. */
 const leadsElsewhere = (service: ServiceFacts, served: ServiceContext): boolean =>
   selectedBy(service, served).length > 0 ||
   served.state
@@ -117,11 +123,11 @@ const portMismatch = (name: string, port: Port, declared: readonly Port[]): Mism
 
 /** Follows the Services of one workload. */
 export class ServiceWatch {
-  /** Both by the name of the Service. */
+  /** Both maps are keyed by the name of the Service. */
   #matches = new Map<string, Match>();
   #brokenSinceMs = new Map<string, UnixMs>();
 
-  /** Returns a mismatch that has lasted; `pending`: there is only a new one. */
+  /** Returns a mismatch that has lasted; `pending`: there is one, but it has not lasted yet. */
   look(served: ServiceContext, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
     const [newest] = served.pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
     if (newest === undefined) return null;
@@ -130,9 +136,7 @@ export class ServiceWatch {
       if (!services.some((each) => each.name === name)) this.#matches.delete(name);
     const broken = services.flatMap((service) => {
       const { name } = service;
-      const mismatch = served.pods.some(({ facts }) => isPartOf(service.selector, facts.labels))
-        ? (this.#ofProtocol(service, served, newest) ?? this.#ofPorts(service, served, newest))
-        : this.#ofSelector(service, served, newest);
+      const mismatch = this.#check(service, served, newest);
       const sinceMs = this.#brokenSinceMs.get(name) ?? past?.changedAtMs('Service', name) ?? nowMs;
       const command = `describe service/${name}`;
       return mismatch === null ? [] : [{ ...mismatch, service: name, sinceMs, command }];
@@ -155,7 +159,13 @@ export class ServiceWatch {
     return [...all].slice(0, MAX_SERVICES);
   }
 
-  #ofSelector(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
+  #check(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
+    const selectsPods = served.pods.some(({ facts }) => isPartOf(service.selector, facts.labels));
+    if (!selectsPods) return this.#checkSelector(service, served, pod);
+    return this.#checkProtocol(service, served, pod) ?? this.#checkPorts(service, served, pod);
+  }
+
+  #checkSelector(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
     const { name, selector } = service;
     const before = this.#matches.get(name);
     // A label such as `role=replica` comes and goes without a change of the Service or the template.
@@ -165,8 +175,8 @@ export class ServiceWatch {
     const isMeant =
       hasChanged || name === served.recalled || stemOf(name) === stemOf(served.workload.ref.name);
     // The preview Service of an aborted Rollout has no pods on purpose.
-    const { [ARGO_HASH]: _, ...written } = selector;
-    const isParked = served.workload.argo !== undefined && isPartOf(written, pod.facts.labels);
+    const { [ARGO_HASH]: _, ...withoutHash } = selector;
+    const isParked = served.workload.argo !== undefined && isPartOf(withoutHash, pod.facts.labels);
     if (isMeant && !isParked && !leadsElsewhere(service, served))
       return selectorMismatch(service, pod);
     this.#matches.delete(name);
@@ -174,7 +184,7 @@ export class ServiceWatch {
   }
 
   /** Many containers leave out the protocol of a UDP port, so a change or a probe must show that it is for TCP. */
-  #ofProtocol(
+  #checkProtocol(
     { name, protocol, targetPorts = [] }: ServiceFacts,
     served: ServiceContext,
     pod: ObservedPod,
@@ -191,41 +201,43 @@ export class ServiceWatch {
     };
   }
 
-  #ofPorts(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
+  /** Finds a target port that no selected pod has. If there is none, it remembers the Service as working. */
+  #checkPorts(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
     const { name, selector, targetPorts = [] } = service;
     const { declared = [], probed = [] } = pod.ports ?? {};
-    // Declaring a port is optional, so a number says nothing where none is declared.
-    const lacking = targetPorts.filter(
-      (port) => !listensOn(pod, port) && (typeof port === 'string' || declared.length > 0),
+    // Declaring a port is optional, so a port number can be missing only if the pod declares others.
+    const missing = targetPorts.filter(
+      (port) => !listensOn(pod, port) && (isNamedPort(port) || declared.length > 0),
     );
-    const found = targetPorts.filter((port) => listensOn(pod, port)).length;
+    const matchingPorts = targetPorts.filter((port) => listensOn(pod, port)).length;
     const before = this.#matches.get(name);
-    const isWorse =
-      name === served.recalled ||
-      (before !== undefined && found < before.found && lacking.length > before.lacking);
-    // Many manifests declare a port that nothing listens on. A probe that passes shows that this one does not.
+    const hasLostPort =
+      before !== undefined &&
+      matchingPorts < before.matchingPorts &&
+      missing.length > before.missingPorts;
+    const hasWorkedBefore = name === served.recalled || hasLostPort;
+    // Many manifests declare a port that nothing listens on. A passing probe shows that the declared port is real.
+    const isDeclarationProven = probed.some(({ port }) => declared.includes(port));
     const isSuspect =
-      lacking.length === targetPorts.length &&
-      (lacking.every((port) => typeof port === 'string') ||
-        probed.some(({ port }) => declared.includes(port)));
+      missing.length === targetPorts.length && (missing.every(isNamedPort) || isDeclarationProven);
     const selected =
-      lacking.length > 0 && (isWorse || isSuspect) ? selectedBy(service, served) : [];
-    const port = lacking.find((each) => !selected.some((other) => listensOn(other, each)));
+      missing.length > 0 && (hasWorkedBefore || isSuspect) ? selectedBy(service, served) : [];
+    const port = missing.find((each) => !selected.some((other) => listensOn(other, each)));
     if (selected.length > 0 && port !== undefined) {
-      const doubt = 'a container may listen on a port that it does not declare';
-      const isCertain = isWorse || typeof port === 'string';
-      return { ...portMismatch(name, port, declared), ...(!isCertain && { doubt }) };
+      const mismatch = portMismatch(name, port, declared);
+      if (hasWorkedBefore || isNamedPort(port)) return mismatch;
+      return { ...mismatch, doubt: 'a container may listen on a port that it does not declare' };
     }
     const isSettled = served.pods.every(
       ({ facts }) =>
         facts.templateHash === pod.facts.templateHash && isPartOf(selector, facts.labels),
     );
-    const match = { selector: pairsOf(selector).join(), template: pod.facts.templateHash };
     if (isSettled)
       this.#matches.set(name, {
-        ...match,
-        found,
-        lacking: lacking.length,
+        selector: pairsOf(selector).join(),
+        template: pod.facts.templateHash,
+        matchingPorts,
+        missingPorts: missing.length,
         isTcp: !service.protocol,
       });
     return null;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What keeps the kubelet from starting a pod, whose status says only `ContainerCreating`. Pure. */
+/**
+ * Finds in its Events what keeps the kubelet from starting a pod. The pod's status says only `ContainerCreating`.
+ */
 
 import { type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
 import type { ObjectEvent } from './finding.ts';
@@ -11,7 +13,10 @@ const MOUNT_TIMEOUT = 'Unable to attach or mount volumes';
 export const MISSING_CONFIG =
   /(?:configmap|secret) "[^"]+" not found|couldn't find key|non-existent \w+ key/i;
 
-/** Returns the failure that no later step has overcome. @param events newest first */
+/**
+ * Returns the newest failure, unless an image pull or a start has followed it.
+ * @param events newest first
+ */
 export const startFailureIn = (events: readonly ObjectEvent[]): ObjectEvent | undefined => {
   const steps = events.filter(
     ({ reason }) => /^Pull|^Started/.test(reason) || START_FAILURES.includes(reason),

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A scaling to zero is taken as intended, unless requests keep arriving. No detector sees those: there is no pod. */
+/**
+ * Finds a workload that was scaled to zero by mistake. Such a scaling is taken as intended, unless requests keep
+ * arriving at the ingress controller. No detector sees those requests, because there is no pod.
+ */
 
 import { DOWNSCALER_SAVED } from '../../../../base/domain/cluster/marks.ts';
 import type { WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
@@ -8,13 +11,14 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { fitsLabels, type ServiceContext, selectedBy } from './services.ts';
 
-/** Requests that begin later are those of somebody who has found a stopped service. */
+/** How long after the scaling failed requests count. Later ones come from somebody who tries a stopped service. */
 const WATCHED_MS = 900_000;
-/** Requests that were under way fail in any case. */
+/** Requests that were under way during the scaling fail in any case, and do not count. */
 const IN_FLIGHT_MS = 15_000;
 /** More than health checks and crawlers send. */
 const LEAST_FAILURES = 10;
 
+/** A workload with its recent changes, and its routes whose good responses have stopped. */
 export interface WithChanges extends Omit<ServiceContext, 'pods'> {
   readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
   readonly stoppedRoutes?: () => readonly StoppedRoute[];
@@ -27,7 +31,7 @@ const isRejected = (name: string, { stoppedRoutes }: WithChanges, scaledMs: Unix
       service === name && (sign === 'proxy' || sign === 'totals') && latestMs >= scaledMs,
   );
 
-/** Once reported, it lasts until the Service has pods or is deleted: clients that give up are no recovery. */
+/** Once reported, the finding lasts until the Service has pods or is deleted: clients that give up are no recovery. */
 export const stoppedFinding = (
   given: WithChanges,
   { nowMs, afterMs, failuresAt }: Evaluation,
@@ -37,8 +41,9 @@ export const stoppedFinding = (
   if (failuresAt === undefined || DOWNSCALER_SAVED in workload.annotations) return null;
   const scaling = changesSince?.(nowMs - WATCHED_MS).findLast((each) => each.kind === 'Replicas');
   const sinceMs = scaling?.atMs ?? nowMs - WATCHED_MS;
-  if (!(scaling || recalled) || scaling?.manager === 'kube-green' || nowMs - sinceMs < afterMs)
-    return null;
+  if (!scaling && !recalled) return null;
+  // kube-green scales workloads down on a schedule.
+  if (scaling?.manager === 'kube-green' || nowMs - sinceMs < afterMs) return null;
   const service = state
     .services()
     .filter((each) => each.namespace === namespace && fitsLabels(each, workload))

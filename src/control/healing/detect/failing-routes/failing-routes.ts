@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reports the lasting server errors at a proxy for which no workload has a symptom. Nothing acts on them. */
+/**
+ * Reports lasting server errors at an ingress controller or gateway that no workload's symptom explains. The
+ * analysis finds the errors. `PlatformWatch` asks for the findings, and opens an Incident for the route or the
+ * proxy. Nothing acts on them.
+ */
 
 import { detectorOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -19,11 +23,11 @@ import type { PlatformFinding } from '../platform/finding.ts';
 import { objectKey } from '../platform/rules.ts';
 import { objectOf, proxyFinding, routeFinding, type ToRoute } from './finding.ts';
 
-/** The errors of a fault that has ended are still reported for this long. */
+/** A proxy's metrics still show the errors of a fault for this long after it has ended. */
 const LATE_MS = 120_000;
-/** Without any report for this long, an open Incident ends. */
+/** Without any metrics of a proxy for this long, an open Incident ends. */
 const UNSEEN_MS = 3_600_000;
-/** `errorRate` can take up to this share for normal. Below it, it has the last word on a workload's own errors. */
+/** The trigger `errorRate` may learn up to this share as normal. Below it, only that trigger reports a workload's own errors. */
 const USUAL_SHARE = 0.12;
 
 /** The share of errors that a policy tolerates; `undefined`: it watches neither errors nor outages. */
@@ -36,18 +40,18 @@ const toleranceOf = oncePer(({ spec }: HealingPolicy): { readonly share: number 
   return { share: triggers.some(({ type }) => type === UNAVAILABLE) ? 0 : undefined };
 });
 
-/** One replica can be missing for days, which must not hide that requests fail. */
-const showsFailures = ({ detector, outage, classification }: Evidence): boolean =>
-  outage
-    ? outage.service !== undefined || isAtLeast(outageLevel(outage), 'Failing')
-    : classification === 'errors' || ['ErrorRate', 'Deadlock'].includes(detector);
+/** Returns whether evidence explains failed requests. One missing replica does not: that can last for days. */
+const showsFailures = ({ detector, outage, classification }: Evidence): boolean => {
+  if (outage) return outage.service !== undefined || isAtLeast(outageLevel(outage), 'Failing');
+  return classification === 'errors' || ['ErrorRate', 'Deadlock'].includes(detector);
+};
 
 type Ports = Pick<HealingPorts, 'state' | 'clock' | 'analysis'>;
 
 interface Scope {
   /** The keys of the objects that have an open Incident. */
   readonly open: ReadonlySet<string>;
-  /** Otherwise an unknown backend may just be in a namespace that is not watched. */
+  /** If false, an unknown backend may just be in a namespace that is not watched. */
   readonly seesAllNamespaces: boolean;
 }
 
@@ -57,7 +61,7 @@ export class FailingRoutes {
   #failing: readonly FailingRoute[] = [];
   #isObserved = false;
   #observedMs: UnixMs;
-  #isAsking = false;
+  #isQuerying = false;
   /** When something else last accounted for the errors of a workload, Service or proxy. */
   readonly #explainedMs = new Map<string, UnixMs>();
 
@@ -70,7 +74,7 @@ export class FailingRoutes {
     return this.#watched.map(({ policy }) => policy);
   }
 
-  /** Whether a route without a finding has recovered. */
+  /** Whether the lack of a finding means that a route has recovered. */
   get isKnown(): boolean {
     return this.#isObserved || this.#ports.clock.wallMs() - this.#observedMs > UNSEEN_MS;
   }
@@ -80,26 +84,34 @@ export class FailingRoutes {
     this.#watched = watched.filter(({ policy }) => toleranceOf(policy).share !== undefined);
     if (this.#failing.length === 0) this.#explainedMs.clear();
     else
-      for (const each of watched
-        .flatMap(({ policy }) => store.firing(policy.metadata.uid))
-        .filter(showsFailures)) {
-        const [{ namespace }, name] = [each.subject.pod, each.outage?.service];
-        this.#explainedMs.set(subjectKey(each), nowMs);
-        if (name) this.#explainedMs.set(serviceKey({ namespace, name }), nowMs);
-      }
+      this.#noteExplanations(
+        watched.flatMap(({ policy }) => store.firing(policy.metadata.uid)),
+        nowMs,
+      );
     for (const [key, atMs] of this.#explainedMs)
       if (Math.abs(nowMs - atMs) > UNSEEN_MS) this.#explainedMs.delete(key);
-    if (this.#watched.length > 0 && !this.#isAsking) void this.#ask(nowMs);
+    if (this.#watched.length > 0 && !this.#isQuerying) void this.#query(nowMs);
+  }
+
+  #noteExplanations(firing: readonly Evidence[], nowMs: UnixMs): void {
+    for (const evidence of firing.filter(showsFailures)) {
+      this.#explainedMs.set(subjectKey(evidence), nowMs);
+      const { namespace } = evidence.subject.pod;
+      const name = evidence.outage?.service;
+      if (name) this.#explainedMs.set(serviceKey({ namespace, name }), nowMs);
+    }
   }
 
   /** The worst first. */
   findings(scope: Scope): readonly PlatformFinding[] {
     return this.#failing.flatMap((each) =>
-      each.to.kind === 'route' ? this.#ofRoute(each, each.to, scope) : this.#ofProxy(each, scope),
+      each.to.kind === 'route'
+        ? this.#routeFindings(each, each.to, scope)
+        : this.#proxyFindings(each, scope),
     );
   }
 
-  #ofRoute(failing: FailingRoute, to: ToRoute, { open }: Scope): readonly PlatformFinding[] {
+  #routeFindings(failing: FailingRoute, to: ToRoute, { open }: Scope): readonly PlatformFinding[] {
     const { state, clock } = this.#ports;
     const object = objectOf(to, state.routes);
     // A route that was deleted is silent for that reason.
@@ -109,52 +121,59 @@ export class FailingRoutes {
     const facts = services.flatMap(
       ({ namespace, name }) => serviceOf(state, namespace, name) ?? [],
     );
-    const behind = state
+    const backends = state
       .workloads(to.namespace)
       .filter((workload) => facts.some((each) => fitsLabels(each, workload)));
     const finding = routeFinding(
       failing,
       to,
       object,
-      behind.map(({ ref }) => ref),
+      backends.map(({ ref }) => ref),
     );
     if (open.has(objectKey(object))) return [finding];
     // A workload without a Ready pod is starting, stopped on purpose, or reported as unavailable.
-    if (behind.every(({ readyReplicas }) => readyReplicas === 0))
-      for (const { ref } of behind) this.#explainedMs.set(ref.uid, clock.wallMs());
-    const keys = [...services.map(serviceKey), ...behind.map(({ ref }) => ref.uid)];
-    return this.#isWanted(failing, to, behind) && this.#isUnexplained(failing, keys)
-      ? [finding]
-      : [];
+    if (backends.every(({ readyReplicas }) => readyReplicas === 0))
+      for (const { ref } of backends) this.#explainedMs.set(ref.uid, clock.wallMs());
+    const keys = [...services.map(serviceKey), ...backends.map(({ ref }) => ref.uid)];
+    const isReported = this.#isWanted(failing, to, backends) && this.#isUnexplained(failing, keys);
+    return isReported ? [finding] : [];
   }
 
+  /** Returns whether a policy selects the route's workloads, and does not tolerate this share of errors. */
   #isWanted(
     { share, byProxy }: FailingRoute,
     { namespace, services }: ToRoute,
-    behind: readonly WorkloadFacts[],
+    backends: readonly WorkloadFacts[],
   ): boolean {
-    const usual = services.length === 1 && behind.length === 1 && !byProxy ? USUAL_SHARE : 0;
-    return this.#watched.some(
-      ({ policy, targets }) =>
-        policy.metadata.namespace === namespace &&
-        share > usual + (toleranceOf(policy).share ?? 0) &&
-        (behind.length === 0 ||
-          targets.workloads.some(({ ref }) => behind.some((each) => each.ref.uid === ref.uid))),
-    );
+    const isOwnErrorOfOneWorkload = services.length === 1 && backends.length === 1 && !byProxy;
+    const usualShare = isOwnErrorOfOneWorkload ? USUAL_SHARE : 0;
+    const isBackend = ({ ref }: WorkloadFacts): boolean =>
+      backends.some((each) => each.ref.uid === ref.uid);
+    return this.#watched.some(({ policy, targets }) => {
+      if (policy.metadata.namespace !== namespace) return false;
+      const isSelected = backends.length === 0 || targets.workloads.some(isBackend);
+      return isSelected && share > usualShare + (toleranceOf(policy).share ?? 0);
+    });
   }
 
-  #ofProxy(failing: FailingRoute, { open, seesAllNamespaces }: Scope): readonly PlatformFinding[] {
-    const [{ to, proxy }, finding] = [failing, proxyFinding(failing)];
-    const mayBeOfWorkload =
+  #proxyFindings(
+    failing: FailingRoute,
+    { open, seesAllNamespaces }: Scope,
+  ): readonly PlatformFinding[] {
+    const { to, proxy } = failing;
+    const finding = proxyFinding(failing);
+    // Errors that the proxy counts for no backend may be those of a Service without Ready pods.
+    const mayBelongToWorkload =
       to.kind === 'none'
         ? to.mayLackPods && (!seesAllNamespaces || this.#hasEmptyBackend())
         : !seesAllNamespaces;
     const key = `${proxy.namespace} ${to.kind}`;
-    if (mayBeOfWorkload) this.#explainedMs.set(key, this.#ports.clock.wallMs());
-    const isOpen = open.has(objectKey(finding.object)) && !mayBeOfWorkload;
+    if (mayBelongToWorkload) this.#explainedMs.set(key, this.#ports.clock.wallMs());
+    const isOpen = open.has(objectKey(finding.object)) && !mayBelongToWorkload;
     return isOpen || this.#isUnexplained(failing, [key]) ? [finding] : [];
   }
 
+  /** Returns whether any route leads to a Service without a Ready pod. */
   #hasEmptyBackend(): boolean {
     const { state } = this.#ports;
     return state
@@ -177,15 +196,15 @@ export class FailingRoutes {
     );
   }
 
-  async #ask(nowMs: UnixMs): Promise<void> {
-    this.#isAsking = true;
-    const answer = await this.#ports.analysis
+  async #query(nowMs: UnixMs): Promise<void> {
+    this.#isQuerying = true;
+    const result = await this.#ports.analysis
       .query({ kind: 'failing-routes', nowMs })
       .catch(() => undefined);
-    this.#isAsking = false;
-    // Without an answer, nothing begins or ends.
-    this.#failing = answer?.failing.toSorted((a, b) => b.share - a.share) ?? this.#failing;
-    this.#isObserved = answer?.isObserved === true;
+    this.#isQuerying = false;
+    // If the query fails, no finding begins or ends.
+    this.#failing = result?.failing.toSorted((a, b) => b.share - a.share) ?? this.#failing;
+    this.#isObserved = result?.isObserved === true;
     if (this.#isObserved) this.#observedMs = nowMs;
   }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Describes the server errors of a route, or of a proxy, that are no workload's. Pure. */
+/** Words the findings for server errors of a route, or of a proxy, that no workload explains. */
+
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Destination, FailingRoute } from '../../../../base/domain/evidence/failing-route.ts';
 import { someOf } from '../../../../base/domain/evidence/platform.ts';
@@ -9,17 +10,17 @@ import { kubectl, type PlatformFinding } from '../platform/finding.ts';
 
 export type ToRoute = Destination & { readonly kind: 'route' };
 
-/** An exact share would change the Incident with every scrape. */
-const MOST = 0.6;
+/** Above this share, "most" requests fail. An exact share would change the Incident with every scrape. */
+const MOST_SHARE = 0.6;
 const MIDDLEWARES =
   'the middlewares or filters, and the servers that they call, such as for a login';
 
-/** `undefined`: it has been deleted. A route of a kind that is not watched is known by its Service. */
+/** Finds the route for the Incident, or the Service if the route's kind is not watched; `undefined`: it was deleted. */
 export const objectOf = (
   { namespace, route, services: [service = ''] }: ToRoute,
   routes: ClusterState['routes'],
 ): WorkloadRef | undefined => {
-  const [found] = routes
+  const [existing] = routes
     .in(namespace)
     .filter(({ kind, name, rules }) =>
       route
@@ -27,13 +28,13 @@ export const objectOf = (
         : rules.some((each) => each.service === service),
     )
     .sort((a, b) => a.name.localeCompare(b.name));
-  const type = LOGGED.find(({ kind }) => kind === found?.kind);
-  if (found)
+  const type = LOGGED.find(({ kind }) => kind === existing?.kind);
+  if (existing)
     return {
       apiVersion: `${type?.group}/${type?.version}`,
-      kind: found.kind,
+      kind: existing.kind,
       namespace,
-      name: found.name,
+      name: existing.name,
       uid: '',
     };
   return !route && routes.hasService(namespace, service)
@@ -44,12 +45,16 @@ export const objectOf = (
 const common = ({ share, sinceMs }: FailingRoute) =>
   ({
     level: 'Failing',
-    impact: `${share > MOST ? 'most' : 'some'} of these requests fail`,
+    impact: `${share > MOST_SHARE ? 'most' : 'some'} of these requests fail`,
     sinceMs,
     waitMs: 0,
   }) as const;
 
-const wordsFor = ({ byProxy }: FailingRoute, { services }: ToRoute, workloads: number) => {
+const describeErrors = (
+  { byProxy }: FailingRoute,
+  { services }: ToRoute,
+  workloadCount: number,
+) => {
   const names = someOf(
     services.map((name) =>
       name ? `Service ${name}` : 'a backend that is no Service of this namespace',
@@ -65,20 +70,20 @@ const wordsFor = ({ byProxy }: FailingRoute, { services }: ToRoute, workloads: n
           : undefined,
     };
   const message = `the proxy reports server errors for ${names}`;
-  if (services.length > 1 || workloads > 1)
+  if (services.length > 1 || workloadCount > 1)
     return {
       message: `${message}, and does not say which of the backends sends them`,
       fix: 'compare the logs of the backends, and take the failing one out of the route',
     };
-  return workloads === 0
-    ? {
-        message: `${message}, behind which no workload is known`,
-        fix: 'check that backend, and its endpoints',
-      }
-    : {
-        message: `${message}, but no trigger of its workload fires`,
-        fix: `check the logs of the pods, then ${MIDDLEWARES}`,
-      };
+  if (workloadCount === 0)
+    return {
+      message: `${message}, behind which no workload is known`,
+      fix: 'check that backend, and its endpoints',
+    };
+  return {
+    message: `${message}, but no trigger of its workload fires`,
+    fix: `check the logs of the pods, then ${MIDDLEWARES}`,
+  };
 };
 
 export const routeFinding = (
@@ -88,7 +93,7 @@ export const routeFinding = (
   backends: readonly WorkloadRef[],
 ): PlatformFinding => ({
   ...common(failing),
-  ...wordsFor(failing, to, backends.length),
+  ...describeErrors(failing, to, backends.length),
   reason: 'RouteFailing',
   object,
   backends,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides whether what a workload shows is still due to a fault of the platform that has let go of it. Pure. */
+/** Decides whether a workload's symptoms are still due to a fault of the platform that has ended. */
+
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ExaminedWorkload } from './finding.ts';
 
@@ -8,14 +9,14 @@ export const AFTERMATH_MS = 900_000;
 /** A probe that has begun to fail may still kill its container. */
 const PROBE_MS = 30_000;
 
-/** When a workload was a victim, and what it was told. */
+/** When a workload was a victim, and the text that named the cause. */
 export interface Harm {
   readonly fromMs: UnixMs;
   readonly untilMs: UnixMs;
   readonly text: string;
 }
 
-/** Its containers crashed in that time, and nothing since shows a fault of its own. */
+/** Returns whether the workload crashed during the harm, and nothing since then shows a fault of its own. */
 export const isAftermath = (
   { pods, finding, symptomMs = 0 }: ExaminedWorkload,
   { fromMs, untilMs }: Harm,
@@ -23,10 +24,9 @@ export const isAftermath = (
   const crashedMs = pods
     .flatMap(({ facts }) => facts.containers)
     .reduce((most, { lastTermination }) => Math.max(most, lastTermination?.finishedAtMs ?? 0), 0);
-  return (
-    crashedMs >= fromMs &&
-    Math.max(crashedMs, symptomMs) <= untilMs + PROBE_MS &&
-    (finding === undefined || finding.reason === 'Crashing') &&
-    pods.every(({ facts }) => facts.createdAtMs <= untilMs)
-  );
+  const crashedDuringHarm = crashedMs >= fromMs && crashedMs <= untilMs + PROBE_MS;
+  const hasLaterSymptom = symptomMs > untilMs + PROBE_MS;
+  const hasOtherFault = finding !== undefined && finding.reason !== 'Crashing';
+  const hasNewPod = pods.some(({ facts }) => facts.createdAtMs > untilMs);
+  return crashedDuringHarm && !hasLaterSymptom && !hasOtherFault && !hasNewPod;
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Says whether a Service has a pod to answer, and which workloads should provide one. Pure. */
+/**
+ * Says whether a Service has a Ready pod, and which workloads should provide one. The rules for webhooks, DNS and
+ * APIServices use it.
+ */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
@@ -11,7 +14,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { fitsLabels, selectedBy } from '../availability/services.ts';
 import { describe, kubectl, type PlatformFinding, targetOf, type View } from './finding.ts';
 
-/** Why nothing answers. */
+/** Why a Service has no Ready pod. Its message continues a sentence that begins with the Service. */
 export type Absence = Pick<
   PlatformFinding,
   'message' | 'sinceMs' | 'waitMs' | 'backends' | 'inspect' | 'commands'
@@ -22,7 +25,7 @@ const byName = oncePer(
     new Map(all.map((each) => [`${each.namespace}/${each.name}`, each])),
 );
 
-/** `undefined`: it is missing, or has no selector. */
+/** `undefined`: the Service is missing, or has no selector. */
 export const serviceOf = (state: View['state'], namespace: string, name: string) =>
   byName(state.services()).get(`${namespace}/${name}`);
 
@@ -35,7 +38,7 @@ const isServing = (pods: readonly ObservedPod[], workloads: readonly WorkloadFac
 const troubleIn = (pods: readonly ObservedPod[]): string | undefined =>
   pods.flatMap(({ facts, trouble }) => (trouble ? `pod ${facts.name} is ${trouble.text}` : []))[0];
 
-/** `undefined`: a pod is Ready. */
+/** Explains why none of the pods behind a Service is Ready; `undefined`: one is. */
 export const absenceOf = (
   service: ObjectName,
   pods: readonly ObservedPod[],
@@ -46,10 +49,9 @@ export const absenceOf = (
   const workload = workloads.find(({ desiredReplicas }) => desiredReplicas > 0) ?? workloads[0];
   const finding = subjects.find((each) => each.workload.ref.uid === workload?.ref.uid)?.finding;
   const backends = workloads.map(({ ref }) => ref);
-  const times = [
-    ...pods.flatMap(({ trouble }) => trouble?.sinceMs ?? []),
-    ...(changedAtMs && pods.length === 0 ? [service, ...backends].map(changedAtMs) : []),
-  ];
+  const times = pods.flatMap(({ trouble }) => trouble?.sinceMs ?? []);
+  // Without pods, a scan dates the fault by the last change of the Service or its workloads.
+  if (changedAtMs && pods.length === 0) times.push(...[service, ...backends].map(changedAtMs));
   const isStopped = workload?.desiredReplicas === 0 && hasReplicas(workload.ref.kind);
   const why = isStopped
     ? `${objectText(workload.ref)} is scaled to zero`
@@ -67,7 +69,7 @@ export const absenceOf = (
   };
 };
 
-/** Without `absence` it may answer: it has a Ready pod, or that is not known. */
+/** Finds the pods and workloads behind a Service. `absence` is missing if it has a Ready pod, or that is not known. */
 export const backendOf = (
   service: ObjectName | undefined,
   view: View,

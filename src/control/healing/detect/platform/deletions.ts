@@ -1,38 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds deletions that do not end, and says what holds each. Pure. */
+/** Finds objects whose deletion does not end, and says what blocks it. */
+
 import { objectText, someOf } from '../../../../base/domain/evidence/platform.ts';
 import type { PlatformObject } from '../../../../kubernetes/objects/platform/platform-object.ts';
 import { describe, type PlatformFinding, PROGRESS_MS, type View } from './finding.ts';
 
-type Holder = Pick<PlatformFinding, 'message' | 'fix' | 'inspect'> & { readonly isSlow?: boolean };
+/** What blocks a deletion. `isSlow`: it may be ordinary work that takes long. */
+type Blocker = Pick<PlatformFinding, 'message' | 'fix' | 'inspect'> & { readonly isSlow?: boolean };
 
 const FINALIZER_ADVICE =
   'repair the controller that owns the finalizer. Removing a finalizer by hand skips its clean-up, so volumes, load balancers or cloud resources may be left behind';
 
+/** The deletion of these kinds waits for a drain, which can take long. */
 const DRAINED_FIRST = ['Node', 'NodeClaim', 'Machine'];
 
-const ofNamespace = ({ ref, deletion }: PlatformObject, { objects }: View): Holder => {
+const namespaceBlocker = ({ ref, deletion }: PlatformObject, { objects }: View): Blocker => {
   const { obstacles = [], finalizers = [] } = deletion ?? {};
-  const held = objects
+  const blockedContents = objects
     .filter((each) => each.ref.namespace === ref.name && each.deletion?.finalizers.length)
     .map((each) => each.ref);
-  const parts = [
-    ...obstacles.slice(0, 2),
-    ...(finalizers.length > 0 ? [`it waits for the finalizer ${someOf(finalizers)}`] : []),
-    ...(held.length > 0 ? [`it waits for ${someOf(held.map(objectText))}`] : []),
-  ];
+  const parts = obstacles.slice(0, 2);
+  if (finalizers.length > 0) parts.push(`it waits for the finalizer ${someOf(finalizers)}`);
+  if (blockedContents.length > 0)
+    parts.push(`it waits for ${someOf(blockedContents.map(objectText))}`);
   return {
     message: parts.join('; ') || 'its contents are still being deleted',
     fix: `repair the API that does not answer, or ${FINALIZER_ADVICE}`,
-    inspect: held[0] && describe(held[0]),
+    inspect: blockedContents[0] && describe(blockedContents[0]),
     // Its pods may have a long grace period.
     isSlow: parts.length === 0,
   };
 };
 
-const holderOf = (object: PlatformObject, view: View): Holder => {
+const blockerOf = (object: PlatformObject, view: View): Blocker => {
   const { ref, deletion, trouble } = object;
-  if (ref.kind === 'Namespace') return ofNamespace(object, view);
+  if (ref.kind === 'Namespace') return namespaceBlocker(object, view);
   const user =
     ref.kind === 'PersistentVolumeClaim' &&
     view.state.pods(ref.namespace).find(({ facts }) => facts.claims.includes(ref.name));
@@ -60,7 +62,7 @@ const holderOf = (object: PlatformObject, view: View): Holder => {
 
 export const stuckDeletions = (view: View): readonly PlatformFinding[] => {
   const deleted = view.objects.filter(({ deletion }) => deletion);
-  const namespaces = new Set(
+  const deletedNamespaces = new Set(
     deleted.flatMap(({ ref }) => (ref.kind === 'Namespace' ? ref.name : [])),
   );
   return deleted.flatMap((object) => {
@@ -68,10 +70,10 @@ export const stuckDeletions = (view: View): readonly PlatformFinding[] => {
     // The pods of a lost node stay until the node goes.
     const isOnLostNode =
       ref.kind === 'Pod' && view.state.pod(ref.uid)?.trouble?.state === 'NodeLost';
-    if (namespaces.has(ref.namespace) || isOnLostNode) return [];
-    const { isSlow, ...holder } = holderOf(object, view);
+    if (deletedNamespaces.has(ref.namespace) || isOnLostNode) return [];
+    const { isSlow, ...blocker } = blockerOf(object, view);
     return {
-      ...holder,
+      ...blocker,
       object: ref,
       reason: 'DeletionStuck',
       level: 'AtRisk',

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds that the cluster's DNS has no server. Pure. */
+/** Finds that the cluster's DNS has no Ready server, and which workloads have begun to fail since. */
 
 import { hasReplicas } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
 import { hasEnded } from '../availability/evictions.ts';
 import { absenceOf, backendOf } from './backends.ts';
-import { explained, type PlatformFinding, type View } from './finding.ts';
+import { type ExaminedWorkload, explained, type PlatformFinding, type View } from './finding.ts';
 
-interface Place {
+interface DnsLocation {
   readonly namespace: string;
   readonly service: string;
   readonly label: string;
@@ -15,38 +15,48 @@ interface Place {
 }
 
 /** Distributions name the Service differently, but all keep this label for CoreDNS, except OpenShift. */
-const USUAL: Place = {
+const STANDARD: DnsLocation = {
   namespace: 'kube-system',
   service: 'kube-dns',
   label: 'k8s-app',
   value: 'kube-dns',
 };
-const OPENSHIFT: Place = {
+const OPENSHIFT: DnsLocation = {
   namespace: 'openshift-dns',
   service: 'dns-default',
   label: 'dns.operator.openshift.io/daemonset-dns',
   value: 'default',
 };
 
-/** Where to list the servers, for whoever does not see all pods. The second is needed only if the first has none. */
-export const DNS_LISTS = [USUAL, OPENSHIFT].map(({ namespace, label, value }) => ({
+/** Where to list the servers, for a shard or a scan that does not see all pods. The second is needed only if the first has none. */
+export const DNS_LISTS = [STANDARD, OPENSHIFT].map(({ namespace, label, value }) => ({
   namespace,
   labelSelector: `${label}=${value}`,
 }));
 
-/** A server fails before its probe says so. */
+/** A server may fail this long before its probe says so. */
 const PROBE_MS = 60_000;
 
-/** What has worked for this long without these servers does not need them: they may be left over from another DNS. */
+/** A workload that has worked for this long without these servers does not need them: they may be left over from another DNS. */
 export const DNS_HARMS_WITHIN_MS = 1_800_000;
 
-const haveNodesOwnDns = ({ objects }: View): boolean => {
+const nodesHaveOwnDns = ({ objects }: View): boolean => {
   const nodes = objects.flatMap(({ node }) => node ?? []);
   return nodes.length > 0 && nodes.every(({ hasOwnDns }) => hasOwnDns);
 };
 
+/** Returns whether a workload's failure can be due to a DNS outage that began at `fromMs`. */
+const isHarmedByDns = ({ finding, symptomMs = 0 }: ExaminedWorkload, fromMs: number): boolean => {
+  const follows = (atMs: number): boolean => atMs >= fromMs && atMs - fromMs <= DNS_HARMS_WITHIN_MS;
+  if (finding === undefined) return follows(symptomMs);
+  const { reason, sinceMs } = finding;
+  const fitsFailedLookup =
+    reason === 'JobFailed' || (isProgramFailure(reason) && reason !== 'OOMKilled');
+  return fitsFailedLookup && follows(sinceMs);
+};
+
 const findingsAt = (
-  { namespace, service: name, label, value }: Place,
+  { namespace, service: name, label, value }: DnsLocation,
   view: View,
 ): readonly PlatformFinding[] => {
   const { state, subjects, nowMs, dnsPods = [] } = view;
@@ -62,27 +72,18 @@ const findingsAt = (
       ({ podLabels, ref, desiredReplicas }) =>
         podLabels[label] === value && (desiredReplicas > 0 || ref.name !== value),
     );
-  const absence = pods.length + workloads.length > 0 && absenceOf(service, pods, workloads, view);
+  if (pods.length === 0 && workloads.length === 0) return [];
+  const absence = absenceOf(service, pods, workloads, view);
   if (!absence || backendOf(service, view).pods.some(({ facts }) => facts.ready)) return [];
-  if (haveNodesOwnDns(view)) return [];
+  if (nodesHaveOwnDns(view)) return [];
   const isStopped =
     workloads.length > 0 &&
     workloads.every(({ ref, desiredReplicas }) => desiredReplicas === 0 && hasReplicas(ref.kind));
   const fromMs = (absence.sinceMs ?? view.seenSinceMs?.(service) ?? nowMs) - PROBE_MS;
-  const follows = (atMs: number): boolean => atMs >= fromMs && atMs - fromMs <= DNS_HARMS_WITHIN_MS;
-  const harmed = subjects.filter(({ workload, finding, symptomMs = 0 }) => {
-    if (
-      workload.podLabels[label] === value ||
-      pods.some(({ facts }) => facts.uid === finding?.pods?.[0]?.uid)
-    )
-      return false;
-    if (finding === undefined) return follows(symptomMs);
-    const { reason, sinceMs } = finding;
-    return (
-      follows(sinceMs) &&
-      (reason === 'JobFailed' || (isProgramFailure(reason) && reason !== 'OOMKilled'))
-    );
-  });
+  const isDnsServer = ({ workload, finding }: ExaminedWorkload): boolean =>
+    workload.podLabels[label] === value ||
+    pods.some(({ facts }) => facts.uid === finding?.pods?.[0]?.uid);
+  const harmed = subjects.filter((each) => !isDnsServer(each) && isHarmedByDns(each, fromMs));
   return [
     {
       ...absence,
@@ -93,7 +94,7 @@ const findingsAt = (
       impact: 'no pod can look up a name',
       fix: 'repair the DNS servers before anything else: what has failed since may recover with them',
       ...(harmed.length > 0 && { waitMs: 0 }),
-      // Something else may have taken their place.
+      // Another DNS may have replaced these servers.
       ...(isStopped && harmed.length === 0 && { note: 'DNS servers that are scaled to zero' }),
       victims: harmed.map(explained),
       forVictims: "the cluster's DNS was already down when this began",
@@ -102,4 +103,4 @@ const findingsAt = (
 };
 
 export const deadDns = (view: View): readonly PlatformFinding[] =>
-  [USUAL, OPENSHIFT].flatMap((place) => findingsAt(place, view));
+  [STANDARD, OPENSHIFT].flatMap((location) => findingsAt(location, view));

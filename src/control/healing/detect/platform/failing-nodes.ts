@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds a node that is Ready, and on which the pods of several workloads fail. It takes a contrast with other nodes. Pure. */
+/**
+ * Finds a node that is Ready, but on which the pods of several workloads fail while pods on other nodes work.
+ *
+ * A witness is a failing pod that points to its node: it failed before any code of its own ran, or most pods of the
+ * same template work on other nodes.
+ */
+
 import { counted } from '../../../../base/domain/text/format.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { quoted } from '../availability/finding.ts';
@@ -10,10 +16,18 @@ import {
   SETTLE_MS,
   type View,
 } from './finding.ts';
-import { isMovable, leaving, type Node, nodesIn, type Placed, podsOn, victimOn } from './nodes.ts';
+import {
+  drainAdvice,
+  isMovable,
+  type Node,
+  nodesIn,
+  type Placed,
+  podsOn,
+  victimOn,
+} from './nodes.ts';
 
-/** Workloads that it takes, if each points to the node, and if only their number does. */
-const LEAST = { witnesses: 2, others: 3 } as const;
+/** How many workloads must fail on a node: fewer if each has a witness. */
+const LEAST_WORKLOADS = { withWitness: 2, withoutWitness: 3 } as const;
 /** A network plugin may need a while to get addresses for a new node. */
 const SANDBOX_MS = 120_000;
 const SANDBOX_FAILURE = /^(?:FailedCreatePodSandBox|NetworkNotReady|FailedCreatePodContainer)$/;
@@ -21,7 +35,6 @@ const SANDBOX_FAILURE = /^(?:FailedCreatePodSandBox|NetworkNotReady|FailedCreate
 interface Failure extends Placed {
   readonly sinceMs: number;
   readonly text: string;
-  /** It failed before any code of its own ran, or the same template works on another node. */
   readonly isWitness: boolean;
   readonly isOverdue: boolean;
 }
@@ -32,9 +45,9 @@ const isTroubled = ({ trouble, facts }: ObservedPod): boolean =>
 /** A pod that lacks its settings or outgrows its limit would do so anywhere. */
 const hasOwnFault = (
   { obstacle, facts }: ObservedPod,
-  own?: ExaminedWorkload['finding'],
+  finding?: ExaminedWorkload['finding'],
 ): boolean =>
-  own?.reason === 'ConfigMissing' ||
+  finding?.reason === 'ConfigMissing' ||
   obstacle?.reason === 'CreateContainerConfigError' ||
   facts.containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled');
 
@@ -46,53 +59,64 @@ const sandboxFailure = ({ facts, trouble }: ObservedPod, eventsOf: View['eventsO
   return last && SANDBOX_FAILURE.test(last.reason) ? last : undefined;
 };
 
+/** Returns the finding of a pod's workload, if it names that pod. */
+const findingAbout = ({ subject: { finding }, pod }: Placed): ExaminedWorkload['finding'] =>
+  finding?.pods?.some(({ uid }) => uid === pod.facts.uid) ? finding : undefined;
+
 const failureOf = (placed: Placed, { nowMs, afterMs, eventsOf }: View): readonly Failure[] => {
-  const {
-    subject: { pods, finding },
-    pod,
-  } = placed;
+  const { subject, pod } = placed;
   const { facts, trouble } = pod;
-  const own = finding?.pods?.some(({ uid }) => uid === facts.uid) ? finding : undefined;
-  if (!(isTroubled(pod) || own) || hasOwnFault(pod, own)) return [];
-  const { text = 'crashing', sinceMs: unreadyMs = nowMs } = { ...trouble };
-  const sinceMs = Math.min(unreadyMs, own?.sinceMs ?? nowMs);
-  const event = nowMs - sinceMs >= afterMs / 2 && sandboxFailure(pod, eventsOf);
+  const finding = findingAbout(placed);
+  if (!(isTroubled(pod) || finding) || hasOwnFault(pod, finding)) return [];
+  const sinceMs = Math.min(trouble?.sinceMs ?? nowMs, finding?.sinceMs ?? nowMs);
+  const failingForMs = nowMs - sinceMs;
+
+  const event = failingForMs >= afterMs / 2 ? sandboxFailure(pod, eventsOf) : undefined;
   if (event) {
-    const isOverdue = nowMs - sinceMs >= Math.min(SANDBOX_MS, 2 * afterMs);
+    const isOverdue = failingForMs >= Math.min(SANDBOX_MS, 2 * afterMs);
     return [
       { ...placed, sinceMs, text: `not started: ${quoted(event)}`, isWitness: true, isOverdue },
     ];
   }
-  if (trouble?.state === 'Starting' && !own) return [];
-  const elsewhere = pods.filter(
+  if (trouble?.state === 'Starting' && !finding) return [];
+
+  const elsewhere = subject.pods.filter(
     (each) =>
       each.facts.nodeName !== facts.nodeName && each.facts.templateHash === facts.templateHash,
   );
-  const isWitness = 2 * elsewhere.filter((each) => each.facts.ready).length > elsewhere.length;
-  if (!isWitness && (elsewhere.length > 0 || /Image/.test(pod.obstacle?.reason ?? ''))) return [];
-  return [
-    {
-      ...placed,
-      sinceMs,
-      text,
-      isWitness,
-      isOverdue: own !== undefined || nowMs - sinceMs >= afterMs,
-    },
-  ];
+  const isWitness = elsewhere.filter((each) => each.facts.ready).length > elsewhere.length / 2;
+  const wouldFailAnywhere = elsewhere.length > 0 || /Image/.test(pod.obstacle?.reason ?? '');
+  if (!isWitness && wouldFailAnywhere) return [];
+  const isOverdue = finding !== undefined || failingForMs >= afterMs;
+  return [{ ...placed, sinceMs, text: trouble?.text ?? 'crashing', isWitness, isOverdue }];
 };
 
 const subjectsOf = (failures: readonly Failure[]) => [
   ...new Set(failures.map(({ subject }) => subject)),
 ];
 
-/** Single replicas of one namespace may all fail for their database. */
-const isEnough = (failures: readonly Failure[], isAnyWell: boolean): boolean =>
-  subjectsOf(failures.filter(({ isWitness }) => isWitness)).length >= LEAST.witnesses ||
-  (!isAnyWell &&
-    subjectsOf(failures).length >= LEAST.others &&
-    namespacesOf(subjectsOf(failures)).size > 1);
+/** Returns whether enough workloads fail to blame the node. */
+const isEnough = (failures: readonly Failure[], hasWorkingPod: boolean): boolean => {
+  const witnesses = subjectsOf(failures.filter(({ isWitness }) => isWitness));
+  if (witnesses.length >= LEAST_WORKLOADS.withWitness) return true;
+  const harmed = subjectsOf(failures);
+  // Single replicas of one namespace may all fail because of their database.
+  return (
+    !hasWorkingPod &&
+    harmed.length >= LEAST_WORKLOADS.withoutWitness &&
+    namespacesOf(harmed).size > 1
+  );
+};
 
-/** After a reboot all its pods start again. */
+const levelOf = (
+  harmed: readonly ExaminedWorkload[],
+  isShared: boolean,
+): PlatformFinding['level'] => {
+  if (!isShared) return 'Degraded';
+  return harmed.some(({ ready }) => ready === 0) ? 'Outage' : 'Failing';
+};
+
+/** A node that has just become Ready gets more time: after a reboot, all its pods start again. */
 const timingOf = ({ node }: Node, sinceMs: number, failures: readonly Failure[]) => {
   const readyMs = node.ready?.sinceMs ?? 0;
   if (sinceMs < readyMs) return { sinceMs: readyMs, waitMs: SETTLE_MS };
@@ -107,18 +131,20 @@ const findingOf = (node: Node, view: View): readonly PlatformFinding[] => {
     .sort((a, b) => a.sinceMs - b.sinceMs);
   const [first, second] = failures;
   if (!first || !second) return [];
-  // Pods that already run keep their address and their image.
+  // If only new pods fail, older ones prove nothing: they already have their address and their image.
   const fromMs = failures.every(({ pod }) => pod.facts.phase === 'Pending') ? second.sinceMs : 0;
-  const well = all.filter(
+  const workingPods = all.filter(
     (each) =>
       isMovable(each) &&
       each.pod.facts.ready &&
       each.pod.facts.createdAtMs >= fromMs &&
       !failures.some(({ pod }) => pod === each.pod),
   );
-  if (well.length > failures.length || !isEnough(failures, well.length > 0)) return [];
+  if (workingPods.length > failures.length || !isEnough(failures, workingPods.length > 0))
+    return [];
   const harmed = subjectsOf(failures);
   const namespaces = namespacesOf(harmed);
+  // One other tenant's pods must not be enough to explain away the fault of a workload.
   const isAttested = (namespace: string): boolean =>
     node.trouble !== undefined ||
     namespaces.size > 2 ||
@@ -135,13 +161,9 @@ const findingOf = (node: Node, view: View): readonly PlatformFinding[] => {
       reason: 'PodsFailOnNode',
       parts: { fact, quote: node.trouble?.text ?? example },
       message: `${fact}; ${node.trouble?.text ?? `for example, ${example}`}`,
-      level: isShared
-        ? harmed.some(({ ready }) => ready === 0)
-          ? 'Outage'
-          : 'Failing'
-        : 'Degraded',
+      level: levelOf(harmed, isShared),
       impact: 'pods that are placed there do not work',
-      ...leaving(node, view),
+      ...drainAdvice(node, view),
       doubt: isShared ? undefined : 'only the pods of one namespace show it',
       ...timingOf(node, first.sinceMs, failures),
       victims: harmed.map((each) => ({
@@ -154,7 +176,7 @@ const findingOf = (node: Node, view: View): readonly PlatformFinding[] => {
 };
 
 /** Without the permission to read it, a node is known by the name in its pods. */
-const unread = (name: string): Node => ({
+const unreadNode = (name: string): Node => ({
   ref: { apiVersion: 'v1', kind: 'Node', namespace: '', name, uid: '' },
   createdMs: 0,
   node: {
@@ -177,14 +199,14 @@ export const failingNodes = (view: View): readonly PlatformFinding[] => {
       else count.ready += Number(ready);
       counts.set(nodeName, count);
     }
-  const working = [...counts]
+  const workingNodes = [...counts]
     .filter(([, { failing, ready }]) => ready > failing)
     .map(([name]) => name);
-  const found = [...counts]
-    .filter(([name, { failing }]) => failing > 1 && working.some((each) => each !== name))
-    .map(([name]) => nodesIn(view.objects).find(({ ref }) => ref.name === name) ?? unread(name))
+  const findings = [...counts]
+    .filter(([name, { failing }]) => failing > 1 && workingNodes.some((each) => each !== name))
+    .map(([name]) => nodesIn(view.objects).find(({ ref }) => ref.name === name) ?? unreadNode(name))
     .filter(({ node }) => !node.isLeaving && (node.ready?.status ?? 'True') === 'True')
     .flatMap((each) => findingOf(each, view));
   // What fails on most nodes is not their fault, and draining them would make it worse.
-  return 2 * found.length > counts.size ? [] : found;
+  return findings.length > counts.size / 2 ? [] : findings;
 };

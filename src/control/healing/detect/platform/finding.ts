@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The input (`View`) and the output (`PlatformFinding`) of the platform rules, and helpers for their kubectl
+ * commands.
+ */
 
 import type { NamespaceFacts } from '../../../../api/cluster-healing-policy.ts';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -23,16 +27,19 @@ export interface ExaminedWorkload {
   readonly symptomMs?: UnixMs | undefined;
 }
 
-/** How long a state may last that can be an ordinary step, and one of which a controller says that it is. */
+/** How long a state may last that could be an ordinary step, such as a Pending claim. */
 export const SETTLE_MS = 300_000;
+/** How long a state may last that its controller reports as progress. */
 export const PROGRESS_MS = 3_600_000;
 
 /** All that the rules read. */
 export interface View {
   readonly nowMs: UnixMs;
-  /** How long a failure must last, a state that may be one, and a node that is not Ready and has taken nothing down. */
+  /** How long a clear failure must last. */
   readonly afterMs: number;
+  /** How long a state must last that may be a failure or an ordinary step. */
   readonly settleMs: number;
+  /** How long a node must be unhealthy if no workload is down because of it. */
   readonly nodeMs: number;
   readonly objects: readonly PlatformObject[];
   readonly subjects: readonly ExaminedWorkload[];
@@ -43,13 +50,13 @@ export interface View {
   readonly sees: (namespace: string) => boolean;
   /** The DNS servers of the namespaces that are not seen. */
   readonly dnsPods?: readonly ObservedPod[] | undefined;
-  /** Missing: some are not known. */
+  /** Missing if some namespaces are not known. */
   readonly allNamespaces?: readonly Pick<NamespaceFacts, 'name' | 'labels'>[] | undefined;
   readonly hasIngressClasses?: boolean;
   readonly hasStorageClasses?: boolean;
-  /** Only a scan has it: the operator dates what it sees begin. */
+  /** Only a scan has it: when an object last changed. The operator sees a fault begin instead. */
   readonly changedAtMs?: (object: ObjectName) => UnixMs;
-  /** Only the operator has it: when it first found fault with an object. */
+  /** Only the operator has it: when it first had a finding for an object. */
   readonly seenSinceMs?: (object: WorkloadRef) => UnixMs | undefined;
   /** Only the operator has it: whether the workload that last served a Service was deleted. */
   readonly isAbandoned?: (service: ServiceFacts, route: WorkloadRef) => boolean;
@@ -57,7 +64,7 @@ export interface View {
 
 export interface PlatformVictim {
   readonly workload: WorkloadRef;
-  /** The cause accounts for its whole fault, and that does not rest on the word of one other namespace. */
+  /** The cause accounts for the workload's whole fault, and the evidence does not come from just one other namespace. */
   readonly isExplained: boolean;
 }
 
@@ -65,7 +72,7 @@ export interface PlatformFinding {
   readonly object: WorkloadRef;
   readonly reason: PlatformReason;
   readonly message: string;
-  /** The message in two, if it ends with an example. */
+  /** The two parts of a message that ends with an example. */
   readonly parts?: { readonly fact: string; readonly quote: string };
   readonly level: ImpactLevel;
   /** What it means for users. */
@@ -76,28 +83,30 @@ export interface PlatformFinding {
   /** A command that only reads. Missing: the one that describes the object. */
   readonly inspect?: string | undefined;
   readonly doubt?: string | undefined;
-  /** `null`: no object says. */
+  /** When the fault began; `null`: no object records that. */
   readonly sinceMs: UnixMs | null;
   /** `sinceMs` is only the earliest time at which it can have begun. */
   readonly isUndated?: boolean;
+  /** How long the fault must last before it is reported. */
   readonly waitMs: number;
   /** It may be intended, so `scan` only lists it under this heading. */
   readonly note?: string | undefined;
   readonly victims?: readonly PlatformVictim[];
-  /** What its victims are told. It names nothing of another namespace. */
+  /** The text for the Incidents of its victims. It names nothing of another namespace. */
   readonly forVictims?: string;
-  /** The workloads that should serve it. */
+  /** The workloads that should serve the object. */
   readonly backends?: readonly WorkloadRef[] | undefined;
+  /** The objects that it depends on. A finding for one of them is taken as the cause of this one. */
   readonly needs?: readonly ObjectName[] | undefined;
 }
 
-/** Names in a file can be anything, and the command is pasted into a shell. */
+/** Builds a command with quoted arguments: names in a scanned file can be anything, and the command is pasted into a shell. */
 export const kubectl = (words: readonly string[], namespace = ''): string =>
   ['kubectl', ...words, ...(namespace === '' ? [] : ['-n', namespace])]
     .map((word) => (/^[\w@:./=,-]+$/.test(word) ? word : shellQuoted(word)))
     .join(' ');
 
-/** Several operators have a kind such as Cluster, so its group is named. */
+/** Names an object for kubectl. A custom kind gets its group, since several operators have a kind such as Cluster. */
 export const targetOf = ({ apiVersion, kind, name }: WorkloadRef): string => {
   const [, group] = /^(.*\..*)(?<!registration\.k8s\.io)\//.exec(apiVersion) ?? [];
   return `${kind.toLowerCase()}${group ? `.${group}` : ''}/${name}`;

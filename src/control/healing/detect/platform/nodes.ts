@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Nodes that say that they are not well, and drains that cannot end. Pure. */
+/**
+ * The three rules for what nodes report themselves: a node that is not Ready, a node with a bad condition such as
+ * DiskPressure, and a drain that a PodDisruptionBudget blocks.
+ */
 
 import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
 import { isOnEachNode } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -23,7 +26,7 @@ import {
 
 export type Node = PlatformObject & { readonly node: NodeState };
 
-/** A node registers itself before its network plugin runs. */
+/** A node registers before its network plugin runs. A fault from its first `registeredMs` gets `withinMs` to end. */
 const JOIN = { registeredMs: 60_000, withinMs: 600_000 } as const;
 
 export const nodesIn = oncePer((objects: View['objects']) =>
@@ -41,13 +44,14 @@ const byNode = oncePer((subjects: View['subjects']) =>
 
 export const podsOn = ({ subjects }: View, node: string) => byNode(subjects).get(node) ?? [];
 
+/** A pod on a node, with its workload. */
 export type Placed = ReturnType<typeof podsOn>[number];
 
-/** A drain leaves the pods of DaemonSets, and static pods. */
+/** Returns whether a drain would evict the pod. It leaves the pods of DaemonSets, and static pods. */
 export const isMovable = ({ subject, pod }: Placed): boolean =>
   !isOnEachNode(subject.workload.ref.kind) && !pod.facts.isStatic;
 
-/** A workload that also fails elsewhere has a fault of its own. */
+/** Lists a workload as a victim of some nodes. One that also fails elsewhere has a fault of its own. */
 export const victimOn = (
   nodes: readonly string[],
   { workload, pods, finding }: ExaminedWorkload,
@@ -60,16 +64,16 @@ export const victimOn = (
     ),
 });
 
-/** The pods must have somewhere to go. */
-export const leaving = (
+/** Advises a drain only if the pods have another worker to go to. */
+export const drainAdvice = (
   { ref: { name }, node }: Node,
   { objects }: View,
 ): Pick<PlatformFinding, 'fix' | 'commands'> => {
-  const hasOther = nodesIn(objects).some(
+  const hasOtherWorker = nodesIn(objects).some(
     (each) =>
       each.ref.name !== name && each.isWell && !each.node.isCordoned && !each.node.isControlPlane,
   );
-  if (node.isControlPlane || !hasOther)
+  if (node.isControlPlane || !hasOtherWorker)
     return {
       fix: 'check its disks, memory, network plugin and container runtime; do not drain the control plane or the last good worker',
     };
@@ -92,13 +96,13 @@ const isDown = ({ finding, ready, workload }: ExaminedWorkload): boolean =>
 const isJoining = ({ createdMs }: Node, sinceMs: number | null): boolean =>
   sinceMs !== null && sinceMs - createdMs < JOIN.registeredMs;
 
-/** A node that was drained or is being removed may be shut down. */
+/** A node that was drained or is being removed may have been shut down on purpose. */
 const isRetired = ({ ref, node }: Node, view: View): boolean =>
   node.isLeaving ||
   (node.isCordoned &&
     !podsOn(view, ref.name).some((each) => isMovable(each) && !each.pod.facts.deleting));
 
-const ofLost = (lost: readonly [Node, ...Node[]], view: View): PlatformFinding => {
+const lostNodesFinding = (lost: readonly [Node, ...Node[]], view: View): PlatformFinding => {
   const [first] = lost;
   const { text = '', sinceMs = null, status } = first.node.ready ?? {};
   const names = lost.map(({ ref }) => ref.name);
@@ -117,6 +121,7 @@ const ofLost = (lost: readonly [Node, ...Node[]], view: View): PlatformFinding =
   const harmed = [...new Set([...placed.map(({ subject }) => subject), ...unplaced])];
   const isOutage = harmed.some(isDown);
   const isNew = status === 'False' && isJoining(first, sinceMs) && !placed.some(isMovable);
+  const usualWaitMs = isOutage ? 0 : view.nodeMs;
   return {
     object: first.ref,
     reason: 'NodeNotReady',
@@ -126,7 +131,7 @@ const ofLost = (lost: readonly [Node, ...Node[]], view: View): PlatformFinding =
     impact: 'its pods get no requests, and no new pod is placed there',
     fix: `check the machine, its kubelet and its network plugin. ${NODE_DELETION}`,
     sinceMs,
-    waitMs: isNew ? JOIN.withinMs : isOutage ? 0 : view.nodeMs,
+    waitMs: isNew ? JOIN.withinMs : usualWaitMs,
     victims: harmed.map((each) => ({
       workload: each.workload.ref,
       isExplained: each.finding !== undefined && victimOn(names, each).isExplained,
@@ -146,11 +151,13 @@ export const lostNodes = (view: View): readonly PlatformFinding[] => {
     .sort((a, b) => sinceOf(a) - sinceOf(b));
   const groups: [Node, ...Node[]][] = [];
   for (const each of lost) {
-    const same = groups.findLast(([first]) => first.node.ready?.status === each.node.ready?.status);
-    if (same && sinceOf(each) - sinceOf(same[0]) <= SETTLE_MS) same.push(each);
+    const group = groups.findLast(
+      ([first]) => first.node.ready?.status === each.node.ready?.status,
+    );
+    if (group && sinceOf(each) - sinceOf(group[0]) <= SETTLE_MS) group.push(each);
     else groups.push([each]);
   }
-  return groups.map((each) => ofLost(each, view));
+  return groups.map((each) => lostNodesFinding(each, view));
 };
 
 export const unhealthyNodes = (view: View): readonly PlatformFinding[] =>
@@ -169,7 +176,7 @@ export const unhealthyNodes = (view: View): readonly PlatformFinding[] =>
       message: trouble.text,
       level: 'Degraded',
       impact: 'its pods may fail or be evicted',
-      ...leaving(each, view),
+      ...drainAdvice(each, view),
       sinceMs: trouble.sinceMs,
       waitMs: isNew ? JOIN.withinMs : view.nodeMs,
       // An evicted pod may itself have used up the node.
@@ -184,12 +191,12 @@ export const blockedDrains = (view: View): readonly PlatformFinding[] => {
   );
   return nodesIn(view.objects).flatMap(({ ref, node, deletion, createdMs }) => {
     if (!(node.isCordoned || node.isLeaving) || budgets.size === 0) return [];
-    const left = podsOn(view, ref.name).filter(
+    const remaining = podsOn(view, ref.name).filter(
       (each) => isMovable(each) && !each.pod.facts.deleting,
     );
-    const blocked = left.flatMap(({ pod: { facts }, subject }) => {
+    const blocked = remaining.flatMap(({ pod: { facts }, subject }) => {
       // A budget that only waits for a replacement to start does its job.
-      const by = budgets
+      const blocker = budgets
         .get(facts.namespace)
         ?.find(
           ({ budget }) =>
@@ -197,23 +204,23 @@ export const blockedDrains = (view: View): readonly PlatformFinding[] => {
             (budget.isFinal || subject.finding) &&
             selectorMatches(budget.selector, facts.labels),
         );
-      return by ? { by: by.ref, pod: facts.name } : [];
+      return blocker ? { budget: blocker.ref, pod: facts.name } : [];
     });
     const [first] = blocked;
     if (first === undefined) return [];
-    // A cordon alone is no drain, but a drain leaves only the pods that it may not evict.
-    const isDrain = node.isLeaving || blocked.length === left.length;
+    // A cordon alone is no drain. It is taken for one if only pods that may not be evicted remain.
+    const isDrain = node.isLeaving || blocked.length === remaining.length;
     const sinceMs = node.cordonedMs ?? deletion?.dueMs ?? null;
     // A scan cannot wait to see whether it lasts.
     const isUndated = sinceMs === null && view.changedAtMs !== undefined;
     return {
       object: ref,
       reason: 'DrainBlocked',
-      message: `${objectText(first.by)} allows no eviction of pod ${first.pod}`,
+      message: `${objectText(first.budget)} allows no eviction of pod ${first.pod}`,
       level: 'AtRisk',
       impact: 'the node cannot be emptied, so its upgrade or removal waits',
       fix: 'add a replica, or repair those that are not Ready. Relaxing the budget also works, but the workload may then be down while its pod moves',
-      inspect: describe(first.by),
+      inspect: describe(first.budget),
       sinceMs: isUndated ? createdMs : sinceMs,
       isUndated,
       waitMs: view.settleMs,

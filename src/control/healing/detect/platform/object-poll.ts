@@ -18,7 +18,7 @@ import {
 import { afterFailure } from '../../../../kubernetes/objects/platform/retries.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 
-/** A long list is read less often. Steady denials would fire the alert HomeostatRightMissing. */
+/** Pauses between two reads of a kind. A long list is read less often. Steady denials would fire the alert HomeostatRightMissing. */
 const PAUSE_MS = {
   least: 30_000,
   perObject: 100,
@@ -27,13 +27,14 @@ const PAUSE_MS = {
   absent: 120_000,
   denied: 1_800_000,
 } as const;
-/** Of one kind in one namespace. */
+/** How many objects of one kind are kept for one namespace. */
 const MAX_OBJECTS = 500;
-const FIELDS: Readonly<Record<string, string>> = {
+const FIELD_SELECTORS: Readonly<Record<string, string>> = {
   services: 'spec.type=LoadBalancer',
   namespaces: 'status.phase=Terminating',
 };
 
+/** The objects of one kind, and the state of its poll. */
 interface Collection {
   readonly group: string;
   readonly resource: string;
@@ -49,13 +50,16 @@ interface Collection {
 
 const UNREAD = { state: 'Unknown', objects: [], readMs: 0, dueMs: -Infinity } as const;
 
+/** Keeps the objects that a rule can use. If a namespace has too many, the healthy ones are dropped first. */
 const bounded = (all: readonly PlatformObject[]): readonly PlatformObject[] =>
-  [...Map.groupBy(all.filter(isTelling), ({ ref }) => ref.namespace)].flatMap(([namespace, own]) =>
-    namespace === ''
-      ? own
-      : own.sort((a, b) => Number(a.isWell) - Number(b.isWell)).slice(0, MAX_OBJECTS),
+  [...Map.groupBy(all.filter(isTelling), ({ ref }) => ref.namespace)].flatMap(
+    ([namespace, objects]) =>
+      namespace === ''
+        ? objects
+        : objects.sort((a, b) => Number(a.isWell) - Number(b.isWell)).slice(0, MAX_OBJECTS),
   );
 
+/** Compares each condition with the last read, so that the retry of a failed object does not look like progress. */
 const withEarlierFailures = (
   all: readonly PlatformObject[],
   earlier: readonly PlatformObject[],
@@ -97,24 +101,24 @@ export class ObjectPoll {
     apiVersion,
     kind,
   }: Pick<WorkloadRef, 'apiVersion' | 'kind'>): Pick<Collection, 'state' | 'readMs'> | undefined {
-    const same = this.#collections.filter(
+    const inGroup = this.#collections.filter(
       ({ group }) => group === apiVersion.replace(/\/?[^/]*$/, ''),
     );
     return (
-      same.find(({ served }) => served?.kind === kind) ??
-      same.find(({ served, state }) => !served && state === 'Unknown')
+      inGroup.find(({ served }) => served?.kind === kind) ??
+      inGroup.find(({ served, state }) => !served && state === 'Unknown')
     );
   }
 
-  /** Has the kinds that match read soon, because workloads show that they may have changed. */
+  /** Brings the next read of the matching kinds forward, because workloads show that they may have changed. */
   hurry(resources: RegExp): void {
     const { clock } = this.#ports;
-    for (const each of this.#collections)
-      if (each.state === 'Read' && each.dueMs < Infinity && resources.test(each.resource))
-        each.dueMs = Math.min(
-          each.dueMs,
-          clock.monoMs() + each.readMs + PAUSE_MS.hurried - clock.wallMs(),
-        );
+    for (const each of this.#collections) {
+      const isBeingRead = each.dueMs === Infinity;
+      if (each.state !== 'Read' || isBeingRead || !resources.test(each.resource)) continue;
+      const earliestMs = clock.monoMs() + each.readMs + PAUSE_MS.hurried - clock.wallMs();
+      each.dueMs = Math.min(each.dueMs, earliestMs);
+    }
   }
 
   /** Starts the reads that are due. */
@@ -133,7 +137,8 @@ export class ObjectPoll {
   /** @returns the time until the next read */
   async #read(collection: Collection): Promise<number> {
     const { clock, log } = this.#ports;
-    const { group, resource, state } = collection;
+    const { group, resource } = collection;
+    const wasDenied = collection.state === 'Denied';
     const readMs = clock.wallMs();
     const reply = await this.#list(collection);
     const { served } = collection;
@@ -144,22 +149,19 @@ export class ObjectPoll {
       Object.assign(collection, { state: 'Read', objects, readMs });
       return Math.min(PAUSE_MS.most, PAUSE_MS.least + PAUSE_MS.perObject * items.length);
     }
-    const status = reply === null ? 404 : reply.kind === 'refused' && reply.status;
-    if (status === 404) {
-      Object.assign(
-        collection,
-        { state: 'Read', objects: [], readMs },
-        collection.isCustom && { served: undefined },
-      );
+    const status = reply?.kind === 'refused' ? reply.status : undefined;
+    if (reply === null || status === 404) {
+      Object.assign(collection, { state: 'Read', objects: [], readMs });
+      if (collection.isCustom) collection.served = undefined;
       return PAUSE_MS.absent;
     }
-    Object.assign(
-      collection,
-      status === 403 ? { state: 'Denied', objects: [] } : { state: 'Unknown' },
-    );
-    if (status !== 403) return PAUSE_MS.least;
-    // The roles of an upgrade may arrive just after its pods.
-    if (state === 'Denied') return PAUSE_MS.denied;
+    if (status !== 403) {
+      collection.state = 'Unknown';
+      return PAUSE_MS.least;
+    }
+    Object.assign(collection, { state: 'Denied', objects: [] });
+    // The long pause begins only with the second denial: the roles of an upgrade may arrive just after its pods.
+    if (wasDenied) return PAUSE_MS.denied;
     log.warn(`faults of ${resource} are not reported`, {
       reason:
         'the operator may not list them: upgrade its roles, or check the chart value platform.kinds',
@@ -172,7 +174,7 @@ export class ObjectPoll {
     const { group, resource, isCustom } = collection;
     const failure = collection.served ? null : await this.#discover(collection);
     if (collection.served === undefined) return failure;
-    const fieldSelector = isCustom ? undefined : FIELDS[resource];
+    const fieldSelector = isCustom ? undefined : FIELD_SELECTORS[resource];
     const { version } = collection.served;
     return this.#ports.cluster.send({
       verb: 'list',
@@ -183,7 +185,10 @@ export class ObjectPoll {
     });
   }
 
-  /** Finds the most preferred version that has the kind. @returns the reply that kept it from that */
+  /**
+   * Sets `served` to the most preferred version that has the kind.
+   * @returns the reply of a request that failed, or `null`
+   */
   async #discover(collection: Collection): Promise<ApiReply | null> {
     const { group, resource } = collection;
     const read = (version: string) =>
@@ -195,11 +200,11 @@ export class ObjectPoll {
     )) {
       const reply = await read(version);
       if (reply.kind !== 'ok') return reply;
-      const found = listAt(reply.body, 'resources').find(
+      const entry = listAt(reply.body, 'resources').find(
         (each) => textAt(each, 'name') === resource,
       );
-      if (found === undefined) continue;
-      collection.served = { version, kind: textAt(found, 'kind') };
+      if (entry === undefined) continue;
+      collection.served = { version, kind: textAt(entry, 'kind') };
       break;
     }
     return null;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What one object shows by itself: a condition that has lasted, an overdue renewal, or a missing address or volume. Pure. */
+/**
+ * Finds the faults that one object shows by itself: a failed condition, an overdue renewal, or a missing address or
+ * volume.
+ */
 
 import { objectText } from '../../../../base/domain/evidence/platform.ts';
 import { timeText } from '../../../../base/domain/runtime/clock.ts';
@@ -8,10 +11,10 @@ import { quoted } from '../availability/finding.ts';
 import { backendOf } from './backends.ts';
 import { explained, type PlatformFinding, PROGRESS_MS, type View } from './finding.ts';
 
-type Found = Omit<PlatformFinding, 'object'>;
-type Meaning = Pick<Found, 'level' | 'impact' | 'fix'> & { readonly progressMs?: number };
+type Fault = Omit<PlatformFinding, 'object'>;
+type Meaning = Pick<Fault, 'level' | 'impact' | 'fix'> & { readonly progressMs?: number };
 
-const USUAL: Meaning = {
+const DEFAULT_MEANING: Meaning = {
   level: 'Degraded',
   impact: 'what it asks for may not be in effect',
   fix: 'correct what the condition names; its Events and the log of its controller say more',
@@ -19,6 +22,7 @@ const USUAL: Meaning = {
 /** A cloud resource may take most of an hour, but a certificate or a listener does not. */
 const QUICK_MS = 900_000;
 
+/** What a failed condition means for each kind, where that differs from `DEFAULT_MEANING`. */
 const MEANINGS: ReadonlyMap<string, Partial<Meaning>> = new Map(
   Object.entries<Partial<Meaning>>({
     APIService: {
@@ -38,20 +42,22 @@ const MEANINGS: ReadonlyMap<string, Partial<Meaning>> = new Map(
   }),
 );
 
-const ofCondition = (
+const failedCondition = (
   { ref, trouble, createdMs, needs }: PlatformObject,
   view: View,
-): Found | undefined => {
+): Fault | undefined => {
   if (trouble === undefined) return undefined;
-  // The rule for routes knows which backends matter.
-  if (
+  // The check of routes reports a broken backend, and knows which backends matter.
+  const isBrokenRoute =
     trouble.type === 'ResolvedRefs' &&
     view.state.routes
       .brokenIn(ref.namespace)
-      .some(({ kind, name }) => kind === ref.kind && name === ref.name)
-  )
-    return undefined;
-  const { progressMs = PROGRESS_MS, ...meaning } = { ...USUAL, ...MEANINGS.get(ref.kind) };
+      .some(({ kind, name }) => kind === ref.kind && name === ref.name);
+  if (isBrokenRoute) return undefined;
+  const { progressMs = PROGRESS_MS, ...meaning } = {
+    ...DEFAULT_MEANING,
+    ...MEANINGS.get(ref.kind),
+  };
   const service = needs?.find(({ kind }) => kind === 'Service' && ref.kind === 'APIService');
   const { absence } = backendOf(service, view);
   const waits = { Failed: view.afterMs, Unclear: view.settleMs, Progressing: progressMs };
@@ -73,10 +79,10 @@ const ofCondition = (
 };
 
 /** cert-manager leaves Ready at True while a renewal hangs, at times beyond the expiry. */
-const ofRenewal = (
+const overdueRenewal = (
   { certificate, trouble }: PlatformObject,
   { nowMs }: View,
-): Found | undefined => {
+): Fault | undefined => {
   if (certificate === undefined) return undefined;
   const { renewalMs, expiryMs } = certificate;
   const waitMs = Math.min(PROGRESS_MS, (expiryMs - renewalMs) / 2);
@@ -93,21 +99,28 @@ const ofRenewal = (
   };
 };
 
-const ofClaim = ({ ref, pending, createdMs }: PlatformObject, view: View): Found | undefined => {
-  // The finding of a pod has its claim.
+const pendingClaim = (
+  { ref, pending, createdMs }: PlatformObject,
+  view: View,
+): Fault | undefined => {
+  // A claim that a pod uses is reported with that pod.
   if (view.state.pods(ref.namespace).some(({ facts }) => facts.claims.includes(ref.name)))
     return undefined;
   const [event] = view.eventsOf(ref) ?? [];
   const className = pending?.className ?? '';
-  const own = view.objects.find(
+  const storageClass = view.objects.find(
     (each) => each.ref.kind === 'StorageClass' && each.ref.name === className,
   );
-  if (event ? event.reason.startsWith('WaitFor') : own?.waitsForPod) return undefined;
+  const waitsForPod = event ? event.reason.startsWith('WaitFor') : storageClass?.waitsForPod;
+  if (waitsForPod) return undefined;
   const isClassKnown = view.hasStorageClasses && className !== '';
-  const ofClass = `, with StorageClass ${className}${isClassKnown && !own ? ', which does not exist' : ''}`;
+  let message = 'it is Pending';
+  if (className !== '') message += `, with StorageClass ${className}`;
+  if (isClassKnown && !storageClass) message += ', which does not exist';
+  if (event) message += `: ${quoted(event)}`;
   return {
     reason: 'ClaimPending',
-    message: `it is Pending${className && ofClass}${event ? `: ${quoted(event)}` : ''}`,
+    message,
     level: 'AtRisk',
     impact: 'a pod that mounts it cannot start',
     fix: 'check that its StorageClass exists and its provisioner runs, or create a matching volume',
@@ -123,7 +136,7 @@ const NO_ADDRESS = {
   impact: 'no request reaches it through a load balancer',
 } as const;
 
-const ofBalancer = ({ ref, pending, createdMs }: PlatformObject, view: View): Found => {
+const missingAddress = ({ ref, pending, createdMs }: PlatformObject, view: View): Fault => {
   const event = view.eventsOf(ref)?.find(({ reason }) => /Fail|Error/.test(reason));
   const why = pending?.why ?? (event && quoted(event));
   return {
@@ -136,26 +149,27 @@ const ofBalancer = ({ ref, pending, createdMs }: PlatformObject, view: View): Fo
   };
 };
 
-/** Many controllers publish no address, so that alone says nothing. */
-const ofIngress = (
+/** Many ingress controllers publish no address, so an Ingress without one is reported only if its class is missing. */
+const missingIngressClass = (
   { pending, createdMs }: PlatformObject,
   { objects, hasIngressClasses, afterMs }: View,
-): Found | undefined =>
-  hasIngressClasses &&
-  pending?.className &&
-  !objects.some(({ ref }) => ref.kind === 'IngressClass' && ref.name === pending.className)
-    ? {
-        ...NO_ADDRESS,
-        message: `its IngressClass ${pending.className} does not exist, and no controller has given it an address`,
-        fix: 'correct its ingressClassName, or install that controller',
-        inspect: 'kubectl get ingressclasses',
-        sinceMs: createdMs,
-        isUndated: true,
-        waitMs: afterMs,
-      }
-    : undefined;
+): Fault | undefined => {
+  const className = pending?.className;
+  if (!hasIngressClasses || !className) return undefined;
+  if (objects.some(({ ref }) => ref.kind === 'IngressClass' && ref.name === className))
+    return undefined;
+  return {
+    ...NO_ADDRESS,
+    message: `its IngressClass ${className} does not exist, and no controller has given it an address`,
+    fix: 'correct its ingressClassName, or install that controller',
+    inspect: 'kubectl get ingressclasses',
+    sinceMs: createdMs,
+    isUndated: true,
+    waitMs: afterMs,
+  };
+};
 
-/** Pods that are not Ready have no metrics, and their workload has its own finding. */
+/** An HPA has no metrics while no pod of its target is Ready. That workload has its own finding. */
 const scalesNothingReady = ({ trouble, needs = [] }: PlatformObject, { subjects }: View): boolean =>
   trouble?.type === 'ScalingActive' &&
   subjects.some(
@@ -163,76 +177,74 @@ const scalesNothingReady = ({ trouble, needs = [] }: PlatformObject, { subjects 
       ready === 0 && needs.map(objectText).includes(objectText(workload.ref)),
   );
 
-const foundIn = (object: PlatformObject, view: View): Found | undefined => {
+const faultOf = (object: PlatformObject, view: View): Fault | undefined => {
   const { ref, pending, deletion, node } = object;
   if (deletion || node || scalesNothingReady(object, view)) return undefined;
-  if (pending === undefined) return ofRenewal(object, view) ?? ofCondition(object, view);
-  return (ref.kind === 'Service' ? ofBalancer : ref.kind === 'Ingress' ? ofIngress : ofClaim)(
-    object,
-    view,
-  );
+  if (pending === undefined) return overdueRenewal(object, view) ?? failedCondition(object, view);
+  if (ref.kind === 'Service') return missingAddress(object, view);
+  if (ref.kind === 'Ingress') return missingIngressClass(object, view);
+  return pendingClaim(object, view);
 };
 
+/** Adds as victims the workloads that lack the Secret which the failed object should provide. */
 const withVictims = (
-  found: PlatformFinding,
+  failure: PlatformFinding,
   secret: string | undefined,
   { subjects }: View,
 ): PlatformFinding => {
-  const { kind, namespace, name } = found.object;
-  const harmed =
-    secret === undefined
-      ? []
-      : subjects.filter(
-          ({ workload, finding }) =>
-            workload.ref.namespace === namespace &&
-            finding?.object?.kind === 'Secret' &&
-            finding.object.name === secret,
-        );
-  if (harmed.length === 0) return found;
+  if (secret === undefined) return failure;
+  const { kind, namespace, name } = failure.object;
+  const harmed = subjects.filter(
+    ({ workload, finding }) =>
+      workload.ref.namespace === namespace &&
+      finding?.object?.kind === 'Secret' &&
+      finding.object.name === secret,
+  );
+  if (harmed.length === 0) return failure;
   const forVictims = `${kind} ${name} does not provide Secret ${secret}`;
-  return { ...found, waitMs: 0, victims: harmed.map(explained), forVictims };
+  return { ...failure, waitMs: 0, victims: harmed.map(explained), forVictims };
 };
 
-/** An owner speaks for what it owns: if it is well, the failure of a part is history; if not, it is the detail. */
+interface FailedObject {
+  readonly object: PlatformObject;
+  readonly finding: PlatformFinding;
+}
+
+/**
+ * An attempt is an object that its owner creates to do one piece of work, such as the CertificateRequest of a
+ * Certificate. The kinds in `MEANINGS` are none: the status of an HPA's owner does not reflect the HPA.
+ */
+const isAttempt = ({ object, finding }: FailedObject): boolean =>
+  Boolean(object.ownerUid && object.trouble) && !finding.victims && !MEANINGS.has(object.ref.kind);
+
+/**
+ * A failed attempt is not reported by itself if its owner is healthy, since it is then history. If the owner has failed
+ * too, the newest attempt becomes a detail of the owner's finding.
+ */
 export const failedObjects = (view: View): readonly PlatformFinding[] => {
-  const all = view.objects.flatMap((object) => {
-    const found = foundIn(object, view);
-    return found
-      ? {
-          object,
-          found: withVictims(
-            { ...found, object: object.ref, needs: object.needs },
-            object.secret,
-            view,
-          ),
-        }
-      : [];
+  const failed = view.objects.flatMap((object): readonly FailedObject[] => {
+    const fault = faultOf(object, view);
+    if (!fault) return [];
+    const finding = { ...fault, object: object.ref, needs: object.needs };
+    return [{ object, finding: withVictims(finding, object.secret, view) }];
   });
-  const parts = Map.groupBy(
-    all.filter(({ object, found }) => object.ownerUid && object.trouble && !found.victims),
-    ({ object }) => object.ownerUid,
-  );
-  const partsOf = ({ ref }: PlatformObject) =>
-    (parts.get(ref.uid) ?? []).filter(
+  const attemptsByOwner = Map.groupBy(failed.filter(isAttempt), ({ object }) => object.ownerUid);
+  const attemptsOf = ({ ref }: PlatformObject): FailedObject[] =>
+    (attemptsByOwner.get(ref.uid) ?? []).filter(
       ({ object }) => object.ref.namespace === ref.namespace && object.ref !== ref,
     );
-  // An HPA and a Certificate are no attempts, and their owners do not follow them.
-  const isAttempt = ({ object }: (typeof all)[number]): boolean => !MEANINGS.has(object.ref.kind);
-  const covered = new Set([
-    ...view.objects
-      .filter(({ isWell }) => isWell)
-      .flatMap(partsOf)
-      .filter(isAttempt),
-    ...all.flatMap(({ object }) => partsOf(object)).filter(isAttempt),
-  ]);
-  return all
+  const owners = [
+    ...view.objects.filter(({ isWell }) => isWell),
+    ...failed.map(({ object }) => object),
+  ];
+  const covered = new Set(owners.flatMap(attemptsOf));
+  return failed
     .filter((each) => !covered.has(each))
-    .map(({ object, found }) => {
-      const [part] = partsOf(object)
-        .filter(isAttempt)
-        .sort((a, b) => b.object.createdMs - a.object.createdMs);
-      if (part === undefined) return found;
-      const message = `${found.message}; of its ${part.object.ref.kind} ${part.object.ref.name}, ${part.found.message}`;
-      return { ...found, message, waitMs: Math.min(found.waitMs, part.found.waitMs) };
+    .map(({ object, finding }) => {
+      const [newest] = attemptsOf(object).sort((a, b) => b.object.createdMs - a.object.createdMs);
+      if (newest === undefined) return finding;
+      const { kind, name } = newest.object.ref;
+      const message = `${finding.message}; of its ${kind} ${name}, ${newest.finding.message}`;
+      return { ...finding, message, waitMs: Math.min(finding.waitMs, newest.finding.waitMs) };
     });
 };

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Runs the rules of the platform in the operator, and remembers since when each finding has been there. */
+/**
+ * Looks for faults of the platform that workloads depend on: nodes, DNS, webhooks, routes and custom resources.
+ * `Availability` calls `look` in each round. That runs the rules of rules.ts, remembers since when each finding has
+ * been there, and puts those that have lasted into `findings`, from which Incidents are opened.
+ *
+ * A victim is a workload that fails because of such a fault. `explained` names the fault in the victim's own
+ * finding, and `causeOf` keeps Homeostat from acting on the victim.
+ */
 
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { Violation } from '../../../../api/incident.ts';
@@ -27,15 +34,15 @@ import { causesOfVictims, hasLasted, objectKey, platformFindings } from './rules
 import { ServiceOwners } from './service-owners.ts';
 import { slowCrashLoop } from './slow-crashes.ts';
 
-/** A fault that pauses for less, as a controller's retry or a crash loop does, is the same fault. */
+/** A fault that pauses for less than this, as a controller's retry or a crash loop does, is the same fault. */
 export const CALM_MS = 60_000;
-/** No tenant's `after` may decide when a shared fault counts. */
+/** The rules use the default, because no tenant's `after` may decide when a shared fault counts. */
 const AFTER_MS = durationMs(UNAVAILABLE_DEFAULTS.after);
 
-/** These follow from pods, which are watched. */
+/** Reasons that follow from pods, which are watched and so always current. */
 const POD_BASED_REASONS = ['NoBackend', 'DnsUnavailable', 'SlowCrashLoop', 'PodsFailOnNode'];
 
-/** These follow from telemetry. */
+/** Reasons that follow from the telemetry of proxies. */
 const PROXY_BASED_REASONS = ['RouteFailing', 'ProxyFailing'];
 
 /** A trigger `unavailable`, with the workloads of its policy. */
@@ -52,7 +59,14 @@ type Options = Pick<HealingOptions, 'operatorNamespace' | 'platformKinds'> & {
 
 export type DatedFinding = PlatformFinding & { readonly sinceMs: UnixMs };
 
-/** Empty if the Incident is of another sort. */
+interface SeenFinding {
+  readonly finding: DatedFinding;
+  readonly seenMs: UnixMs;
+  /** It has lasted long enough to be reported. */
+  readonly isDue: boolean;
+}
+
+/** The `objectKey` of the object that an Incident is about; empty if it is no Incident of the platform. */
 export const keyOfIncident = ({ spec }: Violation): string =>
   'objectRef' in spec ? objectKey({ ...spec.subject.workload, ...spec.objectRef }) : '';
 
@@ -70,10 +84,12 @@ const byUid = (watchers: readonly Watcher[]): ReadonlyMap<string, ExaminedWorklo
 const namespacesIn = (watchers: readonly Watcher[]) =>
   new Set(watchers.map(({ policy }) => policy.metadata.namespace));
 
+/** Lists the DNS servers that are in a namespace of another shard. */
 const unseenDnsPods = (lookups: Lookups, sees: View['sees']): View['dnsPods'] => {
   for (const { namespace, labelSelector } of DNS_LISTS) {
     const pods = sees(namespace) ? [] : lookups.pods(namespace, labelSelector);
-    if (pods?.length !== 0) return pods ?? [];
+    if (pods === null) return [];
+    if (pods.length > 0) return pods;
   }
   return [];
 };
@@ -81,22 +97,20 @@ const unseenDnsPods = (lookups: Lookups, sees: View['sees']): View['dnsPods'] =>
 export class PlatformWatch {
   readonly #poll: ObjectPoll;
   readonly routes: FailingRoutes;
-  /** What has lasted, and is there now. */
+  /** The findings of the last round that have lasted long enough to be reported. */
   findings: readonly DatedFinding[] = [];
   watchers: readonly Watcher[] = [];
   failingNodes: ReadonlySet<string> = new Set();
   readonly #ports: ControllerPorts;
   readonly #options: Options;
   readonly #owners = new ServiceOwners();
-  /** Also what has not lasted yet, or has paused. */
-  readonly #seen = new Map<
-    string,
-    { readonly finding: DatedFinding; readonly seenMs: UnixMs; readonly isDue: boolean }
-  >();
+  /** By `objectKey`. It also has the findings that have not lasted yet, or have paused. */
+  readonly #seen = new Map<string, SeenFinding>();
   #subjects: ReadonlyMap<string, ExaminedWorkload> = new Map();
   #causes: ReadonlyMap<string, PlatformFinding> = new Map();
   /** By the uid of each recent victim. */
   readonly #harms = new Map<string, Harm>();
+  /** How many workloads had pods on lost nodes, and refused pods, in the last round. */
   #signs = { lost: 0, refused: 0 };
 
   constructor(ports: ControllerPorts & Pick<HealingPorts, 'analysis'>, options: Options) {
@@ -106,55 +120,64 @@ export class PlatformWatch {
     this.#poll = new ObjectPoll(ports, options.platformKinds ?? []);
   }
 
-  /** Routes are followed for every trigger, and the rest for those with `platform`. Only the leader reads. */
+  /** Checks routes for every trigger, and the other rules for triggers with `platform`. Only the leader reads. */
   look(watchers: readonly Watcher[], lookups: Lookups, isLeading: boolean): void {
     const { state } = this.#ports;
     const enabled = watchers.filter(({ platform }) => platform);
-    [this.watchers, this.#subjects] = [watchers, byUid(enabled)];
+    this.watchers = watchers;
+    this.#subjects = byUid(enabled);
     this.#owners.follow(state, namespacesIn(watchers), byUid(watchers));
     if (!isLeading) return;
     const open = this.#openKeys();
     const view = this.#viewOf(namespacesIn(enabled), lookups, open);
     if (enabled.length > 0) this.#read(view.subjects);
-    const found =
+    const ruleFindings =
       enabled.length > 0
         ? [...platformFindings(view), ...this.#slowCrashes(view, open)]
         : emptyRoutes(view);
     const seesAllNamespaces = view.allNamespaces !== undefined;
-    // Without its date, a stopped DNS would be blamed for every later crash.
-    const all = found.filter(({ note, reason }) => !note || reason === 'DnsUnavailable');
-    const keys = new Set(all.map(({ object }) => objectKey(object)));
-    // What the objects show says more. Of several findings for one object, the last is remembered.
-    const failing = this.routes
+    // A finding with a note is not reported. A stopped DNS is still dated, or it would be blamed for every later crash.
+    const objectFindings = ruleFindings.filter(
+      ({ note, reason }) => !note || reason === 'DnsUnavailable',
+    );
+    const keys = new Set(objectFindings.map(({ object }) => objectKey(object)));
+    // A finding from objects says more than one from telemetry.
+    const proxyFindings = this.routes
       .findings({ open: this.#openKeys(PROXY_BASED_REASONS), seesAllNamespaces })
       .filter(({ object }) => !keys.has(objectKey(object)));
-    this.#remember([...all, ...failing.toReversed()], open, view.nowMs);
+    // Of several findings for one object the last is remembered, so the worst must come last.
+    this.#remember([...objectFindings, ...proxyFindings.toReversed()], open, view.nowMs);
     this.#rememberVictims(view.nowMs);
   }
 
-  /** Says why no action on a workload can help. It does not wait until the cause has lasted, since a rollback would not. */
+  /**
+   * Names the fault of the platform because of which no action on a workload can help. It does not wait until that
+   * fault has lasted, since a rollback would not wait either.
+   */
   readonly causeOf = (uid: string): string | undefined => {
-    // The diagnosis knows lost nodes, and the pods elsewhere can still show a bad release.
-    const all = [...this.#seen.values()]
+    // The diagnosis handles lost nodes, and the pods elsewhere can still show a bad release.
+    const findings = [...this.#seen.values()]
       .map(({ finding }) => finding)
       .filter(({ reason }) => reason !== 'NodeNotReady');
     const subject = this.#subjects.get(uid);
-    // Its symptom is newer than the last evaluation.
-    const isNew = subject !== undefined && !subject.finding && subject.symptomMs === undefined;
-    return (
-      (
-        causesOfVictims(all).get(uid) ??
-        all.find(
-          ({ reason, sinceMs }) =>
-            isNew &&
-            reason === 'DnsUnavailable' &&
-            this.#ports.clock.wallMs() - sinceMs <= DNS_HARMS_WITHIN_MS,
-        )
-      )?.forVictims ?? this.#formerCauseOf(subject)
-    );
+    const cause = causesOfVictims(findings).get(uid) ?? this.#dnsOutageBehind(subject, findings);
+    return cause?.forVictims ?? this.#endedCauseOf(subject);
   };
 
-  #formerCauseOf(subject: ExaminedWorkload | undefined): string | undefined {
+  /** A workload whose symptom began after the last round is not yet listed as a victim of the DNS. */
+  #dnsOutageBehind(
+    subject: ExaminedWorkload | undefined,
+    findings: readonly DatedFinding[],
+  ): DatedFinding | undefined {
+    const wasHealthy = subject !== undefined && !subject.finding && subject.symptomMs === undefined;
+    if (!wasHealthy) return undefined;
+    return findings.find(
+      ({ reason, sinceMs }) =>
+        reason === 'DnsUnavailable' && this.#ports.clock.wallMs() - sinceMs <= DNS_HARMS_WITHIN_MS,
+    );
+  }
+
+  #endedCauseOf(subject: ExaminedWorkload | undefined): string | undefined {
     const harm = subject && this.#harms.get(subject.workload.ref.uid);
     return harm && isAftermath(subject, harm)
       ? `it has not crashed since a fault of the platform (${harm.text})`
@@ -173,24 +196,28 @@ export class PlatformWatch {
   explained(uid: string, finding: Finding): Finding {
     const cause = this.#causes.get(uid);
     if (cause?.forVictims === undefined) {
-      const near = this.findings.find(({ victims }) =>
+      const related = this.findings.find(({ victims }) =>
         victims?.some(({ workload }) => workload.uid === uid),
       );
-      return near?.forVictims
-        ? { ...finding, parts: undefined, message: `${finding.message}; also, ${near.forVictims}` }
+      return related?.forVictims
+        ? {
+            ...finding,
+            parts: undefined,
+            message: `${finding.message}; also, ${related.forVictims}`,
+          }
         : finding;
     }
-    const [{ kind, name }, shared] = [cause.object, isShared(cause)];
-    return {
-      ...finding,
-      causedBy: { kind, name, shared },
-      ...(finding.reason === 'NodeLost'
-        ? { fix: `whoever runs the cluster must repair ${kind} ${name}: follow its Incident` }
-        : { parts: undefined, message: `${cause.forVictims}: ${finding.message}` }),
-    };
+    const { kind, name } = cause.object;
+    const attributed = { ...finding, causedBy: { kind, name, shared: isShared(cause) } };
+    if (finding.reason === 'NodeLost')
+      return {
+        ...attributed,
+        fix: `whoever runs the cluster must repair ${kind} ${name}: follow its Incident`,
+      };
+    return { ...attributed, parts: undefined, message: `${cause.forVictims}: ${finding.message}` };
   }
 
-  /** The policies that ask for the Incidents with a reason. */
+  /** Returns the policies that want Incidents with this reason. */
   policiesFor(reason = ''): readonly HealingPolicy[] {
     if (PROXY_BASED_REASONS.includes(reason)) return this.routes.policies;
     return this.watchers.flatMap(({ platform, policy }) =>
@@ -198,7 +225,7 @@ export class PlatformWatch {
     );
   }
 
-  /** How current the knowledge of a fault is; `undefined`: its kind is not read. */
+  /** Says whether and when the data behind a finding was last read; `undefined`: its kind is not read. */
   readingOf(
     object: Parameters<ObjectPoll['readingOf']>[0],
     reason = '',
@@ -213,14 +240,18 @@ export class PlatformWatch {
       : this.#poll.readingOf(object);
   }
 
-  /** A tenant can write any object into an Incident of its own namespace. */
+  /** Returns the keys of the objects that have an open Incident, with one of `reasons` if those are given. */
   #openKeys(reasons?: readonly string[]): ReadonlySet<string> {
-    const isInPlace = ({ metadata, spec, status }: Violation): boolean =>
-      'objectRef' in spec &&
-      reasons?.includes(status?.platform?.reason ?? '') !== false &&
-      [this.#options.operatorNamespace, spec.objectRef.namespace].includes(metadata.namespace);
+    const counts = ({ metadata, spec, status }: Violation): boolean => {
+      if (!('objectRef' in spec)) return false;
+      if (reasons && !reasons.includes(status?.platform?.reason ?? '')) return false;
+      // A tenant can name any object in an Incident of its own namespace.
+      return [this.#options.operatorNamespace, spec.objectRef.namespace].includes(
+        metadata.namespace,
+      );
+    };
     return new Set(
-      this.#ports.state.violations().filter(isUnresolved).filter(isInPlace).map(keyOfIncident),
+      this.#ports.state.violations().filter(isUnresolved).filter(counts).map(keyOfIncident),
     );
   }
 
@@ -253,7 +284,7 @@ export class PlatformWatch {
     };
   }
 
-  /** The cause should be known before its victims are reported. */
+  /** Polls the objects. Nodes and webhooks are read sooner if workloads point to them, so that a cause is known before its victims are reported. */
   #read(subjects: readonly ExaminedWorkload[]): void {
     const lost = subjects.filter(({ pods }) =>
       pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
@@ -268,29 +299,25 @@ export class PlatformWatch {
   /** A leak or a crash loop that has an Incident needs no second one. */
   #slowCrashes({ subjects, nowMs }: View, open: ReadonlySet<string>): readonly PlatformFinding[] {
     return subjects.flatMap(({ workload: { ref }, pods }) => {
-      const found = slowCrashLoop(pods, nowMs);
-      if (found === undefined) return [];
-      const { message, fix, command, sinceMs } = found;
-      const isKnown = this.#ports.state
+      const crashLoop = slowCrashLoop(pods, nowMs);
+      if (crashLoop === undefined) return [];
+      const { message, fix, command, sinceMs } = crashLoop;
+      const hasIncident = this.#ports.state
         .incidents(ref.namespace)
         .some(
           (each) =>
             each.spec.subject.workload.uid === ref.uid &&
             (isUnresolved(each) || Date.parse(each.status?.closedAt ?? '') > sinceMs),
         );
-      if (isKnown && !open.has(objectKey(ref))) return [];
-      const [impact, inspect] = [
-        'each crash ends the requests under way',
-        kubectl(command.split(' '), ref.namespace),
-      ];
+      if (hasIncident && !open.has(objectKey(ref))) return [];
       return {
         object: ref,
         reason: 'SlowCrashLoop',
         level: 'Degraded',
         message,
         fix,
-        impact,
-        inspect,
+        impact: 'each crash ends the requests under way',
+        inspect: kubectl(command.split(' '), ref.namespace),
         sinceMs: null,
         waitMs: SETTLE_MS,
       };
@@ -306,12 +333,12 @@ export class PlatformWatch {
     const waitMs = isShared(finding)
       ? finding.waitMs
       : Math.max(finding.waitMs, Math.min(...waits));
-    // It may have ended since its list was read.
+    // Measured up to the last read, because the fault may have ended since.
     return hasLasted({ ...finding, waitMs }, this.readingOf(object, reason)?.readMs ?? 0);
   }
 
-  #remember(found: readonly PlatformFinding[], open: ReadonlySet<string>, nowMs: UnixMs): void {
-    for (const each of found) {
+  #remember(findings: readonly PlatformFinding[], open: ReadonlySet<string>, nowMs: UnixMs): void {
+    for (const each of findings) {
       const key = objectKey(each.object);
       const known = this.#seen.get(key);
       const before = known?.finding.reason === each.reason ? known : undefined;

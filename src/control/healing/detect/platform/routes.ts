@@ -1,50 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds routes to a Service that no workload serves any more. One that is scaled to zero is taken to rest on purpose. Pure. */
+/**
+ * Finds routes to a Service that no workload serves any more. A workload that is scaled to zero is taken to be
+ * stopped on purpose.
+ */
+
 import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { LOGGED } from '../../../../kubernetes/cache/cluster-state.ts';
 import { fitsLabels, selectedBy } from '../availability/services.ts';
 import { serviceOf } from './backends.ts';
 import { kubectl, type PlatformFinding, type View } from './finding.ts';
 
+/** The operator has seen the workload being deleted. */
 const SEEN = {
   words: 'whose last pods were deleted with their workload',
   level: 'Failing',
 } as const;
+/** A scan has no history, and sees only that nothing is selected. */
 const INFERRED = {
   words: 'which selects no pod of any workload',
   level: 'Unknown',
   doubt: 'the route may no longer be in use',
 } as const;
 
-const isEmpty = (service: ServiceFacts, route: WorkloadRef, view: View): boolean => {
+const hasNoWorkload = (service: ServiceFacts, route: WorkloadRef, view: View): boolean => {
   const { namespace, name } = service;
   const isAbandoned = view.isAbandoned?.(service, route);
-  return (
-    isAbandoned !== false &&
-    selectedBy(service, view).length === 0 &&
-    !view.state
-      .workloads(namespace)
-      .some((each) => fitsLabels(service, each) && (each.desiredReplicas > 0 || !isAbandoned)) &&
-    !view.subjects.some(
-      ({ workload, finding }) => workload.ref.namespace === namespace && finding?.service === name,
-    )
+  if (isAbandoned === false || selectedBy(service, view).length > 0) return false;
+  const mayBeServed = view.state
+    .workloads(namespace)
+    .some((each) => fitsLabels(service, each) && (each.desiredReplicas > 0 || !isAbandoned));
+  if (mayBeServed) return false;
+  const isReportedForWorkload = view.subjects.some(
+    ({ workload, finding }) => workload.ref.namespace === namespace && finding?.service === name,
   );
+  return !isReportedForWorkload;
 };
 
 export const emptyRoutes = (view: View): readonly PlatformFinding[] =>
   [...view.namespaces].filter(view.sees).flatMap((namespace) =>
     view.state.routes.in(namespace).flatMap(({ kind, name, backends }) => {
-      const { changedAtMs, isAbandoned } = view;
+      const { changedAtMs } = view;
+      const hasHistory = view.isAbandoned !== undefined;
       const type = LOGGED.find((each) => each.kind === kind);
       const apiVersion = `${type?.group}/${type?.version}`;
       const object = { apiVersion, kind, namespace, name, uid: '' };
       const empty = backends
         .flatMap(({ service }) => serviceOf(view.state, namespace, service) ?? [])
-        .filter((each) => isEmpty(each, object, view));
+        .filter((each) => hasNoWorkload(each, object, view));
       const [first] = empty;
       // Charts have paths for components that are turned off, and only history tells those apart.
-      if (first === undefined || (!isAbandoned && empty.length < backends.length)) return [];
-      const { words, ...certainty } = isAbandoned ? SEEN : INFERRED;
+      if (first === undefined || (!hasHistory && empty.length < backends.length)) return [];
+      const { words, ...certainty } = hasHistory ? SEEN : INFERRED;
       return {
         object,
         reason: 'NoBackend',

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The rules of the platform, which `scan` and the operator share. They are documented in docs/reference/platform.md. Pure. */
+/**
+ * The rules that find faults of the platform, such as a lost node or a dead webhook. `homeostat scan` and the
+ * operator's `PlatformWatch` both call `platformFindings`. Each rule is a pure function of a `View`, and is
+ * documented in docs/reference/platform.md.
+ */
+
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { objectText } from '../../../../base/domain/evidence/platform.ts';
 import { stuckDeletions } from './deletions.ts';
@@ -11,7 +16,7 @@ import { failedObjects } from './objects.ts';
 import { emptyRoutes } from './routes.ts';
 import { deadWebhooks } from './webhooks.ts';
 
-/** An object gets the first finding that applies, and so does a victim. */
+/** In order of precedence: an object gets the first finding that applies, and a victim gets the first cause. */
 const RULES = [
   lostNodes,
   failingNodes,
@@ -24,7 +29,7 @@ const RULES = [
   emptyRoutes,
 ];
 
-/** It outlasts the version of an API and the recreation of the object. */
+/** A key that stays the same when the API version changes, or the object is recreated. */
 export const objectKey = ({
   apiVersion,
   kind,
@@ -33,41 +38,38 @@ export const objectKey = ({
 }: Omit<WorkloadRef, 'uid'>): string =>
   `${apiVersion.replace(/[^/]*$/, '')}${kind}/${namespace}/${name}`;
 
-/** Includes what has not lasted long enough yet. */
+/** Returns one finding for each object, even if it has not lasted long enough yet. */
 export const platformFindings = (view: View): readonly PlatformFinding[] => {
+  // A finding with a note may be intended, so any other comes first.
   const all = RULES.flatMap((rule) => rule(view)).sort(
     (a, b) => Number(!!a.note) - Number(!!b.note),
   );
-  return [...Map.groupBy(all, ({ object }) => objectKey(object)).values()].flatMap((same) =>
-    same.slice(0, 1),
-  );
+  const byObject = Map.groupBy(all, ({ object }) => objectKey(object));
+  return [...byObject.values()].flatMap((findings) => findings.slice(0, 1));
 };
 
 export const hasLasted = ({ sinceMs, waitMs }: PlatformFinding, nowMs: number): boolean =>
   sinceMs !== null && nowMs - sinceMs >= waitMs;
 
-/** By the uid of each victim. */
-export const causesOfVictims = <Found extends PlatformFinding>(
-  findings: readonly Found[],
-): ReadonlyMap<string, Found> =>
-  new Map(
-    findings
-      .toReversed()
-      .flatMap((each) =>
-        (each.victims ?? [])
-          .filter(({ isExplained }) => isExplained)
-          .map(({ workload }) => [workload.uid, each] as const),
-      ),
-  );
+/** Returns the first finding that explains each victim, by the victim's uid. */
+export const causesOfVictims = <T extends PlatformFinding>(
+  findings: readonly T[],
+): ReadonlyMap<string, T> => {
+  const causes = new Map<string, T>();
+  for (const finding of findings.toReversed())
+    for (const { workload, isExplained } of finding.victims ?? [])
+      if (isExplained) causes.set(workload.uid, finding);
+  return causes;
+};
 
-/** Follows references and backends to the first cause of each finding that has one. In a cycle, one member is the cause. */
-export const rootCauses = <Found extends PlatformFinding>(
-  findings: readonly Found[],
-): ReadonlyMap<Found, Found> => {
+/** Maps each finding that another one causes to its root cause, by following `needs` and `backends`. In a cycle, one member is the cause. */
+export const rootCauses = <T extends PlatformFinding>(
+  findings: readonly T[],
+): ReadonlyMap<T, T> => {
   const byName = new Map(findings.map((each) => [objectText(each.object), each]));
   const byVictim = causesOfVictims(findings);
-  const causes = new Map<Found, Found>();
-  const rootOf = (finding: Found): Found => {
+  const causes = new Map<T, T>();
+  const rootOf = (finding: T): T => {
     let root = finding;
     for (let next = causes.get(root); next; next = causes.get(root)) root = next;
     return root;

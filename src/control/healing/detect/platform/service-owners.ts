@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Remembers which workload last served each Service that a route leads to. That distinguishes a Service whose
+ * workload was deleted from one that never had pods.
+ */
+
 import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
 import { isPartOf } from '../availability/services.ts';
 import { serviceOf } from './backends.ts';
@@ -6,10 +11,9 @@ import type { ExaminedWorkload, View } from './finding.ts';
 
 const keyOf = ({ namespace, name }: ServiceFacts): string => `${namespace}/${name}`;
 
-/** Remembers which workload last served each Service that a route leads to. */
 export class ServiceOwners {
   #subjects: ReadonlyMap<string, ExaminedWorkload> = new Map();
-  /** The uid of the workload. */
+  /** The uid of the workload, by the key of the Service. */
   #owners: ReadonlyMap<string, string> = new Map();
 
   follow(
@@ -27,23 +31,27 @@ export class ServiceOwners {
           ),
       ),
     );
-    this.#owners = new Map(
-      [...services].flatMap((service) => {
-        const serves = (uid = '') =>
-          subjects
-            .get(uid)
-            ?.pods.some(({ facts }) => facts.ready && isPartOf(service.selector, facts.labels));
-        const known = this.#owners.get(keyOf(service));
-        const uid = serves(known)
-          ? known
-          : (state.workloads(service.namespace).find(({ ref }) => serves(ref.uid))?.ref.uid ??
-            known);
-        return uid === undefined ? [] : [[keyOf(service), uid] as const];
-      }),
-    );
+    const owners = new Map<string, string>();
+    for (const service of services) {
+      const uid = this.#ownerOf(state, service);
+      if (uid !== undefined) owners.set(keyOf(service), uid);
+    }
+    this.#owners = owners;
   }
 
-  /** `undefined`: it was never seen to have one. */
+  /** The previous owner stays, unless it has no Ready pod behind the Service and another workload has. */
+  #ownerOf(state: View['state'], service: ServiceFacts): string | undefined {
+    const serves = (uid = '') =>
+      this.#subjects
+        .get(uid)
+        ?.pods.some(({ facts }) => facts.ready && isPartOf(service.selector, facts.labels));
+    const previous = this.#owners.get(keyOf(service));
+    if (serves(previous)) return previous;
+    const current = state.workloads(service.namespace).find(({ ref }) => serves(ref.uid));
+    return current?.ref.uid ?? previous;
+  }
+
+  /** `undefined`: the Service was never seen to have an owner. */
   isOwnerDeleted(state: View['state'], service: ServiceFacts): boolean | undefined {
     const uid = this.#owners.get(keyOf(service));
     if (uid === undefined) return undefined;

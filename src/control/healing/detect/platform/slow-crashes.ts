@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds a container that runs now, but keeps being killed at intervals that are too long for a back-off. Pure. */
+/** Finds a container that runs now, but keeps terminating at intervals that are too long for a CrashLoopBackOff. */
 
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -10,7 +10,10 @@ import type { Finding } from '../availability/finding.ts';
 const LEAST_RESTARTS = 3;
 /** A shorter run is part of an ordinary crash loop. */
 const RUN_MS = { least: 300_000, most: 12 * 3_600_000 } as const;
-/** How far the last run may be from the average. Beyond that, the other restarts had another cause, such as a slow database at the start. */
+/**
+ * The factor by which the last run may differ from the average of the earlier runs. Beyond that, the earlier restarts
+ * had another cause, such as a slow database at the start.
+ */
 const SPREAD = 4;
 
 const isLooping = (
@@ -21,14 +24,14 @@ const isLooping = (
   if (restartCount < LEAST_RESTARTS || startedAtMs === null || end?.ranMs === undefined)
     return false;
   const { ranMs, reason, finishedAtMs } = end;
-  if (ranMs < RUN_MS.least || ranMs > RUN_MS.most || nowMs - startedAtMs > 2 * ranMs) return false;
-  const earlierMs = (finishedAtMs - ranMs - createdAtMs) / (restartCount - 1);
-  if (ranMs > SPREAD * earlierMs) return false;
-  // Workers end themselves with `Completed` to be restarted.
-  return (
-    reason === 'OOMKilled' ||
-    (reason === 'Error' && !end.mayBeOfNode && earlierMs <= SPREAD * ranMs)
-  );
+  if (ranMs < RUN_MS.least || ranMs > RUN_MS.most) return false;
+  const hasOutlivedLastRun = nowMs - startedAtMs > 2 * ranMs;
+  if (hasOutlivedLastRun) return false;
+  const averageRunMs = (finishedAtMs - ranMs - createdAtMs) / (restartCount - 1);
+  if (ranMs > SPREAD * averageRunMs) return false;
+  if (reason === 'OOMKilled') return true;
+  // `Completed` does not count: some workers end themselves in order to be restarted.
+  return reason === 'Error' && !end.mayBeOfNode && averageRunMs <= SPREAD * ranMs;
 };
 
 export const slowCrashLoop = (pods: readonly ObservedPod[], nowMs: UnixMs): Finding | undefined => {
@@ -39,10 +42,10 @@ export const slowCrashLoop = (pods: readonly ObservedPod[], nowMs: UnixMs): Find
     )
     .map(({ facts }) => facts);
   const [pod] = looping;
-  const { name: container = '', lastTermination: end } =
-    pod?.containers.find((each) => isLooping(each, pod, nowMs)) ?? {};
-  if (!pod || !end) return undefined;
-  const { reason, ranMs = 0, finishedAtMs } = end;
+  const crashing = pod?.containers.find((each) => isLooping(each, pod, nowMs));
+  if (!pod || !crashing?.lastTermination) return undefined;
+  const container = crashing.name;
+  const { reason, ranMs = 0, finishedAtMs } = crashing.lastTermination;
   const isKilled = reason === 'OOMKilled';
   return {
     reason: isKilled ? 'OOMKilled' : 'Crashing',

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Says whether the API server has anything to call a webhook for. Pure. */
+/** Says whether the selectors of a webhook match anything, so that the API server would call it. */
+
 import { type Selector, selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
 import type { Webhook } from '../../../../kubernetes/objects/platform/platform-object.ts';
 import type { View } from './finding.ts';
@@ -9,20 +10,17 @@ const hasPodFor = (selector: Selector, namespace: string, { state }: View): bool
   state.pods(namespace).some(({ facts }) => selectorMatches(selector, facts.labels)) ||
   state.workloads(namespace).some(({ podLabels }) => selectorMatches(selector, podLabels));
 
-/** What is not known may match. */
+/** Namespaces and pods that are not known count as a match. */
 export const mayBeCalled = (webhook: Webhook, view: View): boolean => {
   const { namespaceSelector, objectSelector, isNamespaced, isOff, resources } = webhook;
   if (isOff) return false;
   if (!isNamespaced) return true;
   const isForSomePods =
     resources.every((each) => each === 'pods') && !selectorMatches(objectSelector, {});
-  return (
-    view.allNamespaces
-      ?.filter(({ name, labels }) =>
-        selectorMatches(namespaceSelector, { ...labels, 'kubernetes.io/metadata.name': name }),
-      )
-      .some(
-        ({ name }) => !isForSomePods || !view.sees(name) || hasPodFor(objectSelector, name, view),
-      ) ?? true
+  if (view.allNamespaces === undefined) return true;
+  const namespaces = view.allNamespaces.filter(({ name, labels }) =>
+    selectorMatches(namespaceSelector, { ...labels, 'kubernetes.io/metadata.name': name }),
   );
+  if (!isForSomePods) return namespaces.length > 0;
+  return namespaces.some(({ name }) => !view.sees(name) || hasPodFor(objectSelector, name, view));
 };

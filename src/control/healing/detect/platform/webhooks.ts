@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds admission webhooks that cannot answer: by their backend, or by the pods that the API server refuses. Pure. */
+/**
+ * Finds admission webhooks that cannot respond. Either their Service has no Ready pod, or the API server refuses
+ * pods because its calls to them fail.
+ */
 
 import { objectText, someOf } from '../../../../base/domain/evidence/platform.ts';
 import type {
@@ -30,7 +33,7 @@ const isOutdated = (
   finding?.webhook?.isConnectionError === true &&
   pods.some(({ readySinceMs }) => (readySinceMs ?? 0) > finding.sinceMs);
 
-/** Victims come one by one, and must not each raise the level of what already blocks all new pods. */
+/** A webhook that covers pods is an outage from the start, so that the level does not rise with its first victim. */
 const levelOf = (
   refused: readonly ExaminedWorkload[],
   resources: readonly string[],
@@ -44,6 +47,10 @@ const noteOn = (all: readonly Webhook[]): string =>
     ? 'Webhooks that are skipped, because they have no backend'
     : 'Webhooks without a backend that match nothing';
 
+/**
+ * @param all the webhooks that share one backend
+ * @param failing the workloads whose pods are refused because a call to any webhook fails
+ */
 const findingOf = (
   all: readonly Configured[],
   failing: readonly ExaminedWorkload[],
@@ -53,9 +60,10 @@ const findingOf = (
   const { absence, workloads } = backend;
   const hasRefused = ({ name, isOff }: Webhook) =>
     !isOff && failing.some(({ finding }) => finding?.webhook?.name === name);
-  const enforced = all.filter(
-    (each) => !each.isIgnored && (!absence || mayBeCalled(each, view) || hasRefused(each)),
-  );
+  // These webhooks block writes when they fail. One without a backend counts only if it matches something.
+  const enforced = all
+    .filter(({ isIgnored }) => !isIgnored)
+    .filter((each) => !absence || mayBeCalled(each, view) || hasRefused(each));
   const { name, service, configuration } = (enforced[0] ?? all[0]) as Configured;
   const refused = failing.filter(
     (each) =>
@@ -74,6 +82,7 @@ const findingOf = (
     forVictims: 'an admission webhook does not answer',
   } as const;
   if (absence && service) {
+    // If no object has a date, a scan uses the creation of the configuration.
     const sinceMs = absence.sinceMs ?? (view.changedAtMs ? 0 : null);
     return [
       {
@@ -108,7 +117,7 @@ const findingOf = (
   ];
 };
 
-/** A product has several webhooks on one backend. */
+/** Makes one finding for each backend, since a product often has several webhooks on the same one. */
 export const deadWebhooks = (view: View): readonly PlatformFinding[] => {
   const all = view.objects
     .flatMap(
@@ -117,5 +126,5 @@ export const deadWebhooks = (view: View): readonly PlatformFinding[] => {
     .filter(({ resources }) => resources.length > 0);
   const failing = view.subjects.filter(({ finding }) => finding?.webhook);
   const groups = Map.groupBy(all, ({ service, name }) => (service ? objectText(service) : name));
-  return [...groups.values()].flatMap((same) => findingOf(same, failing, view));
+  return [...groups.values()].flatMap((group) => findingOf(group, failing, view));
 };

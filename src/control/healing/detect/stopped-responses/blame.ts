@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the change after which the good responses of a route have stopped, and whose it is. Pure. */
+/**
+ * Finds the change after which the good responses of a route have stopped. It may be a change of the workload behind
+ * the route, or of the proxy.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -19,20 +22,20 @@ export interface Blame {
   readonly stop: StoppedRoute;
   /** The workload behind the route, or the proxy. */
   readonly workload: WorkloadRef;
-  /** Missing: it is a change of the proxy, which the workload's namespace may not see. */
+  /** Missing if the proxy was changed but the workload gets the Incident: its namespace may not see that change. */
   readonly change?: WorkloadChange;
 }
 
-/** The last good response comes from the last pod that a rollout replaces. */
+/** When a change took full effect. In a rollout, good responses go on until the last pod is replaced. */
 const appliedMs = (
   { kind, atMs, effectiveMs, loadedMs = atMs }: WorkloadChange,
   newestPodMs: UnixMs,
-): UnixMs =>
-  effectiveMs === null
-    ? Number.NEGATIVE_INFINITY
-    : Math.max(loadedMs, kind === 'Template' ? newestPodMs : atMs);
+): UnixMs => {
+  if (effectiveMs === null) return Number.NEGATIVE_INFINITY;
+  return Math.max(loadedMs, kind === 'Template' ? newestPodMs : atMs);
+};
 
-/** The likeliest first. */
+/** Returns the changes that took effect around the time of the stop, the likeliest cause first. */
 const changesBefore = (
   state: State,
   workload: WorkloadRef,
@@ -56,15 +59,22 @@ const fitsWorkload = (
 ): boolean => {
   const { kind, object, operation, atMs } = change;
   // Nothing shows that requests still arrive, so only a rule that changed at that very time counts.
-  if (sign === 'none')
-    return (
-      kind === 'Route' &&
-      sinceMs - atMs <= latestMs - sinceMs &&
-      (operation === 'Deleted' || touches(change, /^spec\.(rules|hostnames|defaultBackend)/))
-    );
+  if (sign === 'none') {
+    const isAtStop = sinceMs - atMs <= latestMs - sinceMs;
+    if (kind !== 'Route' || !isAtStop) return false;
+    return operation === 'Deleted' || touches(change, /^spec\.(rules|hostnames|defaultBackend)/);
+  }
   if (changesProgram(change)) return sign === 'backend';
   return kind === 'Route' || (kind === 'Service' && object.name === service);
 };
+
+/** If all routes of the proxy have stopped, its change is likelier than a new program or an older change behind one route. */
+const proxyComesFirst = (
+  workloadChange: WorkloadChange,
+  proxyChange: WorkloadChange,
+  stop: StoppedRoute,
+): boolean =>
+  stop.isOfAllRoutes && (changesProgram(workloadChange) || workloadChange.atMs < proxyChange.atMs);
 
 /** @param isWatched whether a workload can have an Incident */
 export const blameFor = (
@@ -81,17 +91,18 @@ export const blameFor = (
         !facts.deleting && (readySinceMs ?? seenMs) <= seenMs - APPLIED_MS,
     );
   if (!couldServe || !state.routes.hasService(workload.namespace, service)) return undefined;
-  const own = changesBefore(state, workload, stop).find((each) => fitsWorkload(each, stop));
-  const mayBeProxy = proxy && (isOfAllRoutes ? sign !== 'none' : sign === 'proxy');
-  const ofProxy = mayBeProxy
-    ? changesBefore(state, proxy, stop).find(
-        (each) => changesProgram(each) || each.kind === 'Service',
-      )
-    : undefined;
-  if (own && !(ofProxy && isOfAllRoutes && (changesProgram(own) || own.atMs < ofProxy.atMs)))
-    return { stop, workload, change: own };
-  if (!proxy || !ofProxy) return undefined;
+  const workloadChange = changesBefore(state, workload, stop).find((each) =>
+    fitsWorkload(each, stop),
+  );
+  const workloadBlame = workloadChange && { stop, workload, change: workloadChange };
+  const pointsToProxy = isOfAllRoutes ? sign !== 'none' : sign === 'proxy';
+  if (!proxy || !pointsToProxy) return workloadBlame;
+  const proxyChange = changesBefore(state, proxy, stop).find(
+    (each) => changesProgram(each) || each.kind === 'Service',
+  );
+  if (!proxyChange) return workloadBlame;
+  if (workloadChange && !proxyComesFirst(workloadChange, proxyChange, stop)) return workloadBlame;
   return isOfAllRoutes && isWatched(proxy.uid)
-    ? { stop, workload: proxy, change: ofProxy }
+    ? { stop, workload: proxy, change: proxyChange }
     : { stop, workload };
 };

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Words the finding for a route whose good responses have stopped: after a change, or with a redirect that a probe
+ * confirms.
+ */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
 import { changeClause, type WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
@@ -12,10 +16,10 @@ import { type Blame, changesProgram } from './blame.ts';
 
 const MAX_ADDRESS = 100;
 const MAX_PODS = 3;
-/** The replicas may begin one after the other. */
+/** A probe may be redirected this long before the stop, since the replicas may begin one after the other. */
 const EARLIER_MS = 120_000;
 
-/** The diagnosis replaces it with the owner's command while the change log has the change. */
+/** The default advice. The diagnosis gives the exact undo command instead, while the change log has the change. */
 export const UNDO = {
   fix: 'undo that change, unless it is meant to deny these requests',
   command: 'describe ingress',
@@ -54,7 +58,7 @@ export const findingOf = ({ stop, workload, change }: Blame): Finding => {
   };
 };
 
-/** A client can cause its own redirect, but not that of the kubelet's probe. A new pod may have been redirected from its start. */
+/** Reports redirects only if the kubelet's probe gets them too. A client can cause its own redirect, but not the probe's. */
 export const redirectFinding = (
   stop: StoppedRoute,
   pods: readonly ObservedPod[],
@@ -63,22 +67,24 @@ export const redirectFinding = (
   const { sign, status, sinceMs, service, workload } = stop;
   if (sign !== 'backend' || !isRedirect(status)) return undefined;
   const fromMs = sinceMs - EARLIER_MS;
-  const read = pods
+  // A new pod may have been redirected from its start.
+  const olderPods = pods
     .filter(({ facts }) => serves(facts) && facts.createdAtMs < fromMs)
     .slice(0, MAX_PODS)
     .map((pod) => ({ pod, events: eventsOf(pod.facts) ?? [] }));
-  const pod = probeClues(workload, read, fromMs).find(({ result }) => result === 'Redirect')
-    ?.pods[0];
-  return (
-    pod && {
-      reason: RESPONSES_STOPPED,
-      message: `good responses ${routeText(stop)} stopped; ${signText(stop)}, and the probe of pod ${pod.name} is redirected too`,
-      fix: 'find out where it redirects to: some programs send every request to an error or setup page when their database fails',
-      command: `logs pod/${pod.name}`,
-      sinceMs,
-      service,
-      status,
-      isUnexplained: true,
-    }
+  const redirect = probeClues(workload, olderPods, fromMs).find(
+    ({ result }) => result === 'Redirect',
   );
+  const pod = redirect?.pods[0];
+  if (!pod) return undefined;
+  return {
+    reason: RESPONSES_STOPPED,
+    message: `good responses ${routeText(stop)} stopped; ${signText(stop)}, and the probe of pod ${pod.name} is redirected too`,
+    fix: 'find out where it redirects to: some programs send every request to an error or setup page when their database fails',
+    command: `logs pod/${pod.name}`,
+    sinceMs,
+    service,
+    status,
+    isUnexplained: true,
+  };
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Asks the analysis for routes whose good responses have stopped, and keeps a finding for each that a change explains or a probe confirms. */
+/**
+ * Finds outages that show no server errors: a route that had good responses now gets only 4xx or redirects, or no
+ * requests at all. The analysis detects such a stop. It becomes a finding only if a change explains it or a probe
+ * confirms it. `Availability` calls `round`, and passes each finding to the watch of its workload.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
@@ -11,14 +15,17 @@ import type { Recalled } from '../availability/workload-watch.ts';
 import { blameFor } from './blame.ts';
 import { findingOf, redirectFinding, UNDO } from './finding.ts';
 
-/** Clients that give up are no recovery. But a route that was withdrawn on purpose must not stay an Incident for ever. */
+/**
+ * A finding ends when its route has had no requests for this long. Clients that give up are no recovery, but a route
+ * that was withdrawn on purpose must not stay an Incident for ever.
+ */
 const UNSEEN_MS = 3_600_000;
 
 const DENIALS = [401, 403];
 
 type Ports = Pick<HealingPorts, 'state' | 'clock' | 'analysis'>;
 
-interface Kept {
+interface StopFinding {
   readonly finding: Finding;
   seenMs: UnixMs;
 }
@@ -27,33 +34,33 @@ export class StopWatch {
   readonly #ports: Ports;
   readonly #eventsOf: EventsOf;
   /** By the uid of the workload. */
-  readonly #kept = new Map<string, Kept>();
-  #answer:
+  readonly #findings = new Map<string, StopFinding>();
+  #lastResult:
     | { readonly stopped: readonly StoppedRoute[]; readonly serving: readonly string[] }
     | undefined;
   #hasSeenRoutes = false;
-  #isAsking = false;
+  #isQuerying = false;
 
   constructor(ports: Ports, eventsOf: EventsOf) {
     this.#eventsOf = eventsOf;
     this.#ports = ports;
   }
 
-  of({ uid }: WorkloadRef): Readonly<Kept> | undefined {
-    return this.#kept.get(uid);
+  of({ uid }: WorkloadRef): Readonly<StopFinding> | undefined {
+    return this.#findings.get(uid);
   }
 
-  /** Its routes that have stopped, whether or not a change explains that. */
+  /** Returns the routes of a workload that have stopped, whether or not a change explains that. */
   routesOf({ uid }: WorkloadRef): readonly StoppedRoute[] {
-    return this.#answer?.stopped.filter(({ workload }) => workload.uid === uid) ?? [];
+    return this.#lastResult?.stopped.filter(({ workload }) => workload.uid === uid) ?? [];
   }
 
-  /** Takes over what an earlier process has found. This one has not seen the route serve. */
+  /** Takes over the finding in an open Incident. After a restart the analysis has never seen the route work, so it finds no stop. */
   recall(
     { uid }: WorkloadRef,
     { reason, message, service, sinceMs, object, advice }: Recalled,
   ): void {
-    if (reason !== RESPONSES_STOPPED || this.#kept.has(uid)) return;
+    if (reason !== RESPONSES_STOPPED || this.#findings.has(uid)) return;
     const finding: Finding = {
       reason,
       message,
@@ -63,31 +70,35 @@ export class StopWatch {
       ...(service && { service }),
       ...(object && { object }),
     };
-    this.#kept.set(uid, { finding, seenMs: this.#ports.clock.wallMs() });
+    this.#findings.set(uid, { finding, seenMs: this.#ports.clock.wallMs() });
   }
 
-  /** Uses the last answer, and asks again. @param workloads those that have the trigger, and replicas */
+  /**
+   * Updates the findings from the last result of the analysis, and starts the next query.
+   * @param workloads those that have the trigger, and are not scaled to zero
+   */
   round(workloads: readonly WorkloadRef[]): void {
     const { state } = this.#ports;
     this.#hasSeenRoutes ||=
-      this.#kept.size > 0 ||
+      this.#findings.size > 0 ||
       workloads.some(({ namespace }) => state.routes.in(namespace).length > 0);
     if (!this.#hasSeenRoutes) return;
     const watched = new Map(workloads.map((each) => [each.uid, each]));
-    const { stopped = [], serving = [] } = this.#answer ?? {};
+    const { stopped = [], serving = [] } = this.#lastResult ?? {};
     for (const stop of stopped) this.#explain(stop, (uid) => watched.has(uid));
-    for (const [uid, kept] of this.#kept) {
+    for (const [uid, current] of this.#findings) {
       const workload = watched.get(uid);
-      if (!workload || !this.#lasts(workload, kept, stopped, serving)) this.#kept.delete(uid);
+      if (!workload || !this.#lasts(workload, current, stopped, serving))
+        this.#findings.delete(uid);
     }
-    if (!this.#isAsking) void this.#ask();
+    if (!this.#isQuerying) void this.#query();
   }
 
   #explain(stop: StoppedRoute, isWatched: (uid: string) => boolean): void {
     const { state } = this.#ports;
     const blame = blameFor(stop, state, isWatched);
     const { uid } = blame?.workload ?? stop.workload;
-    const known = this.#kept.get(uid)?.finding;
+    const known = this.#findings.get(uid)?.finding;
     // The edit of a ConfigMap is found later than the rollout that came with it.
     const isBetter = blame?.change?.kind === 'ConfigMap' && known?.object?.kind !== 'ConfigMap';
     // No undo is offered once any of its routes denies access.
@@ -96,32 +107,35 @@ export class StopWatch {
     const finding = blame
       ? findingOf(blame)
       : redirectFinding(stop, state.podsOf(uid), this.#eventsOf);
-    if (finding) this.#kept.set(uid, { finding, seenMs: stop.seenMs });
+    if (finding) this.#findings.set(uid, { finding, seenMs: stop.seenMs });
   }
 
   #lasts(
     { uid, namespace }: WorkloadRef,
-    kept: Kept,
+    current: StopFinding,
     stopped: readonly StoppedRoute[],
     serving: readonly string[],
   ): boolean {
-    const [{ state, clock }, { service }] = [this.#ports, kept.finding];
+    const { state, clock } = this.#ports;
+    // A finding without a Service is about a proxy.
+    const { service } = current.finding;
     if (service !== undefined && !state.routes.hasService(namespace, service)) return false;
-    const own = stopped.filter((each) =>
+    const stops = stopped.filter((each) =>
       service === undefined
         ? each.isOfAllRoutes && each.proxy?.uid === uid
         : each.workload.uid === uid,
     );
-    kept.seenMs = own.reduce((ms, { seenMs }) => Math.max(ms, seenMs), kept.seenMs);
-    return own.length > 0 || (!serving.includes(uid) && clock.wallMs() - kept.seenMs < UNSEEN_MS);
+    current.seenMs = stops.reduce((ms, { seenMs }) => Math.max(ms, seenMs), current.seenMs);
+    if (stops.length > 0) return true;
+    return !serving.includes(uid) && clock.wallMs() - current.seenMs < UNSEEN_MS;
   }
 
-  async #ask(): Promise<void> {
-    this.#isAsking = true;
-    // Without an answer, nothing begins or ends.
-    this.#answer = await this.#ports.analysis
-      .query({ kind: 'stopped-routes', workloadUids: [...this.#kept.keys()] })
+  async #query(): Promise<void> {
+    this.#isQuerying = true;
+    // If the query fails, no finding begins or ends.
+    this.#lastResult = await this.#ports.analysis
+      .query({ kind: 'stopped-routes', workloadUids: [...this.#findings.keys()] })
       .catch(() => undefined);
-    this.#isAsking = false;
+    this.#isQuerying = false;
   }
 }

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Follows the pods of one workload for its `WorkloadWatch`. It remembers which pods are in a crash loop and how long
+ * a start usually takes, and chooses the pods that `podFinding` is asked about.
+ */
+
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import {
+  isOnEachNode,
+  PROGRESS_DEADLINE_MS,
+} from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
+import type { Evictions } from './evictions.ts';
+import type { Evaluation, Finding } from './finding.ts';
+import { type PodContext, podFinding, startedAtMs } from './pod-findings.ts';
+import { leftOnStoppedNodes, withNodes } from './pod-nodes.ts';
+import { isGated } from './scheduling.ts';
+
+/** A pod that has been Ready for this long has started. */
+const SETTLED_MS = 30_000;
+/** A pod that has been Ready for less than this may still begin an outage. */
+const JUST_READY_MS = 10_000;
+/** A pod that took longer to start has probably lost its readiness in between. */
+const LONGEST_START_MS = 1_800_000;
+
+export type WorkloadContext = Pick<PodContext, 'isDown' | 'firstStartMs' | 'doubtfulStartMs'>;
+
+interface WorkloadState extends WorkloadContext {
+  readonly hasOutage: boolean;
+  readonly hasServed: boolean;
+}
+
+/** A pod that is not Ready, or has only just become Ready, as it was first seen in that state. */
+interface Unsettled {
+  readonly sinceMs: UnixMs;
+  readonly restarts: number;
+}
+
+interface FailingPod {
+  readonly pod: ObservedPod;
+  readonly isCrashing: boolean;
+  readonly sinceMs: UnixMs;
+}
+
+const restartsOf = ({ facts }: ObservedPod): number =>
+  facts.containers.reduce((most, { restartCount }) => Math.max(most, restartCount), 0);
+
+/** Zero for a pod that is not Ready. */
+const readyForMs = ({ readySinceMs }: ObservedPod, nowMs: UnixMs): number =>
+  nowMs - (readySinceMs ?? nowMs);
+
+/** Groups pods by template and state. The newest template is first: if several revisions fail, that is the one to fix. */
+const groupAlike = (
+  failing: readonly FailingPod[],
+  pods: readonly ObservedPod[],
+): readonly FailingPod[][] => {
+  const groups = Map.groupBy(
+    failing,
+    ({ pod, isCrashing }) => `${pod.facts.templateHash} ${isCrashing || pod.trouble?.state}`,
+  );
+  const newestPodMs = ([first]: readonly FailingPod[]): UnixMs =>
+    pods
+      .filter(({ facts }) => facts.templateHash === first?.pod.facts.templateHash)
+      .reduce((most, { facts }) => Math.max(most, facts.createdAtMs), 0);
+  return [...groups.values()].sort((a, b) => newestPodMs(b) - newestPodMs(a));
+};
+
+export class PodWatch {
+  readonly #evictions: Evictions;
+  /** By the uid of the pod. */
+  #unsettled = new Map<string, Unsettled>();
+  #usualStart: { readonly template: string; readonly ms: number } | undefined;
+  #provenPorts: readonly Port[] = [];
+
+  constructor(evictions: Evictions) {
+    this.#evictions = evictions;
+  }
+
+  /** The longest start among the serving pods of the newest template that has served. */
+  get usualStartMs(): number | undefined {
+    return this.#usualStart?.ms;
+  }
+
+  follow(pods: readonly ObservedPod[], { nowMs, past }: Evaluation): void {
+    const previous = this.#unsettled;
+    this.#unsettled = new Map();
+    for (const pod of pods.filter((each) => readyForMs(each, nowMs) < SETTLED_MS)) {
+      const current = { sinceMs: pod.trouble?.sinceMs ?? nowMs, restarts: restartsOf(pod) };
+      this.#unsettled.set(pod.facts.uid, previous.get(pod.facts.uid) ?? current);
+    }
+    // A scan cannot watch restarts happen. This count makes `isCrashing` true for the pods that it names.
+    for (const [uid, sinceMs] of past?.crashingSinceMs ?? [])
+      this.#unsettled.set(uid, { sinceMs, restarts: Number.NEGATIVE_INFINITY });
+  }
+
+  /** Counts restarts too: without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
+  isCrashing(pod: ObservedPod): boolean {
+    const firstSeen = this.#unsettled.get(pod.facts.uid);
+    if (firstSeen === undefined) return false;
+    return pod.obstacle?.reason === 'CrashLoopBackOff' || restartsOf(pod) - firstSeen.restarts >= 2;
+  }
+
+  /** Learns from the serving pods how long a start takes, and on which ports probes pass. */
+  learn(serving: readonly ObservedPod[], nowMs: UnixMs): void {
+    const [newest] = serving.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+    if (newest === undefined) return;
+    // A pod is Ready for a while even if its liveness probe never passes.
+    const hasSurvived = nowMs - (startedAtMs(newest) ?? nowMs) >= LONGEST_START_MS;
+    this.#provenPorts = (newest.ports?.probed ?? [])
+      .filter(({ probe }) => hasSurvived || probe !== 'livenessProbe')
+      .map(({ port }) => port);
+    const template = newest.facts.templateHash;
+    const startTimes = serving
+      .filter(({ facts }) => facts.templateHash === template)
+      .map((pod) => (pod.readySinceMs ?? 0) - (startedAtMs(pod) ?? pod.facts.createdAtMs))
+      .filter((ms) => ms < LONGEST_START_MS);
+    if (startTimes.length > 0)
+      this.#usualStart = { template, ms: startTimes.reduce((most, ms) => Math.max(most, ms), 0) };
+  }
+
+  /** Evaluates only the longest failing pod of each template and state, so that few Events have to be read. */
+  findings(
+    workload: WorkloadFacts,
+    pods: readonly ObservedPod[],
+    state: WorkloadState,
+    evaluation: Evaluation,
+  ): readonly Finding[] {
+    const failing = this.#failingPods(workload, pods, state, evaluation);
+    const usual = this.#usualStart;
+    return groupAlike(failing, pods).flatMap((group) => {
+      const { pod, isCrashing, sinceMs } = group[0] as FailingPod;
+      const peers = pods.map(({ facts }) => facts);
+      const context = {
+        ...state,
+        isCrashing,
+        sinceMs,
+        deadlineMs: workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS,
+        usualStartMs: usual?.template === pod.facts.templateHash ? usual.ms : undefined,
+        provenPorts: this.#provenPorts,
+        peers,
+      };
+      const finding = podFinding(pod, context, evaluation);
+      if (finding === null) return [];
+      const affected = group.map((each) => each.pod.facts);
+      const located = withNodes({ ...finding, pods: affected }, workload, peers, evaluation);
+      return this.#evictions.explain(located, evaluation);
+    });
+  }
+
+  /** Returns the pods whose failure counts, the longest failing first. */
+  #failingPods(
+    workload: WorkloadFacts,
+    pods: readonly ObservedPod[],
+    { isDown, hasServed, hasOutage }: WorkloadState,
+    evaluation: Evaluation,
+  ): readonly FailingPod[] {
+    const { nowMs, past, nodeWithinMs } = evaluation;
+    const onStoppedNodes = leftOnStoppedNodes(workload, pods, evaluation);
+    // A scheduling gate is a fault only if it keeps a workload down that has been serving.
+    const isInterrupted = isDown && (hasServed || hasOutage);
+    const gatesCount = isInterrupted && pods.every((pod) => isGated(pod) || pod.facts.deleting);
+    // A pod that is Ready again will soon have crashed or settled, so no outage begins with it meanwhile.
+    const isReadyAgain = (pod: ObservedPod): boolean =>
+      !pod.trouble && readyForMs(pod, nowMs) >= JUST_READY_MS;
+    // A node that is being removed shuts down with the pods of its DaemonSets still on it.
+    const mayBeNodeRemoval = ({ pod, sinceMs }: FailingPod): boolean =>
+      isOnEachNode(workload.ref.kind) &&
+      pod.trouble?.state === 'NodeLost' &&
+      nowMs - sinceMs < nodeWithinMs;
+    return pods
+      .filter((pod) => !onStoppedNodes.includes(pod))
+      .filter((pod) => hasOutage || past || !isReadyAgain(pod))
+      .filter((pod) => gatesCount || !isGated(pod))
+      .flatMap((pod) => {
+        const isCrashing = !pod.facts.deleting && this.isCrashing(pod);
+        const failure = isCrashing ? this.#unsettled.get(pod.facts.uid) : pod.trouble;
+        return failure === undefined ? [] : [{ pod, isCrashing, sinceMs: failure.sinceMs }];
+      })
+      .filter((each) => !mayBeNodeRemoval(each))
+      .sort((a, b) => a.sinceMs - b.sinceMs || a.pod.facts.name.localeCompare(b.pod.facts.name));
+  }
+}
