@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The list of all healing actions. Each is a folder whose `action.ts` implements the contract in execute/action.ts.
+ * The planner asks each action for proposals, and the executor carries out the best one.
+ */
 
 import type { ActionId } from '../../../base/domain/actions/action-traits.ts';
 import type { Action } from '../execute/action.ts';
@@ -10,7 +14,7 @@ import { revert } from './revert/action.ts';
 import { rollback } from './rollback/action.ts';
 import { runbook } from './runbook/action.ts';
 
-/** Every action, sorted by id. One without traits does not compile. */
+/** Sorted by id. An action that is missing in action-traits.ts does not compile. */
 export const actions = [
   raiseLimit,
   resize,

@@ -1,4 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The action `raiseLimit` gives a container more memory or CPU. Unlike `resize`, which only gains time against a leak,
+ * it is meant as the cure. The planner calls propose.ts; the executor calls the rest of this action.
+ *
+ * method.ts chooses one of two methods. InPlace (in-place.ts) is a trial: one pod is resized, and the others only if
+ * that helps. Template (template.ts) changes the pod template, and then hands the changed fields back to their
+ * previous field manager. Both set the limit back if it does not help.
+ */
 
 import {
   collectionOf,
@@ -24,7 +32,6 @@ import { asRule } from './rule.ts';
 import { raisedLimit } from './size.ts';
 import { asStored, predictRollout, probePatch, templateIntents, templateUndo } from './template.ts';
 
-/** Gives a container more memory or CPU. Unlike `resize`, which gains time against a leak, this is meant as the cure. */
 export const raiseLimit: Action<'raiseLimit', Params> = {
   id: 'raiseLimit',
   ...proposal,
@@ -83,15 +90,14 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
         sending,
       );
     const place = { ...collectionOf(workload.kind), namespace, name: workload.name };
-    return (intent.verb === 'handBack' ? handBackRequest : guardedPatch)(
-      place,
-      asStored(intent, sending.object),
-      sending,
-    );
+    const stored = asStored(intent, sending.object);
+    if (intent.verb === 'handBack') return handBackRequest(place, stored, sending);
+    return guardedPatch(place, stored, sending);
   },
   probe: (intent, object) => {
     if (intent.verb === 'evict') return probeEviction(intent, object);
-    return (intent.verb === 'handBack' ? probeHandBack : probePatch)(intent, object);
+    if (intent.verb === 'handBack') return probeHandBack(intent, object);
+    return probePatch(intent, object);
   },
   settle,
   verify,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Why a higher limit asks for approval. Pure. */
+/** Why raising a limit needs approval, and what the request tells the approver. */
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { nodeUsage } from '../../diagnose/limits/bounds.ts';
@@ -14,7 +14,7 @@ import type { RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 import { predictRollout } from './template.ts';
 
-const WHY: Readonly<Record<string, string>> = {
+const SUSPICION_TEXTS: Readonly<Record<string, string>> = {
   Cpu: 'is at its CPU limit',
   CpuBursts: 'is slow and uses half of its CPU limit or more, so it may be throttled',
   Killed: 'keeps ending with exit code 137 although no probe kills it, which may be an OOM kill',
@@ -37,17 +37,17 @@ export const memoryRisks = (facts: RaiseLimitFacts): Clauses => [
 
 export const whyAsk = (facts: RaiseLimitFacts): Clauses => {
   const { container, target } = facts;
-  const [resource, { current, proposed }] = [resourceOf(facts), raisedLimit(facts)];
+  const resource = resourceOf(facts);
+  const { current, proposed } = raisedLimit(facts);
   const what = `${RESOURCES[resource].noun} limit${raisesRequest(facts) ? ' and request' : ''}`;
-  const change = `${what} from ${current} to ${proposed} ${
-    changesTemplate(facts)
-      ? 'in the pod template, which replaces every pod, and sets it back in the same way if that does not help'
-      : `in pod ${target.name}, then in any other pods if that helps, and otherwise sets it back`
-  }`;
+  const where = changesTemplate(facts)
+    ? 'in the pod template, which replaces every pod, and sets it back in the same way if that does not help'
+    : `in pod ${target.name}, then in any other pods if that helps, and otherwise sets it back`;
+  const change = `${what} from ${current} to ${proposed} ${where}`;
   return [
     because(
       resource === 'memory' ? 'RaisesMemory' : 'RaisesCpu',
-      `container ${container} ${WHY[facts.trial?.suspicion ?? RESOURCES[resource].type]}`,
+      `container ${container} ${SUSPICION_TEXTS[facts.trial?.suspicion ?? RESOURCES[resource].type]}`,
     ),
     { text: `this raises its ${change}`, isPlan: true, effect: `raises the ${change}` },
     because(
@@ -58,17 +58,23 @@ export const whyAsk = (facts: RaiseLimitFacts): Clauses => {
   ];
 };
 
-/** Only the kubelet's own report of OOM kills is enough, and no sender can forge that. */
+/**
+ * The reasons that remain if the policy waives the approval. Only OOM kills that the kubelet reports are evidence
+ * enough, because no sender of telemetry can forge them.
+ */
 export const whyNotAlone = (facts: RaiseLimitFacts): Clauses => {
   const { suspicion } = facts.trial ?? {};
   const isKillReported = suspicion === RESOURCES.memory.type && Boolean(facts.oomKills?.length);
-  const raise = actedRecently(facts).findLast(({ action }) => action === 'raiseLimit');
+  const earlierRaise = actedRecently(facts).findLast(({ action }) => action === 'raiseLimit');
   return [
     suspicion === OUTGROWN
       ? because('OtherCause', 'a changed setting may be the cause')
       : because('NoContrast', !isKillReported && 'no OOM kill is reported'),
     because('OtherCause', whyLimitUnproven(facts)),
-    because('EarlierFix', raise && `HealingAction ${raise.name} has raised a limit before`),
+    because(
+      'EarlierFix',
+      earlierRaise && `HealingAction ${earlierRaise.name} has raised a limit before`,
+    ),
     ...(changesTemplate(facts)
       ? [...rolloutRisks(facts, predictRollout(facts)), because('DataAtRisk', workAtRisk(facts))]
       : []),

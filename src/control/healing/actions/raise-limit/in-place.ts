@@ -3,8 +3,8 @@
  * The trial of a higher limit on a running pod.
  *
  * A resize of a container that waits for its restart ends the back-off, but leaves the limit of the pod's cgroup as it
- * was, so the container is killed as before (kubernetes#138760). Such a container first gets one MiB less than it is
- * to have, and the rest once it runs, which updates that cgroup too.
+ * was, so the container is killed as before (kubernetes#138760). Such a container is therefore resized twice: first to
+ * `almost` the new limit, which is one MiB less, and to the full limit once it runs, which updates that cgroup too.
  */
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
@@ -19,7 +19,7 @@ import {
 } from '../../diagnose/limits/resources.ts';
 import { inPod, isGuaranteed, oomRunMs, resourceOf } from '../../diagnose/limits/target.ts';
 import type { Intent } from '../../execute/action.ts';
-import type { TrialInput, TrialRemedy } from '../../execute/trial/remedy.ts';
+import type { TrialInput, TrialRemedy, TrialStep } from '../../execute/trial/remedy.ts';
 import type { RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 
@@ -32,7 +32,7 @@ const MAX_MESSAGE = 512;
 export const operationsOf = (intent: Intent | undefined): Operations =>
   JSON.parse(intent?.body ?? '[]');
 
-const resizing = (
+const resizeIntent = (
   { namespace, name, uid, resourceVersion }: PodFacts,
   body: Operations,
 ): Intent => ({
@@ -46,39 +46,58 @@ const resizing = (
 const justBelow = (resource: Resource, amount: string): string =>
   amountText(resource, (parseQuantity(amount) ?? 0) - RESOURCES[resource].step);
 
-/** Nobody knows whether a container that keeps being killed will run when the approval comes. */
+/**
+ * Plans the first write. A container that keeps being killed may not be running when the approval comes, so it gets
+ * `almost` the limit.
+ */
 export const firstResize = (facts: RaiseLimitFacts): readonly Intent[] => {
-  const [resource, container, { proposed }] = [resourceOf(facts), inPod(facts), raisedLimit(facts)];
-  const fields = ['limits', ...(isGuaranteed(facts) ? ['requests'] : [])].map(
-    (amounts) => `resources.${amounts}.${resource}`,
-  );
+  const resource = resourceOf(facts);
+  const container = inPod(facts);
+  const { proposed } = raisedLimit(facts);
+  const amounts = isGuaranteed(facts) ? ['limits', 'requests'] : ['limits'];
+  const fields = amounts.map((amount) => `resources.${amount}.${resource}`);
   const value = oomRunMs(facts) === undefined ? proposed : justBelow(resource, proposed);
-  return container ? [resizing(facts.target, settingFields(container, fields, value))] : [];
+  return container ? [resizeIntent(facts.target, settingFields(container, fields, value))] : [];
 };
 
-/** Amounts are in MiB or millicores. */
-const progressOf = ({ record: { spec } }: TrialInput, pod: ObservedPod) => {
+type Stage = 'untouched' | 'almost' | 'raised';
+
+interface Progress {
+  /** The limits of the three stages, as quantities. */
+  readonly texts: Readonly<Record<'current' | 'almost' | 'proposed', string>>;
+  /** Which limit the pod's spec has; `undefined` if someone else has set another. */
+  readonly stage: Stage | undefined;
+  /** The kubelet has applied the limit of the pod's spec. */
+  readonly isApplied: boolean;
+  readonly isRunning: boolean;
+  /** Builds the step that gives the pod a limit. */
+  write(limit: string): Extract<TrialStep, { kind: 'write' }>;
+}
+
+/** The amounts are in MiB or millicores. */
+const stageOf = (wanted: number, from: number, to: number): Stage | undefined => {
+  if (wanted === from) return 'untouched';
+  if (wanted === to) return 'raised';
+  return wanted === to - 1 ? 'almost' : undefined;
+};
+
+const progressOf = ({ record: { spec } }: TrialInput, pod: ObservedPod): Progress => {
   const { type, current = '', proposed = '' } = spec.raisedLimit ?? {};
   const resource: Resource = type === 'Cpu' ? 'cpu' : 'memory';
-  const run = pod.facts.containers.find(({ name }) => name === spec.target.container);
+  const container = pod.facts.containers.find(({ name }) => name === spec.target.container);
   const steps = (amount: number | null) => stepsIn(resource, amount ?? 0);
-  const actual = limitOf(resource, run);
-  const wanted = steps(pod.pendingLimits?.[`${run?.name}/${resource}`] ?? actual);
-  const [from, to] = [steps(parseQuantity(current)), steps(parseQuantity(proposed))];
+  const actual = limitOf(resource, container);
+  const wanted = steps(pod.pendingLimits?.[`${container?.name}/${resource}`] ?? actual);
   return {
     texts: { current, proposed, almost: justBelow(resource, proposed) },
-    stage: new Map([
-      [to - 1, 'almost'],
-      [to, 'raised'],
-      [from, 'untouched'],
-    ] as const).get(wanted),
+    stage: stageOf(wanted, steps(parseQuantity(current)), steps(parseQuantity(proposed))),
     isApplied: steps(actual) === wanted,
-    isRunning: typeof run?.startedAtMs === 'number',
-    write: (value: string) => {
-      const body = operationsOf(spec.intents[0]).map((each) =>
-        each.op === 'add' ? { ...each, value } : each,
+    isRunning: typeof container?.startedAtMs === 'number',
+    write: (value) => {
+      const body = operationsOf(spec.intents[0]).map((operation) =>
+        operation.op === 'add' ? { ...operation, value } : operation,
       );
-      return { kind: 'write', intent: resizing(pod.facts, body) } as const;
+      return { kind: 'write', intent: resizeIntent(pod.facts, body) };
     },
   };
 };
@@ -88,8 +107,8 @@ const currentPod = ({ pods, current }: TrialInput) =>
 
 const kubeletRefusal = ({ nowMs, current }: TrialInput, { resizeObstacle }: ObservedPod) => {
   const { reason, message = '' } = resizeObstacle ?? {};
-  const isFinal =
-    reason === 'Infeasible' || (reason && nowMs - Date.parse(current.since) >= DEFERRED_MS);
+  const isDeferredTooLong = reason && nowMs - Date.parse(current.since) >= DEFERRED_MS;
+  const isFinal = reason === 'Infeasible' || isDeferredTooLong;
   return isFinal ? `${reason}: ${message.slice(0, MAX_MESSAGE)}` : null;
 };
 
@@ -102,7 +121,8 @@ export const inPlace: TrialRemedy = {
     const sinceMs = Date.parse((status?.trial?.pod ?? current).since) - 1_000;
     const wasKilled =
       end && end.finishedAtMs > sinceMs && (end.reason === 'OOMKilled' || end.isStopped);
-    return spec.raisedLimit?.type === 'Memory' && spec.trial?.measure === 'Survival' && !wasKilled
+    const testsOomKills = spec.raisedLimit?.type === 'Memory' && spec.trial?.measure === 'Survival';
+    return testsOomKills && !wasKilled
       ? `container ${container} was not OOM-killed again, so look for a second fault in the pod's log`
       : null;
   },
@@ -114,14 +134,14 @@ export const inPlace: TrialRemedy = {
         progressOf(input, pod).stage === 'untouched',
     ),
   apply: (input) => {
-    const [pod, { name }] = [currentPod(input), input.current];
+    const pod = currentPod(input);
+    const { name } = input.current;
     if (pod === undefined)
       return { kind: 'stop', reason: 'TargetChanged', what: `pod ${name} was deleted` };
     const { stage, isApplied, isRunning, texts, write } = progressOf(input, pod);
-    if (
-      stage === undefined ||
-      (stage === 'untouched' && pod.facts.uid === input.record.spec.target.uid)
-    )
+    // The first pod was resized before the trial began, so only another client can have restored its old limit.
+    const wasSetBack = stage === 'untouched' && pod.facts.uid === input.record.spec.target.uid;
+    if (stage === undefined || wasSetBack)
       return {
         kind: 'stop',
         reason: 'TargetChanged',

@@ -14,7 +14,9 @@ import {
 import type { ActionVariant } from '../../execute/action.ts';
 import type { Params, RaiseLimitFacts } from './params.ts';
 
-/** A resize has to reach the container while it runs. */
+/**
+ * A container that is killed sooner than this after each start is hard to resize, because it has to be running then.
+ */
 const BRIEF_RUN_MS = 30_000;
 
 export const whyNotInPlace = (facts: RaiseLimitFacts): string | null => {
@@ -56,6 +58,10 @@ export const whyNotTemplate = (facts: RaiseLimitFacts): string | null => {
     : 'a new template would not reach all pods, because updates are paused, partitioned or `OnDelete`';
 };
 
+/**
+ * Takes the method that the policy names, or else one that can work. `denied` says why the dry run of the first choice
+ * failed.
+ */
 export const resolve = (
   facts: RaiseLimitFacts,
   denied: string | null,
@@ -65,15 +71,18 @@ export const resolve = (
     fallbackReason: fallbackReason && `the pods are not resized in place: ${fallbackReason}`,
   });
   if (facts.params.method !== undefined) return variant(facts.params.method);
-  const [inPlace, template] = [whyNotInPlace(facts), whyNotTemplate(facts)];
-  if (inPlace !== null && template !== null) {
-    const message = `the limit of ${containerText(facts)} cannot be raised: ${inPlace}, and ${template}`;
+  const inPlaceProblem = whyNotInPlace(facts);
+  const templateProblem = whyNotTemplate(facts);
+  if (inPlaceProblem !== null && templateProblem !== null) {
+    const message = `the limit of ${containerText(facts)} cannot be raised: ${inPlaceProblem}, and ${templateProblem}`;
     return { reason: 'NotResizable', message };
   }
-  if (template !== null) return variant('InPlace');
-  if (inPlace !== null) return variant('Template', inPlace);
-  if ((oomRunMs(facts) ?? Infinity) >= BRIEF_RUN_MS)
-    return denied === null ? variant('InPlace') : variant('Template', denied);
+  if (templateProblem !== null) return variant('InPlace');
+  if (inPlaceProblem !== null) return variant('Template', inPlaceProblem);
+
+  // Both methods can work. If the preferred one is denied, the other is used.
+  const prefersInPlace = (oomRunMs(facts) ?? Infinity) >= BRIEF_RUN_MS;
+  if (prefersInPlace) return denied === null ? variant('InPlace') : variant('Template', denied);
   return denied === null
     ? variant('Template', 'the container is killed too soon after each start')
     : variant('InPlace');

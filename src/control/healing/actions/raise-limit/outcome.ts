@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether a higher limit has helped. A new template has no trial pod, so all its pods have to survive. */
+/**
+ * Decides whether a higher limit has helped. A resize in place is judged as a trial. A new template has no trial pod,
+ * so all its pods have to survive.
+ */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { collectionOf } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
@@ -24,9 +27,9 @@ const newPods = ({ spec }: HealingAction, pods: readonly ObservedPod[]) =>
       !deleting && !spec.peersBefore.includes(uid) && templateHash !== spec.trial?.revision,
   );
 
-/** A limit with which a pod has lasted much longer stays, since the old one would make the outage worse. */
+/** Returns the failure if a pod of the new template was OOM-killed too. */
 const killedAgain = (record: HealingAction, pods: readonly ObservedPod[]) => {
-  const { target, raisedLimit, trial: spec } = record.spec;
+  const { target, raisedLimit, trial: trialSpec } = record.spec;
   const pod = newPods(record, pods).find(({ facts }) =>
     facts.containers.some(
       ({ name, lastTermination }) =>
@@ -34,7 +37,9 @@ const killedAgain = (record: HealingAction, pods: readonly ObservedPod[]) => {
     ),
   );
   if (pod === undefined) return undefined;
-  const undoes = (pod.oomRunsMs?.[target.container] ?? 0) < 1_000 * (spec?.minSeconds ?? 0);
+  // If the pod has lasted much longer than before, the new limit stays: the old one would make the outage worse.
+  const ranMs = pod.oomRunsMs?.[target.container] ?? 0;
+  const undoes = ranMs < 1_000 * (trialSpec?.minSeconds ?? 0);
   const result = undoes ? 'is not what it lacks' : 'only delays that; it stays in the template';
   const message = `pod ${pod.facts.name} was OOM-killed with the new template, so a limit of ${raisedLimit?.proposed} ${result}`;
   return { kind: 'end', phase: 'Failed', reason: 'Ineffective', message, undoes } as const;
@@ -44,13 +49,14 @@ export const settle: Action['settle'] = (input) => {
   const { record, pods } = input;
   if (isInPlace(record)) return trial.settle(input);
   if (phaseOf(record) === 'Undoing') return { kind: 'waiting', what: 'it is being set back' };
-  // The verification deals with a kill.
+  // After an OOM kill the rollout may never end, so the verification starts at once and reports the failure.
   return killedAgain(record, pods) ? { kind: 'settled' } : settleRollout(input);
 };
 
 const verifyTemplate = (check: VerifyInput): VerifyResult => {
   const { record, answers, elapsedMs, windowMs } = check;
-  const [{ namespace }, { workload, cause, trial: spec }] = [record.metadata, record.spec];
+  const { namespace } = record.metadata;
+  const { workload, cause, trial: trialSpec } = record.spec;
   if (answers['workload'] === undefined) {
     const request = {
       ...collectionOf(workload.kind),
@@ -78,7 +84,8 @@ const verifyTemplate = (check: VerifyInput): VerifyResult => {
   const pods = observedPods(listAt(answers, 'pods', 'object', 'items'));
   const killed = killedAgain(record, pods);
   if (killed) return unlessSuperseded(check, killed);
-  if (elapsedMs < Math.max(windowMs, 1_000 * (spec?.minSeconds ?? 0))) return { kind: 'continue' };
+  if (elapsedMs < Math.max(windowMs, 1_000 * (trialSpec?.minSeconds ?? 0)))
+    return { kind: 'continue' };
   if (cause.type !== UNAVAILABLE) return checkSymptom(check);
   const started = newPods(record, pods);
   return started.length > 0 && started.every(({ facts }) => facts.ready)
@@ -96,18 +103,16 @@ const verifyTemplate = (check: VerifyInput): VerifyResult => {
       };
 };
 
+/** Verifies either method. A workload that is still slow counts as helped if its latency has at least halved. */
 export const verify = (check: VerifyInput): VerifyResult => {
-  const {
-    record,
-    answers: { symptom },
-  } = check;
+  const { record } = check;
+  const { symptom } = check.answers;
   const result = isInPlace(record) ? trial.verify(check) : verifyTemplate(check);
-  if (result.kind !== 'end' || result.reason !== 'Ineffective' || symptom?.kind !== 'symptom')
-    return result;
+  const isIneffective = result.kind === 'end' && result.reason === 'Ineffective';
+  if (!isIneffective || symptom?.kind !== 'symptom') return result;
   const { measures: { latencyMs = Infinity } = {}, summary } = symptom.evidence ?? {};
-  const isFaster = 2 * latencyMs <= Number(record.spec.cause.measures['latencyMs']);
+  const isTwiceAsFast = 2 * latencyMs <= Number(record.spec.cause.measures['latencyMs']);
+  if (!isTwiceAsFast) return { ...result, undoes: !isInPlace(record) };
   const message = `requests are at least twice as fast, though not as fast as they used to be: ${summary}`;
-  return isFaster
-    ? { ...result, phase: 'Succeeded', reason: 'Effective', message }
-    : { ...result, undoes: !isInPlace(record) };
+  return { ...result, phase: 'Succeeded', reason: 'Effective', message };
 };

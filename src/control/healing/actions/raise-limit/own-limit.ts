@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The kubelet reports `OOMKilled` also when the node has run out of memory, or when files in memory fill the limit. A
- * higher limit makes the first worse and only delays the second, so it runs alone only if both are ruled out. Pure.
+ * Checks whether a container was really killed at its own memory limit. The kubelet reports `OOMKilled` also when the
+ * node has run out of memory, or when files in memory fill the limit. A higher limit makes the first worse and only
+ * delays the second, so it is raised without approval only if both are ruled out.
  */
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { at, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -12,7 +13,7 @@ import { amountAt, CORE, inPod, presentLimit, resourceOf } from '../../diagnose/
 import type { RaiseLimitFacts } from './params.ts';
 
 const SYSTEM_OOM = 'SystemOOM';
-/** The kubelet limits how often it repeats an Event, so the one for a kill may be missing. */
+/** An Event of up to this long before a kill counts too, because the kubelet limits how often it repeats an Event. */
 const EVENT_LEAD_MS = 900_000;
 /** Samples miss the peak, so this share of the limit counts as having reached it. */
 const NEAR_LIMIT = 0.8;
@@ -69,13 +70,13 @@ const volumeInMemory = (facts: RaiseLimitFacts): string | undefined => {
     : `the files in volume ${textAt(volume, 'name')} are in memory, count against the limit and outlast a restart of the container: check their size first`;
 };
 
-/** What is known to offer another explanation. Every request says it. */
+/** Other known explanations of the OOM kills, which every request for approval names. */
 export const otherExplanations = (facts: RaiseLimitFacts): Clauses =>
   resourceOf(facts) === 'memory'
     ? [because('OtherCause', exhaustedNode(facts)), because('OtherCause', volumeInMemory(facts))]
     : [];
 
-/** Continues the growth between the last two readings until the kill. */
+/** Estimates the memory at the kill, by continuing the growth between the last two readings. */
 const bytesAtKill = ({ samples, atMs }: OomKill): number => {
   const [first, last = first] = samples;
   if (first === undefined || last === undefined) return 0;
@@ -89,13 +90,17 @@ const nodeHasRoom = (facts: RaiseLimitFacts): boolean => {
   return (nodeUsage(facts) ?? Infinity) + presentLimit(facts) <= NODE_SHARE * (allocatable ?? 0);
 };
 
-/** The readings do not show the container at its limit, as after a sudden peak. So its node has to be ruled out. */
+/**
+ * Says why the node cannot be ruled out as the cause; `null` if it can. This matters when no reading shows the
+ * container near its limit, as after a sudden peak.
+ */
 const whyNodeMayBeCause = (facts: RaiseLimitFacts, kills: readonly OomKill[]): string | null => {
   if (!facts.dependencies?.['nodeEvents'])
     return 'the Events of its node, in the namespace default, could not be read';
   if (!nodeHasRoom(facts))
     return `node ${facts.target.nodeName} is not known to have that much free`;
-  // The Event can be lost, and a node has room again right after a kill. But it is not full at each start, or with others.
+  // That is not enough: the Event can be lost, and a node has room again right after a kill. But a node is unlikely
+  // to be full at every start of the container, and so are several nodes.
   const isKilledAtStart = kills.every(({ ranMs = Infinity }) => ranMs < SHORT_RUN_MS);
   const isOnSeveralNodes = new Set(kills.map(({ nodeName }) => nodeName)).size > 1;
   return isKilledAtStart || isOnSeveralNodes

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
+/** For each resource, the parameter that caps its limit, and that parameter's default. */
 export const CEILINGS = {
   memory: { field: 'maxMemory', usual: '4Gi' },
   cpu: { field: 'maxCpu', usual: '4000m' },

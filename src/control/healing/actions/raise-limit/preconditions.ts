@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** What must hold before a limit is raised. Each check returns a clause that says what is wrong, or `null`. */
 
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
@@ -26,7 +27,7 @@ import { whyNotInPlace, whyNotTemplate } from './method.ts';
 import type { Params, RaiseLimitFacts } from './params.ts';
 import { ceilingOf, raisedLimit } from './size.ts';
 
-const busy = (facts: RaiseLimitFacts): string | null => {
+const whyBusy = (facts: RaiseLimitFacts): string | null => {
   const { workload, peers, target, rawTarget } = facts;
   const living = peers.filter(
     ({ deleting, phase }) => !deleting && ['Running', 'Pending'].includes(phase),
@@ -35,46 +36,42 @@ const busy = (facts: RaiseLimitFacts): string | null => {
   const isStuck = living.every(({ containers }) =>
     containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled'),
   );
+  const hasSeveralTemplates = living.some(
+    ({ templateHash }) => templateHash !== target.templateHash,
+  );
   const isUpdating =
     workload.observedGeneration < workload.generation ||
     workload.argo?.isUpdating ||
-    (!isStuck && living.some(({ templateHash }) => templateHash !== target.templateHash));
+    (hasSeveralTemplates && !isStuck);
   if (isUpdating) return 'a rollout is in progress';
   return observedPod(rawTarget)?.resizeObstacle && !changesTemplate(facts)
     ? `pod ${target.name} has a resize that its kubelet has not applied`
     : null;
 };
 
-const changed = (facts: RaiseLimitFacts): string | null => {
+const whyLimitChanged = (facts: RaiseLimitFacts): string | null => {
   const { current } = raisedLimit(facts);
-  const ofTemplate = amountAt(inTemplate(facts)?.spec, 'resources', 'limits', resourceOf(facts));
-  const isSame =
-    parseQuantity(current) === presentLimit(facts) &&
-    !(changesTemplate(facts) && (ofTemplate ?? 0) > presentLimit(facts));
-  return isSame ? null : `it is no longer ${current}`;
+  const templateLimit = amountAt(inTemplate(facts)?.spec, 'resources', 'limits', resourceOf(facts));
+  const podHasSameLimit = parseQuantity(current) === presentLimit(facts);
+  const templateHasMore = changesTemplate(facts) && (templateLimit ?? 0) > presentLimit(facts);
+  return podHasSameLimit && !templateHasMore ? null : `it is no longer ${current}`;
 };
 
-/** The trigger `unavailable` has no evidence that could be asked for again when the approval comes. */
-const recovered = ({
-  evidence,
-  peers,
-  trial,
-  nowMs,
-  rawTarget,
-  history,
-  record,
-  rule,
-}: RaiseLimitFacts): string | null => {
-  // A rule goes by its trigger, which knows that a crashing pod is Ready now and then.
-  if (rule) return null;
+/**
+ * Checks by the pods whether an outage has ended during the wait for approval. The trigger `unavailable` has no
+ * telemetry that could be queried again.
+ */
+const whyRecovered = (facts: RaiseLimitFacts): string | null => {
+  const { evidence, peers, trial, nowMs, rawTarget, history, record, rule } = facts;
+  // A rule relies on its trigger instead, which allows for a crashing pod being Ready now and then.
+  if (rule || evidence?.detector !== UNAVAILABLE) return null;
   const isWaiting = history.some(
     ({ name, actedAtMs }) => name === record.name && actedAtMs === null,
   );
-  const readyMs = nowMs - (observedPod(rawTarget)?.readySinceMs ?? nowMs);
-  const isWell = peers.every(({ ready }) => ready) && readyMs > 1_000 * (trial?.minSeconds ?? 0);
-  return isWaiting && evidence?.detector === UNAVAILABLE && isWell
-    ? 'its pods have recovered'
-    : null;
+  const readyForMs = nowMs - (observedPod(rawTarget)?.readySinceMs ?? nowMs);
+  const hasRecovered =
+    peers.every(({ ready }) => ready) && readyForMs > 1_000 * (trial?.minSeconds ?? 0);
+  return isWaiting && hasRecovered ? 'its pods have recovered' : null;
 };
 
 const check = (
@@ -97,16 +94,16 @@ export const preconditions: readonly Precondition<Params>[] = [
   check('Does the container have a limit of its own?', 'NotResizable', (facts) =>
     presentLimit(facts) > 0 ? null : 'only the pod as a whole has one',
   ),
-  check('After an outage: do the pods still fail?', 'SignalCleared', recovered),
+  check('After an outage: do the pods still fail?', 'SignalCleared', whyRecovered),
   check('Is the limit free of a VerticalPodAutoscaler?', 'OwnedByController', setByVpa),
   check('Does the utilization that an HPA measures stay the same?', 'NotResizable', misleadsHpa),
-  check('Is the limit still the one that was to be raised?', 'TargetChanged', changed),
+  check('Is the limit still the one that was to be raised?', 'TargetChanged', whyLimitChanged),
   check(
     'In place: can the kubelet resize the container? For the template: is it free of Argo CD, Flux and an owning controller, and would it reach all pods?',
     'NotResizable',
-    (facts) => (changesTemplate(facts) ? whyNotTemplate : whyNotInPlace)(facts),
+    (facts) => (changesTemplate(facts) ? whyNotTemplate(facts) : whyNotInPlace(facts)),
   ),
-  check('Is the workload free of a rollout, and the pod of another resize?', 'TargetBusy', busy),
+  check('Is the workload free of a rollout, and the pod of another resize?', 'TargetBusy', whyBusy),
   check(
     "Do the ceiling, the ResourceQuotas, the LimitRanges and the pod's node leave room for all pods?",
     'NotResizable',

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Proposes a higher limit to the planner when the diagnosis has found or suspects a shortage of memory or CPU. It also
+ * chooses how the trial is judged: by survival, by errors or by latency.
+ */
 import { actionOf } from '../../../../api/healing-policy.ts';
 import type { Plan, PlanStep } from '../../../../base/domain/actions/healing.ts';
 import { isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
@@ -12,7 +16,8 @@ import type { CandidatePlan, PlanInput, Remedy } from '../../plan/remedy.ts';
 import { OUTGROWN, planTrial } from '../../plan/trials.ts';
 import { type Params, raiseLimitParams } from './params.ts';
 
-const SURVIVAL_S = { least: 60, most: 3_600 } as const;
+/** Bounds of the time for which the trial pod has to survive. */
+const SURVIVAL_SECONDS = { min: 60, max: 3_600 } as const;
 
 type Comparison = Pick<TrialProposal, 'evidence' | 'measure' | 'minSeconds'>;
 
@@ -26,8 +31,9 @@ const bySurvival = (
     symptoms.find(({ detector }) => detector === 'CrashLoop') ??
     symptoms.find(({ outage }) => outage) ??
     symptoms[0];
-  const seconds = (2 * (1 + (params.byPercent ?? RESOURCES.memory.percent) / 100) * runMs) / 1_000;
-  const minSeconds = Math.min(SURVIVAL_S.most, Math.max(SURVIVAL_S.least, seconds));
+  const limitFactor = 1 + (params.byPercent ?? RESOURCES.memory.percent) / 100;
+  const seconds = (2 * limitFactor * runMs) / 1_000;
+  const minSeconds = Math.min(SURVIVAL_SECONDS.max, Math.max(SURVIVAL_SECONDS.min, seconds));
   return evidence && { evidence, measure: 'Survival', minSeconds };
 };
 
@@ -41,19 +47,27 @@ const bySpeed = (symptoms: readonly Evidence[], { pod }: Shortage): Comparison |
   const slow = symptoms.find(
     ({ detector, measures }) => detector === 'Latency' && measures['boundMs'],
   );
-  if (down && !(slow && pod.ready))
-    return { evidence: down, measure: 'Survival', minSeconds: 2 * SURVIVAL_S.least };
+  const isMeasurablySlow = slow && pod.ready;
+  if (down && !isMeasurablySlow)
+    return { evidence: down, measure: 'Survival', minSeconds: 2 * SURVIVAL_SECONDS.min };
   return slow ? { evidence: slow, measure: 'Latency' } : byErrors(symptoms);
 };
 
-/** Requests that have grown stay slower than they used to be, however much CPU they get. Twice as fast is a clear gain. */
+/**
+ * Lets half of the present latency count as fast. Requests that have grown stay slower than before, however much CPU
+ * they get.
+ */
 const withReachableGoal = (plan: Plan): Plan => {
-  const [{ trial }, { latencyMs = 0 }] = [plan, plan.diagnosis.evidence.measures];
+  const { trial } = plan;
+  const { latencyMs = 0 } = plan.diagnosis.evidence.measures;
   if (trial?.slowMs === undefined) return plan;
   return { ...plan, trial: { ...trial, slowMs: Math.max(trial.slowMs, Math.ceil(latencyMs / 2)) } };
 };
 
-/** Nothing but the time points to a setting, while new code or a lower limit is a likely cause of any OOM kill. */
+/**
+ * True if only changed settings are suspected. They are weak suspects, linked to the OOM kills by time alone, whereas
+ * new code or a lower limit is a likely cause.
+ */
 const suspectsOnlySettings = ({ suspects = [] }: PlanInput): boolean =>
   suspects.length > 0 &&
   suspects.every(({ change }) => change.kind === 'ConfigMap' || isRestartOnly(change));
@@ -67,7 +81,10 @@ const suspicionOf = (problem: PlanInput, shortage: Shortage): string => {
     : RESOURCES[shortage.resource].type;
 };
 
-/** A symptom that began before a leak has an Incident of its own, but the kills are those of the leak. */
+/**
+ * True if the workload has an open Incident for a leak. Its OOM kills then belong to that Incident, even if this one
+ * began earlier.
+ */
 const isLeaking = ({ state }: TrialFacts, { workload: { ref } }: TrialSubject): boolean =>
   state
     .incidents(ref.namespace)
@@ -78,20 +95,33 @@ const isLeaking = ({ state }: TrialFacts, { workload: { ref } }: TrialSubject): 
         each.spec.subject.workload.uid === ref.uid,
     );
 
+const comparisonFor = (
+  trial: TrialFacts,
+  symptoms: readonly Evidence[],
+  shortage: Shortage,
+  params: Params,
+): Comparison | undefined => {
+  if (shortage.resource === 'cpu') return bySpeed(symptoms, shortage);
+  const isContainerKilled = trial.shortage || shortage.isUnexplainedKill;
+  return isContainerKilled ? bySurvival(symptoms, shortage, params) : byErrors(symptoms);
+};
+
 const planFor = (problem: PlanInput, step: PlanStep): readonly CandidatePlan[] => {
   const { trial, policy, incident } = problem;
-  const [shortage, stated] = [trial?.shortage ?? trial?.suspected, policy.spec.actions[step.index]];
-  const params = stated && raiseLimitParams.safeParse(actionOf(stated).params).data;
+  const shortage = trial?.shortage ?? trial?.suspected;
+  const policyStep = policy.spec.actions[step.index];
+  const params = policyStep && raiseLimitParams.safeParse(actionOf(policyStep).params).data;
   if (!trial || !shortage || !params) return [];
   const { resource, pod, container } = shortage;
   const subject = [trial, ...trial.affected].find(({ pods }) =>
     pods.some(({ uid }) => uid === pod.uid),
   );
   if (subject === undefined || (resource === 'memory' && isLeaking(trial, subject))) return [];
-  const ofMemory = trial.shortage || shortage.isUnexplainedKill ? bySurvival : byErrors;
-  const comparison = (resource === 'cpu' ? bySpeed : ofMemory)(subject.symptoms, shortage, params);
-  if (comparison === undefined || (params.resource ?? resource) !== resource) return [];
-  // A resize that the kubelet has refused has tried nothing, so the template gets one turn.
+  const comparison = comparisonFor(trial, subject.symptoms, shortage, params);
+  const allowsResource = (params.resource ?? resource) === resource;
+  if (comparison === undefined || !allowsResource) return [];
+  // A resize that the kubelet has refused has tried nothing, so it is left out of
+  // the history, and the template is tried next.
   const refused = trial.history.find(
     (each) =>
       each.action === step.action &&

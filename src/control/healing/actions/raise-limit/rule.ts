@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A higher limit because a rule's trigger fires: every pod gets it, without a comparison. */
+/**
+ * `raiseLimit` as a rule, which is a step that names its triggers: every pod gets the higher limit, without a
+ * comparison.
+ */
 
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
@@ -13,7 +16,7 @@ import { whyLimitUnproven } from './own-limit.ts';
 import { CEILINGS, type Params, type RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 
-/** Whether to ask is decided before the method is, and depends on it. */
+/** Adds the method that would be chosen. The need for approval depends on the method, but is decided before it. */
 const withMethod = (facts: RaiseLimitFacts): RaiseLimitFacts => {
   const variant = resolve(facts, null);
   return 'params' in variant ? { ...facts, params: variant.params } : facts;
@@ -53,7 +56,7 @@ export const asRule: NonNullable<Action<'raiseLimit', Params>['asRule']> = {
   risks: (facts) => risks(withMethod(facts)),
   verify: (check) => {
     const result = verifyTrigger(check);
-    const isInVain = result.kind === 'end' && result.reason === 'Ineffective';
-    return isInVain && check.record.spec.undo ? { ...result, undoes: true } : result;
+    const isIneffective = result.kind === 'end' && result.reason === 'Ineffective';
+    return isIneffective && check.record.spec.undo ? { ...result, undoes: true } : result;
   },
 };

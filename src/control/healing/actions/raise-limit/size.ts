@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The new limit: as much as is wanted, within everything that bounds it. */
+/** Computes the new limit: `byPercent` more, as far as the ceiling, the quotas and the node allow. */
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { templateEdit } from '../../diagnose/limits/advice.ts';
@@ -12,12 +12,12 @@ import { CEILINGS, type RaiseLimitFacts, raiseLimitParams } from './params.ts';
 export const ceilingOf = (facts: RaiseLimitFacts) => {
   const resource = resourceOf(facts);
   const { field, usual } = CEILINGS[resource];
-  const ceiling =
-    (raiseLimitParams.safeParse(facts.policyParams).data ?? facts.params)[field] ?? usual;
+  const params = raiseLimitParams.safeParse(facts.policyParams).data ?? facts.params;
+  const ceiling = params[field] ?? usual;
   return { by: `\`raiseLimit.${field}\` (${ceiling})`, most: parseQuantity(ceiling) };
 };
 
-/** Once it is recorded, it stays what the approver saw. */
+/** The old and the new limit. Once the HealingAction exists, its values are used, because the approver saw those. */
 export const raisedLimit = (facts: RaiseLimitFacts): ReachedLimit => {
   if (facts.record.spec?.raisedLimit) return facts.record.spec.raisedLimit;
   const percent = facts.params.byPercent ?? RESOURCES[resourceOf(facts)].percent;

@@ -19,7 +19,8 @@ import type { RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 
 export const templateIntents = (facts: RaiseLimitFacts): readonly Intent[] => {
-  const [container, raw] = [inTemplate(facts), facts.read?.['workload']];
+  const container = inTemplate(facts);
+  const raw = facts.read?.['workload'];
   if (container === undefined) return [];
   const { kind, namespace, name, uid } = facts.workload.ref;
   const { group, version, resource } = collectionOf(kind);
@@ -34,11 +35,14 @@ export const templateIntents = (facts: RaiseLimitFacts): readonly Intent[] => {
   return [patch, handBack(patch, raw)].filter((each) => each !== null);
 };
 
-/** The API server stores 1024Mi as 1Gi. */
-const hasValue = (actual: unknown, wanted: unknown): boolean =>
-  typeof wanted === 'string'
-    ? (parseQuantity(String(actual)) ?? actual) === (parseQuantity(wanted) ?? wanted)
-    : Object.entries(Object(wanted)).every(([key, value]) => hasValue(Object(actual)[key], value));
+/** Compares quantities by their amount, because the API server stores 1024Mi as 1Gi. */
+const hasValue = (actual: unknown, wanted: unknown): boolean => {
+  if (typeof wanted === 'string')
+    return (parseQuantity(String(actual)) ?? actual) === (parseQuantity(wanted) ?? wanted);
+  return Object.entries(Object(wanted)).every(([key, value]) =>
+    hasValue(Object(actual)[key], value),
+  );
+};
 
 const valueAt = (object: unknown, pointer: string): unknown =>
   pointer
@@ -46,28 +50,40 @@ const valueAt = (object: unknown, pointer: string): unknown =>
     .slice(1)
     .reduce((parent, key) => Object(parent)[key], object);
 
-/** Sets the old limit, and hands the fields back again. The tests keep it away from what someone has deployed since. */
+/**
+ * The writes that restore the old limit, and hand the fields back again. The patch first tests the image and our
+ * values, so that it does not overwrite a later deploy.
+ */
 export const templateUndo = (facts: RaiseLimitFacts): readonly Intent[] => {
-  const [[patch, back], container] = [templateIntents(facts), inTemplate(facts)];
+  const [patch, handBackIntent] = templateIntents(facts);
+  const container = inTemplate(facts);
   if (patch === undefined || container === undefined) return [];
   const written = operationsOf(patch);
   const image = {
     path: `/spec/template${container.pointer}/image`,
     value: textAt(container.spec, 'image'),
   };
-  const body = JSON.stringify([
-    ...[image, ...written].map((each) => ({ ...each, op: 'test' })),
-    ...written
-      .filter(({ op }) => op === 'add')
-      .map(({ path }) => {
-        const value = valueAt(facts.read?.['workload'], path);
-        return { op: value === undefined ? 'remove' : 'add', path, value };
-      }),
-  ]);
-  return [{ ...patch, verb: 'lowerLimit', body }, ...(back ? [back, { ...back, seq: 2 }] : [])];
+  const tests = [image, ...written].map((operation) => ({ ...operation, op: 'test' }));
+  const restores = written
+    .filter(({ op }) => op === 'add')
+    .map(({ path }) => {
+      const value = valueAt(facts.read?.['workload'], path);
+      return { op: value === undefined ? 'remove' : 'add', path, value };
+    });
+  const lowerLimit = {
+    ...patch,
+    verb: 'lowerLimit',
+    body: JSON.stringify([...tests, ...restores]),
+  };
+  if (!handBackIntent) return [lowerLimit];
+  // The copy with the next `seq` is sent last, and hands back the fields that `lowerLimit` has taken again.
+  return [lowerLimit, handBackIntent, { ...handBackIntent, seq: 2 }];
 };
 
-/** The API server compares text, so the tests that `probePatch` has passed get the spelling of the object. */
+/**
+ * Gives the tests of an undo the spelling that the object has, such as 1Gi for 1024Mi, because the API server compares
+ * text. `probePatch` has already compared the amounts.
+ */
 export const asStored = (intent: Intent, object: unknown): Intent => {
   const operations = operationsOf(intent).map((each) =>
     each.op === 'test' ? { ...each, value: valueAt(object, each.path) ?? each.value } : each,
@@ -75,7 +91,7 @@ export const asStored = (intent: Intent, object: unknown): Intent => {
   return intent.verb === 'lowerLimit' ? { ...intent, body: JSON.stringify(operations) } : intent;
 };
 
-/** An undo is done once the object no longer has what was written. */
+/** A raise is done once the object has the new values, and its undo once the object no longer has them. */
 export const probePatch = (intent: Intent, object: unknown): ProbeResult => {
   const isUndo = intent.verb === 'lowerLimit';
   const isRaised =
@@ -83,10 +99,11 @@ export const probePatch = (intent: Intent, object: unknown): ProbeResult => {
     operationsOf(intent)
       .filter(({ op }) => !isUndo || op === 'test')
       .every(({ path, value }) => hasValue(valueAt(object, path), value));
-  return isRaised === isUndo ? 'notDone' : 'done';
+  const isDone = isUndo ? !isRaised : isRaised;
+  return isDone ? 'done' : 'notDone';
 };
 
-/** The present state, the worst that the strategy allows, and the last. */
+/** Predicts the pods of the rollout: now, at the worst moment that the strategy allows, and at the end. */
 export const predictRollout = ({
   peers,
   workload,
@@ -95,13 +112,11 @@ export const predictRollout = ({
 }: RaiseLimitFacts): readonly PredictedState[] => {
   const { desiredReplicas } = workload;
   const serving = peers.filter(serves);
-  const spare = serving.length - desiredReplicas + unavailable(workload, read?.['workload']);
-  const first = serving.slice(0, Math.max(0, spare));
-  const coming = Array.from({ length: Math.min(desiredReplicas, MAX_PODS_TO_COME) }, () =>
+  const mayStop = serving.length - desiredReplicas + unavailable(workload, read?.['workload']);
+  const stoppedFirst = serving.slice(0, Math.max(0, mayStop));
+  const atWorst = peers.filter((pod) => !stoppedFirst.includes(pod));
+  const atEnd = Array.from({ length: Math.min(desiredReplicas, MAX_PODS_TO_COME) }, () =>
     replacementOf(target),
   );
-  return [peers, peers.filter((pod) => !first.includes(pod)), coming].map((pods) => ({
-    pods,
-    desiredReplicas,
-  }));
+  return [peers, atWorst, atEnd].map((pods) => ({ pods, desiredReplicas }));
 };

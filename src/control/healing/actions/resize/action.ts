@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The action `resize` gives one leaking container more memory, so that it survives until it is replaced. The template
+ * is unchanged: no rollout starts, GitOps tools see no drift, and the replacement has the usual limit. The planner
+ * calls propose.ts; the executor calls the rest of this action.
+ */
 
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
@@ -17,17 +22,13 @@ import {
   resizeParams,
 } from './size.ts';
 
-const raised = (pod: PodFacts, facts: ActionFacts<ResizeParams>): PodFacts => ({
+const withRaisedLimit = (pod: PodFacts, facts: ActionFacts<ResizeParams>): PodFacts => ({
   ...pod,
   containers: pod.containers.map((each) =>
     each.name === facts.container ? { ...each, memoryLimitBytes: raisedBytes(facts) } : each,
   ),
 });
 
-/**
- * Gives one running container more memory, so that it survives until it is replaced. The template is unchanged: no
- * rollout starts, GitOps tools see no drift, and the replacement has the usual limit.
- */
 export const resize: Action<'resize', ResizeParams> = {
   id: 'resize',
   ...proposal,
@@ -39,7 +40,7 @@ export const resize: Action<'resize', ResizeParams> = {
   preconditions,
   predict: (facts) => {
     const { peers, target, workload } = facts;
-    const after = peers.map((pod) => (pod.uid === target.uid ? raised(pod, facts) : pod));
+    const after = peers.map((pod) => (pod.uid === target.uid ? withRaisedLimit(pod, facts) : pod));
     return [peers, after].map((pods) => ({ pods, desiredReplicas: workload.desiredReplicas }));
   },
   intents: (facts) => {
@@ -49,8 +50,8 @@ export const resize: Action<'resize', ResizeParams> = {
     return [{ seq: 0, verb: 'resize', path, preconditions: { uid, resourceVersion }, body }];
   },
   request: (intent, { namespace, name }, { preconditions, dryRun }) => {
-    const { pointer, from, to, of } = changeIn(intent);
-    const memory = (amounts: string): string => `${pointer}/resources/${amounts}/memory`;
+    const { pointer, from, to, of: fields } = changeIn(intent);
+    const memoryPath = (field: string): string => `${pointer}/resources/${field}/memory`;
     return {
       group: '',
       version: 'v1',
@@ -65,16 +66,16 @@ export const resize: Action<'resize', ResizeParams> = {
         { op: 'test', path: '/metadata/uid', value: preconditions.uid },
         { op: 'test', path: '/metadata/resourceVersion', value: preconditions.resourceVersion },
         // An approval may come hours later, and a limit that was set meanwhile must not be overwritten.
-        { op: 'test', path: memory('limits'), value: from },
-        ...of.map((amounts) => ({ op: 'replace', path: memory(amounts), value: to })),
+        { op: 'test', path: memoryPath('limits'), value: from },
+        ...fields.map((field) => ({ op: 'replace', path: memoryPath(field), value: to })),
       ],
     };
   },
   probe: (intent, rawTarget) => {
     const change = changeIn(intent);
-    const isSame = textAt(rawTarget, 'metadata', 'uid') === intent.preconditions.uid;
+    const isSamePod = textAt(rawTarget, 'metadata', 'uid') === intent.preconditions.uid;
     const { limitBytes } = memoryOf({ rawTarget, container: change.container });
-    return isSame && limitBytes === parseQuantity(change.to) ? 'done' : 'notDone';
+    return isSamePod && limitBytes === parseQuantity(change.to) ? 'done' : 'notDone';
   },
   settle: settleResize,
   verify: verifyResize,

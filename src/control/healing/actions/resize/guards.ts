@@ -2,7 +2,7 @@
 import type { Action } from '../../execute/action.ts';
 import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
 
-/** How `resize` answers each guard. */
+/** All guards apply to `resize`, except these. */
 export const guards: Action['guards'] = {
   ...ALL_GUARDS,
   othersWishes: { exempt: 'because it evicts no pod' },

@@ -41,7 +41,7 @@ export const settleResize = ({ record: { spec }, pods }: SettleInput): SettleRes
     : { kind: 'waiting', what: `the kubelet has not applied the limit ${requested}` };
 };
 
-const gain = ({ spec }: HealingAction): string => {
+const gainedTimeText = ({ spec }: HealingAction): string => {
   const { from, to } = changeIn(spec.intents[0]);
   const bytes = (parseQuantity(to) ?? 0) - (parseQuantity(from) ?? 0);
   const bytesPerMs = Number(spec.cause.measures['slopeBytesPerSecond']) / 1000;
@@ -51,6 +51,6 @@ const gain = ({ spec }: HealingAction): string => {
 /** Reports a settled resize as effective, with the time that it gains. */
 export const verifyResize = ({ record }: VerifyInput): VerifyResult => {
   const { container, from, to } = changeIn(record.spec.intents[0]);
-  const message = `the memory limit of container ${container} went from ${from} to ${to} without a restart${gain(record)}`;
+  const message = `the memory limit of container ${container} went from ${from} to ${to} without a restart${gainedTimeText(record)}`;
   return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
 };

@@ -2,7 +2,7 @@
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { memoryOf, type ResizeParams, raisedBytes } from './size.ts';
 
-const named = ({ container, target }: ActionFacts): string =>
+const containerText = ({ container, target }: ActionFacts): string =>
   `container ${container} of pod ${target.namespace}/${target.name}`;
 
 /** What must hold before a limit is raised. */
@@ -11,14 +11,16 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
     title: 'Does the container have a memory limit of its own?',
     reason: 'NotResizable',
     objection: (facts) =>
-      memoryOf(facts).limitBytes === null ? `${named(facts)} has no memory limit of its own` : null,
+      memoryOf(facts).limitBytes === null
+        ? `${containerText(facts)} has no memory limit of its own`
+        : null,
   },
   {
     title: "Does the container's `resizePolicy` allow a resize without a restart?",
     reason: 'NotResizable',
     objection: (facts) =>
       memoryOf(facts).wouldRestart
-        ? `${named(facts)} would be restarted: its \`resizePolicy\` for memory is not NotRequired`
+        ? `${containerText(facts)} would be restarted: its \`resizePolicy\` for memory is not NotRequired`
         : null,
   },
   {
@@ -27,7 +29,7 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
     reason: 'NotResizable',
     objection: (facts) =>
       memoryOf(facts).actualBytes === null
-        ? `the kubelet does not report the limit of ${named(facts)}: resizing in place needs Kubernetes 1.33 or later, also on the node`
+        ? `the kubelet does not report the limit of ${containerText(facts)}: resizing in place needs Kubernetes 1.33 or later, also on the node`
         : null,
   },
   {
@@ -38,7 +40,7 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
       // A limit such as 1.1Gi is not a whole number of bytes.
       return Math.abs((limitBytes ?? 0) - (actualBytes ?? 0)) < 1
         ? null
-        : `${named(facts)} is already being resized to ${limitText}`;
+        : `${containerText(facts)} is already being resized to ${limitText}`;
     },
   },
   {
@@ -56,7 +58,7 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
       const { limitBytes, limitText } = memoryOf(facts);
       return raisedBytes(facts) > (limitBytes ?? 0)
         ? null
-        : `${named(facts)} has the limit ${limitText}: \`byPercent\`, \`maxMemory\` or the pod-level limit allows no increase`;
+        : `${containerText(facts)} has the limit ${limitText}: \`byPercent\`, \`maxMemory\` or the pod-level limit allows no increase`;
     },
   },
 ];

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Decides when a leaking pod gets a resize. A resize is only a stopgap; the fix is the pod's replacement. So a resize
+ * is proposed when the fix would come too late, or to test whether the memory is a cache that levels off. The
+ * "horizon" is the time to OOM at which the policy acts on a leak.
+ */
 import { isStopgap } from '../../../../base/domain/actions/action-traits.ts';
 import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
 import { isDisturbing, stopgapOn } from '../../../safety/counted-records.ts';
@@ -9,36 +14,45 @@ import type { PlanInput, PlannedLeak, Remedy } from '../../plan/remedy.ts';
 const HORIZON_SHARE = 0.5;
 /** With less time left than this, plus the wait for the next sample, a replacement may come too late. */
 const MIN_REMAINING_MS = 60_000;
+/**
+ * A test for a cache starts at the latest when the time to OOM is this multiple of the time that a replacement takes.
+ */
+const REPLACEMENT_MARGIN = 1.5;
+
 /** Refusals of the fix that apply to a stopgap too. When they clear, the fix has priority. */
 const BLOCKS_BOTH: ReadonlySet<string> = new Set(['Paused', 'StaleData', 'NotCorroborated']);
 
-/** The fix is about to write to the pod, which must not change meanwhile; or, in a dry run, would have replaced it. */
+/**
+ * True if a fix is about to write to its pod, which must not change meanwhile, or would have replaced it in a dry run.
+ */
 const claimsPod = ({ open, phase, actedAtMs }: ActionSummary): boolean =>
   (open && actedAtMs === null) || phase === 'Executing' || phase === 'Simulated';
 
 const isDue = (leak: PlannedLeak, problem: PlanInput): boolean => {
-  const [{ plan, timeToOomMs, horizonMs }, { records = [], blockers }] = [leak, problem];
-  const { target, diagnosis } = plan;
+  const { plan, timeToOomMs, horizonMs } = leak;
+  const { records = [], blockers } = problem;
+  const { target } = plan;
+  const { evidence } = plan.diagnosis;
   // A higher limit does not enlarge a heap that has its own ceiling.
-  if (diagnosis.evidence.measures['fullHeapBytes'] !== undefined) return false;
-  const blocker = blockers?.get(diagnosis.evidence);
+  if (evidence.measures['fullHeapBytes'] !== undefined) return false;
+  const blocker = blockers?.get(evidence);
   if (BLOCKS_BOTH.has(blocker?.reason ?? '')) return false;
-  const own = records.filter(
+
+  const workloadActions = records.filter(
     ({ live, workloadUid }) => live === plan.live && workloadUid === target.workload.uid,
   );
-  if (stopgapOn(target, own) !== undefined) return false;
-  const fixes = own.filter(({ action }) => !isStopgap(action));
-  if (fixes.some((each) => each.targetUid === target.pod.uid && claimsPod(each))) return false;
-  if (
-    isTestedByResize(leak, problem) &&
-    !fixes.some((each) => each.open && each.targetUid === target.pod.uid)
-  )
-    return (
-      timeToOomMs < Math.max(horizonMs, 1.5 * (diagnosis.evidence.measures['replacementMs'] ?? 0))
-    );
-  // While pods of the workload are being replaced, this one's turn may come at any moment.
+  if (stopgapOn(target, workloadActions) !== undefined) return false;
+  const fixes = workloadActions.filter(({ action }) => !isStopgap(action));
+  const podFixes = fixes.filter(({ targetUid }) => targetUid === target.pod.uid);
+  if (podFixes.some(claimsPod)) return false;
+
+  if (isTestedByResize(leak, problem) && !podFixes.some(({ open }) => open)) {
+    const replacementMs = evidence.measures['replacementMs'] ?? 0;
+    return timeToOomMs < Math.max(horizonMs, REPLACEMENT_MARGIN * replacementMs);
+  }
+  // While pods of the workload are being replaced, this pod's turn may come at any moment.
   const waitMs = fixes.some(isDisturbing) ? 0 : (blocker?.leftMs ?? Number.POSITIVE_INFINITY);
-  const neededMs = waitMs + MIN_REMAINING_MS + (diagnosis.evidence.sampleIntervalMs || 0);
+  const neededMs = waitMs + MIN_REMAINING_MS + (evidence.sampleIntervalMs || 0);
   return timeToOomMs < Math.min(HORIZON_SHARE * horizonMs, neededMs);
 };
 

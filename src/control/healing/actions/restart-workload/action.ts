@@ -1,4 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The action `restartWorkload` tries a restart when a workload fails and no cause is known. It is a trial (see
+ * execute/trial): one pod is replaced, and the others follow only if the new pod does clearly better. The planner
+ * calls `propose`, and the executor the rest.
+ *
+ * This file says when the trial needs approval and what the request says. remedy.ts replaces the pods, and store.ts
+ * covers the restart of a backend whose client fails.
+ */
 
 import { z } from 'zod';
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
@@ -47,7 +55,7 @@ const params = z
     'Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.',
   );
 
-const WHY: Readonly<Record<string, string>> = {
+const SUSPICION_TEXTS: Readonly<Record<string, string>> = {
   StuckUpdate:
     'waits for a pod of an earlier revision that is not Ready, so its newest template does not take effect',
   NotReady: 'has pods that have stopped being Ready',
@@ -68,45 +76,57 @@ const WHY: Readonly<Record<string, string>> = {
   Failing: 'fails, and no change or dependency is known to explain it',
 } satisfies Record<RestartSuspicion, string>;
 
-const planText = (facts: ActionFacts, isAlone: boolean): string => {
+/** Describes the order of the replacements to an approver. */
+const planText = (facts: ActionFacts, isSinglePod: boolean): string => {
   const pod = `pod ${facts.target.name}`;
   if (facts.trial && comparesAfterwards(facts.trial)) {
-    const isOnly = isAlone || facts.workload.desiredReplicas === 1;
     const when = isReplacementFirst(facts)
       ? 'once its replacement is Ready'
       : 'before its replacement starts';
-    return `${isOnly ? `${pod} is evicted` : 'its pods are evicted one by one, each'} ${when}`;
+    return isSinglePod || facts.workload.desiredReplicas === 1
+      ? `${pod} is evicted ${when}`
+      : `its pods are evicted one by one, each ${when}`;
   }
   if (isReplacementFirst(facts))
-    return `one new pod starts first, and ${isAlone ? `${pod} is` : 'the old ones are'} replaced only if ${isAlone ? 'the new one' : 'it'} does clearly better`;
-  return `${pod} is evicted before its replacement starts, and ${isAlone ? 'the other pods stay' : 'others follow only if that does clearly better'}`;
+    return isSinglePod
+      ? `one new pod starts first, and ${pod} is replaced only if the new one does clearly better`
+      : 'one new pod starts first, and the old ones are replaced only if it does clearly better';
+  return isSinglePod
+    ? `${pod} is evicted before its replacement starts, and the other pods stay`
+    : `${pod} is evicted before its replacement starts, and others follow only if that does clearly better`;
 };
 
+/** The reasons to ask for approval. There are none only with `automatic: WhenNotReady`, and if nothing is at risk. */
 const whyAsk = (facts: ActionFacts): Clauses => {
   const { trial, evidence, workload, policyParams } = facts;
   const risk =
     because('NodeAgent', nodeAtRisk(facts)) ??
     because('DataAtRisk', costOfRestart(facts) ?? dataAtRisk(facts) ?? workAtRisk(facts));
-  const logged = ERROR_TRAITS[trial?.errorClass as ErrorClass]?.description;
-  const isAllowed =
+  const loggedError = ERROR_TRAITS[trial?.errorClass as ErrorClass]?.description;
+  const isAllowedByPolicy =
     at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
   const jobs = jobsAtRisk(facts);
-  if (isAllowed && risk === null && !jobs?.reason && isReplacementFirst(facts)) return [];
-  const isAlone = evidence !== undefined && replacesOnePod(trial, evidence);
+  const isRiskFree = risk === null && !jobs?.reason;
+  if (isAllowedByPolicy && isRiskFree && isReplacementFirst(facts)) return [];
+
+  const isSinglePod = evidence !== undefined && replacesOnePod(trial, evidence);
   const client = trial?.client
     ? `, on which the failing ${trial.client.name} seems to depend,`
     : '';
-  const [name, plan] = [`${workload.ref.kind} ${workload.ref.name}`, planText(facts, isAlone)];
+  const name = `${workload.ref.kind} ${workload.ref.name}`;
+  const plan = planText(facts, isSinglePod);
   const suspicion = trial?.suspicion ?? 'Failing';
   // The logged error may explain the failures, and the Incident then names it as the cause.
   const why =
-    logged && suspicion === 'Failing' ? 'fails, and a new pod might work' : WHY[suspicion];
+    loggedError && suspicion === 'Failing'
+      ? 'fails, and a new pod might work'
+      : SUSPICION_TEXTS[suspicion];
   return [
-    because('TrialRestart', `${name}${client} ${isAlone ? 'has one pod that ' : ''}${why}`),
+    because('TrialRestart', `${name}${client} ${isSinglePod ? 'has one pod that ' : ''}${why}`),
     because(
       'LogEvidence',
-      logged &&
-        `but it logs ${logged}, which a restart seldom ends, although nothing else confirms that`,
+      loggedError &&
+        `but it logs ${loggedError}, which a restart seldom ends, although nothing else confirms that`,
     ),
     { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
     jobs,
@@ -120,15 +140,18 @@ const whyAsk = (facts: ActionFacts): Clauses => {
   ];
 };
 
-/** A trial that does not help has still cost a pod, so it starts alone only if its siblings show what a new one would do. */
+/**
+ * The reasons that remain if the policy waives TrialRestart. A trial that does not help has still cost a pod, so it
+ * runs without approval only if other replicas show that a new pod would work.
+ */
 const whyNotAlone = (facts: ActionFacts): Clauses => {
   const { trial, evidence = {}, workload, peers, target } = facts;
-  const hasSibling = peers.some((each) => each.uid !== target.uid && serves(each));
+  const hasServingSibling = peers.some((pod) => pod.uid !== target.uid && serves(pod));
+  const hasContrast = trial?.singledOutBy && hasServingSibling && workload.desiredReplicas > 1;
   return [
     because(
       'NoContrast',
-      !(trial?.singledOutBy && hasSibling && workload.desiredReplicas > 1) &&
-        'no metric shows that this pod fails while other replicas work',
+      !hasContrast && 'no metric shows that this pod fails while other replicas work',
     ),
     because('ServiceGap', !isReplacementFirst(facts) && 'its replacement cannot start first'),
     because('DataAtRisk', dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts)),
@@ -137,26 +160,32 @@ const whyNotAlone = (facts: ActionFacts): Clauses => {
   ];
 };
 
-/** A trial that stops a Ready pod first always asks. Any `minHealthy` but the default is the user's own, and holds while a pod serves anybody. */
+/**
+ * Returns whether the guard `minHealthy` is skipped. That is safe because a trial that stops a Ready pod first always
+ * asks for approval. A `minHealthy` that the user has changed is skipped only if nearly all requests fail.
+ */
 const mayStopReadyPod = ({ plan, policy }: Parameters<typeof minHealthy.check>[0]): boolean => {
-  const [{ trial, target }, { evidence }] = [plan, plan.diagnosis];
-  const share = evidence.measures['errorShare'] ?? 0;
-  // The share of one caller says nothing about the others.
-  if (trial?.callerUid === undefined && share >= FAILS_ALL) return true;
+  const { trial, target } = plan;
+  const { evidence } = plan.diagnosis;
+  const errorShare = evidence.measures['errorShare'] ?? 0;
+  // The error share of one caller says nothing about the other callers.
+  if (trial?.callerUid === undefined && errorShare >= FAILS_ALL) return true;
   if (policy.kind === 'unknown' || policy.value.spec.safety.minHealthy !== DEFAULT_MIN_HEALTHY)
     return false;
   if (trial?.suspicion === 'OneReplica') return true;
   if (trial?.client || trial?.suspicion === 'OwnError')
-    return evidence.detector === UNAVAILABLE || share >= WORTH_A_RESTART;
+    return evidence.detector === UNAVAILABLE || errorShare >= WORTH_A_RESTART;
   return replacesOnePod(trial, evidence) && evidence.subject.pod.uid === target.pod.uid;
 };
 
+const MAX_PROBE_SECONDS = 600;
+
 /** The longest time that a readiness probe needs to notice a recovery or a failure. */
 const probeSeconds = (rawPod: unknown): number =>
-  listAt(rawPod, 'spec', 'containers').reduce<number>((most, container) => {
+  listAt(rawPod, 'spec', 'containers').reduce<number>((longest, container) => {
     const field = (name: string) => Number(at(container, 'readinessProbe', name) ?? 0);
     const probes = Math.max(field('successThreshold') + 1, field('failureThreshold'));
-    return Math.max(most, Math.min(600, field('periodSeconds') * probes));
+    return Math.max(longest, Math.min(MAX_PROBE_SECONDS, field('periodSeconds') * probes));
   }, 0);
 
 export const restartWorkload: Action<'restartWorkload', z.output<typeof params>> = {

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * What must hold before `restartWorkload` replaces a pod. It is checked for the first pod, and again for each further
+ * pod.
+ */
 
 import { isNotReadyYet } from '../../../../base/domain/actions/healing.ts';
 import {
@@ -24,56 +28,61 @@ import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
 import { isReplacementFirst, startsReplacementFirst } from './remedy.ts';
 import { storePreconditions } from './store.ts';
 
-/** The other pods follow the first under a rule for all pods, and once a new pod has done clearly better than they do. */
-const followsFirstPod = ({ trial, target, record }: ActionFacts): boolean =>
-  record.spec !== undefined &&
-  record.spec.target.uid !== target.uid &&
-  (trial === undefined || !comparesAfterwards(trial));
+/** True if the action has already replaced its first pod, and the target is one of the others. */
+const isFurtherPod = ({ target, record }: ActionFacts): boolean =>
+  record.spec !== undefined && record.spec.target.uid !== target.uid;
 
-/** What must hold before each pod is replaced. */
+/** A further pod needs no evidence of its own under a rule, or once the first new pod has done clearly better. */
+const followsFirstPod = (facts: ActionFacts): boolean =>
+  isFurtherPod(facts) && (facts.trial === undefined || !comparesAfterwards(facts.trial));
+
+const hasRecovered = ({ trial, target, nowMs }: ActionFacts): boolean => {
+  if (trial?.measure === 'Survival') return !isCrashing(target, nowMs);
+  return trial?.measure === 'Readiness' && !trial.client && target.ready;
+};
+
+const isStartingAgain = ({ trial, target, record }: ActionFacts): boolean => {
+  if (!trial || !(isByRequests(trial) || trial.client)) return false;
+  const isFirstPod = target.uid === record.spec?.target.uid;
+  return isFirstPod && !target.ready && !hasStoppedServing(target);
+};
+
+const hasNewTemplate = ({ trial, rule, record, target, peers, workload }: ActionFacts): boolean => {
+  if (!record.spec) return false;
+  const { revision } = workload.update;
+  if (revision !== '') return revision !== (trial ?? rule)?.revision;
+  // The workload reports no revision, so only its new pods can show another template.
+  const { peersBefore } = record.spec;
+  return peers.some(
+    ({ uid, templateHash }) => !peersBefore.includes(uid) && templateHash !== target.templateHash,
+  );
+};
+
 export const preconditions: readonly Precondition[] = [
   supportedOwner,
   noFailedImage,
   {
     title: 'If the kubelet reported the failure: has the pod still not recovered?',
     reason: 'SignalCleared',
-    objection: ({ trial, target, nowMs }) => {
-      const hasRecovered =
-        trial?.measure === 'Survival'
-          ? !isCrashing(target, nowMs)
-          : trial?.measure === 'Readiness' && !trial.client && target.ready;
-      return hasRecovered ? `pod ${target.name} has recovered` : null;
-    },
+    objection: (facts) => (hasRecovered(facts) ? `pod ${facts.target.name} has recovered` : null),
   },
   {
     title:
       'If requests showed the failure: is the first pod still running, and not starting again?',
     reason: 'TargetChanged',
-    objection: ({ trial, target, record }) =>
-      trial &&
-      (isByRequests(trial) || trial.client) &&
-      target.uid === record.spec?.target.uid &&
-      !target.ready &&
-      !hasStoppedServing(target)
-        ? `pod ${target.name} has restarted`
-        : null,
+    objection: (facts) =>
+      isStartingAgain(facts) ? `pod ${facts.target.name} has restarted` : null,
   },
   {
     title: 'Does the workload still have the pod template that the request was made for?',
     reason: 'TargetChanged',
-    objection: ({ trial, rule, record, target, peers, workload: { ref, update } }) => {
-      const isNew =
-        update.revision === ''
-          ? peers.some(
-              ({ uid, templateHash }) =>
-                !record.spec?.peersBefore.includes(uid) && templateHash !== target.templateHash,
-            )
-          : update.revision !== (trial ?? rule)?.revision;
-      return record.spec && isNew ? `${ref.kind} ${ref.name} got another pod template` : null;
+    objection: (facts) => {
+      const { kind, name } = facts.workload.ref;
+      return hasNewTemplate(facts) ? `${kind} ${name} got another pod template` : null;
     },
   },
   {
-    // Its files may be what it crashes on, and the only copy.
+    // The pod may be crashing on its own data files, of which there may be no other copy.
     title: 'For a crash loop: is the pod free of volumes that may hold data?',
     reason: 'NotConfident',
     objection: (facts) => (facts.trial?.suspicion === 'LeftoverFiles' ? dataAtRisk(facts) : null),
@@ -102,9 +111,8 @@ export const preconditions: readonly Precondition[] = [
     title: 'For each further unready worker: does its CPU usage show it to be idle?',
     reason: 'NotConfident',
     objection: (facts) => {
-      const { trial, target, record } = facts;
-      const isFurther = record.spec !== undefined && record.spec.target.uid !== target.uid;
-      return isFurther && trial?.suspicion === 'NotReady' && mayBeWorking(facts)
+      const { trial, target } = facts;
+      return isFurtherPod(facts) && trial?.suspicion === 'NotReady' && mayBeWorking(facts)
         ? `pod ${target.name} may be busy with a long job, and the new pod Ready only because it has none; metrics-server does not say which, so read the logs of the old pods, and delete those that hang`
         : null;
     },

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Replaces the pods of a workload one by one. Where it can, a pod stays until its replacement has done well. Pure. */
+/**
+ * The steps by which a trial replaces the pods of a workload, one by one; execute/trial/stages.ts calls them. Where
+ * possible, the old pod is first released from its ReplicaSet, so that a replacement starts beside it. The old pod is
+ * evicted only when the replacement has done well, and is otherwise given back.
+ */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
@@ -26,57 +30,58 @@ import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
 import { evict } from '../../execute/shared/writes.ts';
 import type { TrialInput, TrialRemedy, TrialStep } from '../../execute/trial/remedy.ts';
 
-/** Without a readiness probe, a pod that cannot start is Ready until it exits. */
+/**
+ * How long a replacement must stay Ready. Without a readiness probe, a pod that cannot start is Ready until it exits.
+ */
 const STARTED_MS = 10_000;
 
+/** Returns the order that an existing HealingAction has recorded. */
 export const startsReplacementFirst = ({ intents }: HealingAction['spec']): boolean =>
   intents[0]?.verb === 'release';
 
-export const isReplacementFirst = (facts: ActionFacts): boolean =>
-  facts.record.spec
-    ? startsReplacementFirst(facts.record.spec)
-    : !facts.isFallback && surgeBlocker(facts) === null;
+/** Returns the recorded order or, before there is a HealingAction, the order that would be chosen. */
+export const isReplacementFirst = (facts: ActionFacts): boolean => {
+  if (facts.record.spec) return startsReplacementFirst(facts.record.spec);
+  return !facts.isFallback && surgeBlocker(facts) === null;
+};
 
 const isOld = ({ record }: TrialInput, { facts }: ObservedPod): boolean =>
   record.spec.peersBefore.includes(facts.uid) || facts.createdAtMs < beganAtMs(record);
 
-const living = ({ pods }: TrialInput): readonly ObservedPod[] =>
+const livingPods = ({ pods }: TrialInput): readonly ObservedPod[] =>
   pods.filter(({ facts }) => isLiving(facts));
 
 const currentPod = (input: TrialInput) =>
-  living(input).find(({ facts }) => facts.uid === input.current.uid)?.facts;
+  livingPods(input).find(({ facts }) => facts.uid === input.current.uid)?.facts;
 
+/** The old pods that had the fault, in the order in which they are replaced. */
 const untreated: TrialRemedy['untreated'] = (input) => {
   const { record, workload, pods } = input;
-  const { trial, cause, target } = record.spec;
+  const { trial, cause, target, rule } = record.spec;
   if (replacesOnePod(trial, cause))
-    return living(input).filter(({ facts }) => facts.uid === target.uid);
-  const blocking =
-    workload === null
-      ? []
-      : blockingPods(
-          workload,
-          pods.map(({ facts }) => facts),
-        );
-  const hadFault = ({ facts, readySinceMs }: ObservedPod): boolean =>
-    trial?.suspicion === 'StuckUpdate'
-      ? blocking.includes(facts)
-      : record.spec.rule !== undefined ||
-        (trial !== undefined && (isByRequests(trial) || trial.client !== undefined)) ||
-        (readySinceMs ?? Infinity) >= beganAtMs(record);
-  return living(input)
+    return livingPods(input).filter(({ facts }) => facts.uid === target.uid);
+  const allPods = pods.map(({ facts }) => facts);
+  const blockingUpdate = workload === null ? [] : blockingPods(workload, allPods);
+  const hadFault = ({ facts, readySinceMs }: ObservedPod): boolean => {
+    if (trial?.suspicion === 'StuckUpdate') return blockingUpdate.includes(facts);
+    if (rule !== undefined) return true;
+    if (trial !== undefined && (isByRequests(trial) || trial.client !== undefined)) return true;
+    // The kubelet has reported the fault, so a pod that has been Ready all along does not have it.
+    return (readySinceMs ?? Infinity) >= beganAtMs(record);
+  };
+  const unreadyFirst = (a: PodFacts, b: PodFacts) => (rule ? Number(a.ready) - Number(b.ready) : 0);
+  return livingPods(input)
     .filter((pod) => isOld(input, pod) && hadFault(pod))
-    .sort(
-      (a, b) =>
-        (record.spec.rule ? Number(a.facts.ready) - Number(b.facts.ready) : 0) ||
-        inOrder(a.facts, b.facts),
-    );
+    .sort((a, b) => unreadyFirst(a.facts, b.facts) || inOrder(a.facts, b.facts));
 };
 
-/** Only a StatefulSet says which pod replaces which. Elsewhere, the workload must be complete without the old one. */
+/**
+ * Finds the replacement of the current pod. In a StatefulSet it has the same name. Other workloads must first have all
+ * their replicas without the old pod; then an unready new pod is taken, or else the newest.
+ */
 const replacementOf = (input: TrialInput): ObservedPod | undefined => {
   const { record, workload, current } = input;
-  const others = living(input).filter(({ facts }) => facts.uid !== current.uid);
+  const others = livingPods(input).filter(({ facts }) => facts.uid !== current.uid);
   if (hasOrdinals(record.spec.workload.kind))
     return others.find(({ facts }) => facts.name === current.name);
   if (others.length < (workload?.desiredReplicas ?? 0)) return undefined;
@@ -88,7 +93,10 @@ const replacementOf = (input: TrialInput): ObservedPod | undefined => {
     )[0];
 };
 
-/** Another member can go out between the guards and the eviction. The pod in which the fault was found goes even then. */
+/**
+ * Evicts the pod, but waits if it may hold data and another replica has gone down since the guards ran. The one pod in
+ * which the fault was found is evicted even then.
+ */
 const evictUnlessNeeded = (input: TrialInput, target: PodFacts): TrialStep => {
   const { record, pods, workload, nowMs } = input;
   const { trial, cause } = record.spec;
@@ -116,28 +124,28 @@ const apply: TrialRemedy['apply'] = (input) => {
       : evictUnlessNeeded(input, target);
   }
   const pod = replacementOf(input);
-  if (pod === undefined)
-    return {
-      kind: 'wait',
-      what: [`pod ${current.name} got no replacement`, workload?.createFailure]
-        .filter(Boolean)
-        .join(': '),
-    };
-  return { kind: 'applied', pod };
+  if (pod !== undefined) return { kind: 'applied', pod };
+  const cause = workload?.createFailure ? `: ${workload.createFailure}` : '';
+  return { kind: 'wait', what: `pod ${current.name} got no replacement${cause}` };
 };
 
-/** Replicas that were Ready side by side, and share no files, do not exclude each other. */
+/**
+ * A new pod may fail only because the old pod still holds a lock. That is ruled out if several replicas have run side
+ * by side and share no files.
+ */
 const whyUntested: TrialRemedy['whyUntested'] = (input) => {
-  const [old, { workload, record }] = [currentPod(input), input];
-  if (old === undefined || record.spec.trial?.measure === 'Survival') return null;
-  if (workload?.desiredReplicas !== 1 && old.writableVolume === undefined) return null;
-  const { name, namespace, ready } = old;
+  const { workload, record } = input;
+  const oldPod = currentPod(input);
+  if (oldPod === undefined || record.spec.trial?.measure === 'Survival') return null;
+  const mayHoldLock = workload?.desiredReplicas === 1 || oldPod.writableVolume !== undefined;
+  if (!mayHoldLock) return null;
+  const { name, namespace, ready } = oldPod;
   const risk = ready ? ', which interrupts its service,' : '';
-  const data = whyStateful(old) || old.hasEmptyDir ? ' and may lose data' : '';
+  const data = whyStateful(oldPod) || oldPod.hasEmptyDir ? ' and may lose data' : '';
   return `pod ${name} was still running, and may hold a Lease or a lock that a new pod needs. If \`kubectl get leases -n ${namespace}\` or a lock file names it, deleting that pod${risk} frees the lock${data}`;
 };
 
-/** A rollout knows nothing of quorums or `minHealthy`, so its command is given only where new pods start first. */
+/** `kubectl rollout restart` ignores quorums and `minHealthy`, so it is suggested only where new pods start first. */
 const byHand: NonNullable<TrialRemedy['byHand']> = ({
   record: { spec, metadata },
   workload,
@@ -152,40 +160,49 @@ const byHand: NonNullable<TrialRemedy['byHand']> = ({
   return `to restart all pods anyway, ${warning}: kubectl ${verb}${name} -n ${metadata.namespace}`;
 };
 
+const rulesOut: TrialRemedy['rulesOut'] = (input) => {
+  const { trial, workload } = input.record.spec;
+  if (trial?.client)
+    return `the fault is not in the process of ${workload.name}, so check its data and settings, and what else ${trial.client.name} depends on`;
+  const advice = 'check what the pods share, such as settings, data, dependencies and DNS';
+  return untreated(input).length > 0
+    ? `${advice}, and whether an old pod holds what a new one needs, such as a Lease, a lock or all connections of a database`
+    : advice;
+};
+
+/** Evicts the old pod, once its replacement has been Ready for long enough. */
+const keep: NonNullable<TrialRemedy['keep']> = (input) => {
+  const target = currentPod(input);
+  if (target === undefined) return null;
+  const { workload, record, nowMs } = input;
+  const isUncompared = record.spec.trial && comparesAfterwards(record.spec.trial);
+  const minReadyMs = Math.max(
+    1_000 * (workload?.rollout?.minReadySeconds ?? 0),
+    isUncompared ? STARTED_MS : 0,
+  );
+  const readyForMs = nowMs - (replacementOf(input)?.readySinceMs ?? nowMs);
+  // Without a minimum time our clock is not consulted, because it may be wrong.
+  if (minReadyMs > 0 && readyForMs < minReadyMs)
+    return { kind: 'wait', what: `the replacement of pod ${target.name} has not stayed Ready` };
+  return evictUnlessNeeded(input, target);
+};
+
+/**
+ * Gives the old pod back to its ReplicaSet. That then has one pod too many, and deletes an unready pod, or else
+ * usually the newest.
+ */
+const putBack: TrialRemedy['putBack'] = (input) => {
+  const pod = currentPod(input);
+  const annotation = pod && releaseAnnotationOf(pod);
+  return annotation ? { kind: 'write', intent: giveBack(pod, annotation) } : null;
+};
+
 export const restartRemedy: TrialRemedy = {
-  rulesOut: (input) =>
-    input.record.spec.trial?.client
-      ? `the fault is not in the process of ${input.record.spec.workload.name}, so check its data and settings, and what else ${input.record.spec.trial.client.name} depends on`
-      : `check what the pods share, such as settings, data, dependencies and DNS${
-          untreated(input).length > 0
-            ? ', and whether an old pod holds what a new one needs, such as a Lease, a lock or all connections of a database'
-            : ''
-        }`,
+  rulesOut,
   whyUntested,
   byHand,
   untreated,
   apply,
-  keep: (input) => {
-    const target = currentPod(input);
-    if (target === undefined) return null;
-    const { workload, record, nowMs } = input;
-    const isUncompared = record.spec.trial && comparesAfterwards(record.spec.trial);
-    const minReadyMs = Math.max(
-      1_000 * (workload?.rollout?.minReadySeconds ?? 0),
-      isUncompared ? STARTED_MS : 0,
-    );
-    // Otherwise our clock is not consulted, because it may be wrong.
-    return minReadyMs > 0 && nowMs - (replacementOf(input)?.readySinceMs ?? nowMs) < minReadyMs
-      ? {
-          kind: 'wait',
-          what: `the replacement of pod ${target.name} has not stayed Ready`,
-        }
-      : evictUnlessNeeded(input, target);
-  },
-  // The ReplicaSet then has one pod too many, and deletes one: first what is not Ready, and usually the newest.
-  putBack: (input) => {
-    const pod = currentPod(input);
-    const annotation = pod && releaseAnnotationOf(pod);
-    return annotation ? { kind: 'write', intent: giveBack(pod, annotation) } : null;
-  },
+  keep,
+  putBack,
 };

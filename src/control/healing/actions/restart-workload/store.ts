@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the restart of a backend costs, and when nobody is asked for it. Only its client has a symptom, so the approver
- * may not know what the backend holds. Pure.
+ * The restart of a backend whose client fails: what it costs, and when it is not even requested. Only the client has a
+ * symptom, so an approver may not know what the backend holds. A "store" is a backend that may hold data.
  */
 
 import { isNamedMigration } from '../../../../base/domain/diagnosis/migration.ts';
@@ -16,6 +16,7 @@ import { migrates } from '../../execute/shared/deploy/migration.ts';
 
 const DATA_PATH =
   /\/(?:data|db|pgdata)\/?$|^\/(?:var\/lib|bitnami)\/(?:postgres|mysql|maria|mongo)/;
+/** Matches the option `--save ""` of Redis, in a JSON list of arguments. */
 const NO_SNAPSHOTS = /--save(?:","| )(?:"|''|\\"\\")/;
 
 const containersOf = ({ rawTarget }: ActionFacts) => listAt(rawTarget, 'spec', 'containers');
@@ -43,57 +44,75 @@ const claimOf = (facts: ActionFacts): string | undefined =>
     .map(({ volume }) => textAt(volume, 'persistentVolumeClaim', 'claimName'))
     .find(Boolean);
 
-/** A new pod of an emptied store responds without errors, so its trial would even succeed. */
+/**
+ * Says why a restart would empty the store. An empty store responds without errors, so its trial would even succeed.
+ */
 const whyDataIsLost = (facts: ActionFacts): string | null => {
-  const local = writableMounts(facts).find(
+  const ephemeralMount = writableMounts(facts).find(
     ({ path, volume }) =>
       DATA_PATH.test(path) && ['emptyDir', 'ephemeral'].some((type) => at(volume, type)),
   );
-  if (local) return `its volume at ${local.path} ends with the pod`;
+  if (ephemeralMount) return `its volume at ${ephemeralMount.path} ends with the pod`;
   if (claimOf(facts) === undefined) return 'it writes to no PersistentVolumeClaim';
-  const words = JSON.stringify(
+  const commandLine = JSON.stringify(
     containersOf(facts).flatMap((each) => [...listAt(each, 'command'), ...listAt(each, 'args')]),
   );
-  return NO_SNAPSHOTS.test(words) && !/appendonly\W+yes/.test(words)
+  return NO_SNAPSHOTS.test(commandLine) && !/appendonly\W+yes/.test(commandLine)
     ? 'it is set to save nothing to its volume'
     : null;
 };
 
-/** A migration shows in commands and init containers, which a list of pods usually leaves out. */
+/**
+ * For a store, pods are read whole: a migration shows in commands and init containers, which a list usually leaves
+ * out.
+ */
 export const storeReads = (facts: ActionFacts): Readonly<Record<string, Place>> => {
   const { namespace } = facts.target;
   const pods = { group: '', version: 'v1', resource: 'pods', namespace, isWhole: true };
   return { ...jobReads(facts), ...(isStore(facts) && { pods }) };
 };
 
-/** A migration holds locks, and looks just like a store that is stuck. Nothing shows which store it writes to. */
-const runningMigration = ({ dependencies }: ActionFacts): string | undefined =>
-  listAt(dependencies, 'pods', 'items').flatMap((pod) => {
-    const name = textAt(pod, 'metadata', 'name');
-    const running = (specs: string, statuses: string) =>
-      listAt(pod, 'spec', specs).filter((each) =>
-        listAt(pod, 'status', statuses).some(
-          (one) => at(one, 'name') === at(each, 'name') && at(one, 'state', 'running'),
-        ),
-      );
-    const tasks = runsToCompletion(pod) ? running('containers', 'containerStatuses') : [];
-    const isNamed = tasks.length > 0 && (isNamedMigration(name) || name.includes('restore'));
-    const all = [...tasks, ...running('initContainers', 'initContainerStatuses')];
-    return isNamed || all.some(migrates) ? name : [];
-  })[0];
+const runningContainers = (pod: unknown, specList: string, statusList: string) =>
+  listAt(pod, 'spec', specList).filter((container) =>
+    listAt(pod, 'status', statusList).some(
+      (status) => at(status, 'name') === at(container, 'name') && at(status, 'state', 'running'),
+    ),
+  );
 
-const adviceOn = (
-  title: string,
-  reason: Precondition['reason'],
-  why: (facts: ActionFacts) => string | null | false | undefined,
-  advice: string,
-): Precondition => ({
+const nameOf = (pod: unknown): string => textAt(pod, 'metadata', 'name');
+
+const runsMigration = (pod: unknown): boolean => {
+  const name = nameOf(pod);
+  const taskContainers = runsToCompletion(pod)
+    ? runningContainers(pod, 'containers', 'containerStatuses')
+    : [];
+  if (taskContainers.length > 0 && (isNamedMigration(name) || name.includes('restore')))
+    return true;
+  const initContainers = runningContainers(pod, 'initContainers', 'initContainerStatuses');
+  return [...taskContainers, ...initContainers].some(migrates);
+};
+
+/**
+ * Names a pod of the namespace that runs a migration. Its locks make a store look stuck, and nothing shows which store
+ * it writes to.
+ */
+const migratingPod = ({ dependencies }: ActionFacts): string | undefined =>
+  listAt(dependencies, 'pods', 'items').filter(runsMigration).map(nameOf)[0];
+
+interface StoreCheck extends Pick<Precondition, 'title' | 'reason'> {
+  /** Says why the store must not be restarted, if so. */
+  problem(facts: ActionFacts): string | null;
+  /** What the user should do instead. */
+  readonly advice: string;
+}
+
+const forStore = ({ title, reason, problem, advice }: StoreCheck): Precondition => ({
   title: `For a store whose client fails: ${title}`,
   reason,
   objection: (facts) => {
     const { kind, name } = facts.workload.ref;
-    const found = isStore(facts) && why(facts);
-    return found ? `${kind} ${name} may be stuck, but no restart is requested: ${found}` : null;
+    const why = isStore(facts) ? problem(facts) : null;
+    return why ? `${kind} ${name} may be stuck, but no restart is requested: ${why}` : null;
   },
   manualStep: ({ target: { name, namespace } }) => ({
     purpose: `look for locks and stuck sessions in pod ${name}, and ${advice}`,
@@ -103,36 +122,38 @@ const adviceOn = (
 });
 
 export const storePreconditions: readonly Precondition[] = [
-  adviceOn(
-    'is its data on a volume that outlasts the pod?',
-    'NotConfident',
-    (facts) => {
+  forStore({
+    title: 'is its data on a volume that outlasts the pod?',
+    reason: 'NotConfident',
+    problem: (facts) => {
       const why = whyDataIsLost(facts);
       return why && `${why}, so its data would be lost`;
     },
-    'delete that pod only if you can do without its data',
-  ),
-  adviceOn(
-    'does it have one replica, and no `quorum` target?',
-    'NotConfident',
-    ({ isQuorumGroup, workload }) =>
-      isQuorumGroup
-        ? 'a policy watches it as a quorum group'
-        : workload.desiredReplicas > 1 && 'stopping one of its replicas may cause a failover',
-    'check its replication before you restart a member',
-  ),
-  adviceOn(
-    'is the namespace free of a running migration or restore?',
-    'TargetBusy',
-    (facts) => {
-      const pod = runningMigration(facts);
-      return pod && `pod ${pod} may be migrating or restoring its data`;
+    advice: 'delete that pod only if you can do without its data',
+  }),
+  forStore({
+    title: 'does it have one replica, and no `quorum` target?',
+    reason: 'NotConfident',
+    problem: ({ isQuorumGroup, workload }) => {
+      if (isQuorumGroup) return 'a policy watches it as a quorum group';
+      return workload.desiredReplicas > 1
+        ? 'stopping one of its replicas may cause a failover'
+        : null;
     },
-    'let the migration finish, or stop it yourself',
-  ),
+    advice: 'check its replication before you restart a member',
+  }),
+  forStore({
+    title: 'is the namespace free of a running migration or restore?',
+    reason: 'TargetBusy',
+    problem: (facts) => {
+      const pod = migratingPod(facts);
+      return pod ? `pod ${pod} may be migrating or restoring its data` : null;
+    },
+    advice: 'let the migration finish, or stop it yourself',
+  }),
 ];
 
-/** `null`: it is no backend. */
+/** Tells an approver what the restart of a backend costs; `null` if the target is no backend. */
 export const costOfRestart = (facts: ActionFacts): string | null => {
   if (facts.trial?.client === undefined) return null;
   if (!isStore(facts))

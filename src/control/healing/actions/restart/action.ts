@@ -1,4 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The action `restart` replaces one pod: a leaking pod, the blocker of a deadlock, or the pod at the root of a
+ * symptom. The planner calls propose.ts; the executor calls the rest of this action.
+ *
+ * Where a second pod is harmless, the pod is first released from its ReplicaSet, and is evicted once its replacement
+ * is Ready. Then no ready replica is lost, and a PodDisruptionBudget allows it even with a single replica. Otherwise
+ * the pod is evicted first. An eviction respects PodDisruptionBudgets and the grace period, and its preconditions
+ * restrict it to the pod that the guards evaluated.
+ */
 
 import { because } from '../../../../base/domain/actions/approval-case.ts';
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
@@ -19,7 +28,7 @@ import { predictReplacement, replacesPods } from '../../execute/shared/replaceme
 import { stateAtRisk } from '../../execute/shared/state-at-risk.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { evict } from '../../execute/shared/writes.ts';
-import { check } from './check.ts';
+import { checkLeak } from './check.ts';
 import { checkDeadlock } from './check-deadlock.ts';
 import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';
 import { exceptionReason, exceptionsOf, leaksInStuckRollout } from './exceptions.ts';
@@ -31,7 +40,7 @@ import { argoNotAllowed } from './rollout.ts';
 import { asRule } from './rule.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
-import { besideSpare } from './spare.ts';
+import { whileMemoryMayLevelOff } from './spare.ts';
 import { unprovenLeak } from './unproven.ts';
 import { checkReady, unreadyOnPurpose } from './unready.ts';
 
@@ -58,17 +67,11 @@ const recover = (
   if (pod.deleting) return null;
   if (annotation?.isTrial) return giveBack(pod, annotation);
   if (annotation === null || settled.kind === 'settled') return evict({ target: pod }, 0);
-  const isOver = isLast || nowMs > Date.parse(annotation.until);
-  const isDue = settled.kind !== 'waiting' || (!settled.keepWaiting && isOver);
-  return isDue ? giveBack(pod, annotation) : null;
+  const isOutOfTime = isLast || nowMs > Date.parse(annotation.until);
+  const mayWait = settled.kind === 'waiting' && (settled.keepWaiting || !isOutOfTime);
+  return mayWait ? null : giveBack(pod, annotation);
 };
 
-/**
- * Replaces one pod. Where a second pod is harmless, the replacement starts first and the pod is evicted once that
- * is Ready: no ready replica is lost, and a PodDisruptionBudget allows it even with a single replica. Otherwise
- * the pod is evicted first. An eviction respects PodDisruptionBudgets and the grace period, and its preconditions
- * restrict it to the pod that the guards evaluated.
- */
 export const restart: Action<'restart', RestartParams> = {
   id: 'restart',
   ...proposal,
@@ -94,15 +97,16 @@ export const restart: Action<'restart', RestartParams> = {
   ],
   asRule,
   resolve: resolveOrder,
-  predict: (facts) =>
-    predictReplacement(
+  predict: (facts) => {
+    const states = predictReplacement(
       facts,
       evictedPods(facts),
       isReplacementFirst(facts),
       leaksInStuckRollout(facts),
-    ).map((state, index) =>
-      index === 0 && plannedGap(facts) !== null ? { ...state, mayStopOne: true } : state,
-    ),
+    );
+    if (plannedGap(facts) === null) return states;
+    return states.map((state, index) => (index === 0 ? { ...state, mayStopOne: true } : state));
+  },
   intents: (facts) =>
     isReplacementFirst(facts)
       ? [release(facts), evict(facts, 1)]
@@ -113,14 +117,16 @@ export const restart: Action<'restart', RestartParams> = {
   },
   settle: (input) => {
     const result = settleRestart(input);
-    return (result.kind === 'settled' && besideSpare(input)) || result;
+    if (result.kind !== 'settled') return result;
+    return whileMemoryMayLevelOff(input) ?? result;
   },
   recover,
   verify: (input) => {
     const { type, since } = input.record.spec.cause;
     if (type === DEADLOCK) return checkDeadlock(input);
     if (type === UNAVAILABLE) return unlessSuperseded(input, checkReady(input));
-    return since === undefined ? check(input) : checkSymptom(input);
+    // Only a symptom has a time at which it began.
+    return since === undefined ? checkLeak(input) : checkSymptom(input);
   },
   undo: {
     reason:

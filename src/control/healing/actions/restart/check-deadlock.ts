@@ -14,7 +14,10 @@ import { evaluatePod } from './verify.ts';
 
 type End = Extract<VerifyResult, { kind: 'end' }>;
 
-/** Time in which the detector would find the new pod stuck too, unless telemetry is sent less often. */
+/**
+ * How long the new pod is watched, so that the detector would find it stuck too: this time, or TRIAL_INTERVALS
+ * samples.
+ */
 const TRIAL_MS = 60_000;
 const TRIAL_INTERVALS = 3;
 /** The detector needs time to clear its finding, and the window may be shorter than that. */
@@ -23,6 +26,7 @@ const OVERTIME_MS = 60_000;
 const STALE_FINDING_MS = 15_000;
 /** Fraction of the calls that may time out or fail for other reasons. */
 const MAX_BAD_SHARE = 0.1;
+const MAX_INT32 = 2 ** 31 - 1;
 
 const CONTINUE: VerifyResult = { kind: 'continue' };
 const ask = (as: string, question: VerifyRequest): VerifyResult => ({ kind: 'ask', as, question });
@@ -39,27 +43,28 @@ const inconclusive = (message: string): End => ({
   message,
 });
 
-const succeeded = (message: string, count: number, { spec }: HealingAction): End => {
-  const samples = Math.min(2 ** 31 - 1, Math.round(count));
+const succeededIfEnoughSamples = (message: string, count: number, { spec }: HealingAction): End => {
+  const samples = Math.min(MAX_INT32, Math.round(count));
   const { minSamples } = spec.limits.verify;
   return samples >= minSamples
     ? { kind: 'end', phase: 'Succeeded', reason: 'Effective', message, measurements: { samples } }
     : inconclusive(`${samples} requests finished, \`verify.minSamples\` is ${minSamples}`);
 };
 
-const atCallers = (part: HealingAction, evidence: Evidence | null): End => {
+/** Judges one workload by whether the calls to it get responses again. */
+const judgeByCallers = (part: HealingAction, evidence: Evidence | null): End => {
   const { name } = part.spec.workload;
   if (evidence === null)
     return inconclusive(`trigger ${part.spec.cause.trigger} has no data about ${name}`);
   const { deadlock, firing, summary, newestSampleMs, measures } = evidence;
-  if (!(newestSampleMs > Date.parse(part.status?.verification?.startedAt ?? '')))
-    return inconclusive(`no telemetry from ${name} since verification began`);
+  const hasNewTelemetry = newestSampleMs > Date.parse(part.status?.verification?.startedAt ?? '');
+  if (!hasNewTelemetry) return inconclusive(`no telemetry from ${name} since verification began`);
   if (firing && isLasting(deadlock)) return failed(`the deadlock persists: ${summary}`);
   // Deadlocks that the database breaks are another problem.
   if (!firing && !hasCleared(evidence)) return inconclusive(summary);
   const { callsFinished, callsStuck = 0, requestsFinished = 0 } = measures;
   if (callsFinished === undefined)
-    return succeeded(
+    return succeededIfEnoughSamples(
       `${name} finishes requests again; no caller sends spans that could confirm it`,
       requestsFinished,
       part,
@@ -67,10 +72,13 @@ const atCallers = (part: HealingAction, evidence: Evidence | null): End => {
   const calls = `${Math.round(callsFinished)} of ${Math.round(callsFinished + callsStuck)} recent calls to ${name} got a response`;
   return callsStuck > MAX_BAD_SHARE * (callsFinished + callsStuck)
     ? failed(`only ${calls}`)
-    : succeeded(calls, callsFinished, part);
+    : succeededIfEnoughSamples(calls, callsFinished, part);
 };
 
-/** Finds a pod that this restart created and that is stuck too. Of a call cycle, no stuck pod was left. */
+/**
+ * Finds a pod that this restart created and that is stuck too. A call cycle had all its stuck pods evicted, so any
+ * other stuck pod counts.
+ */
 const stuckAgain = ({ spec, status }: HealingAction, evidence: Evidence | null) => {
   const evicted = spec.intents.map(({ preconditions }) => preconditions.uid);
   const blockers = evidence?.firing === true ? (evidence.deadlock?.blockers ?? []) : [];
@@ -87,7 +95,8 @@ const hasOtherBlockers = (
   evidence?.firing === true &&
   evidence.deadlock?.blockers.some(({ pod }) => pod.uid !== spec.target.uid) === true;
 
-const atNewPod = (input: VerifyInput, { sampleIntervalMs }: Evidence): VerifyResult => {
+/** Judges by the requests that the new pod serves, while other replicas are still stuck. */
+const judgeByNewPod = (input: VerifyInput, { sampleIntervalMs }: Evidence): VerifyResult => {
   const { record, answers, elapsedMs, watchedMs, windowMs, nowMs } = input;
   const trialMs = Math.max(TRIAL_MS, TRIAL_INTERVALS * sampleIntervalMs);
   if (Math.min(elapsedMs, watchedMs) < trialMs) return CONTINUE;
@@ -97,22 +106,23 @@ const atNewPod = (input: VerifyInput, { sampleIntervalMs }: Evidence): VerifyRes
     const range = { podUids: [uid], besides: null, sinceMs: nowMs - trialMs, untilMs: nowMs };
     return ask('served', { kind: 'query', query: { kind: 'served', ...range } });
   }
-  const all = served.kind === 'served' ? served.all : null;
-  const [requests, errors] = [all?.requests ?? 0, all?.errors ?? 0];
+  const totals = served.kind === 'served' ? served.all : null;
+  const requests = totals?.requests ?? 0;
+  const errors = totals?.errors ?? 0;
+  const failure = `${Math.round(errors)} of ${Math.round(requests)} requests to the new pod ${name} failed`;
+  const success = `the new pod ${name} serves requests; other replicas are still stuck`;
   const result =
     errors > MAX_BAD_SHARE * requests
-      ? failed(
-          `${Math.round(errors)} of ${Math.round(requests)} requests to the new pod ${name} failed`,
-        )
-      : succeeded(
-          `the new pod ${name} serves requests; other replicas are still stuck`,
-          requests,
-          record,
-        );
-  return result.phase === 'Succeeded' || elapsedMs >= windowMs + trialMs ? result : CONTINUE;
+      ? failed(failure)
+      : succeededIfEnoughSamples(success, requests, record);
+  const isOutOfTime = elapsedMs >= windowMs + trialMs;
+  return result.phase === 'Succeeded' || isOutOfTime ? result : CONTINUE;
 };
 
-/** The new pod waits for the blocker that is named now, so it would fail its trial without saying anything about that one. */
+/**
+ * Ends the action when another pod holds the lock now. The new pod only waits for that lock, so its requests prove
+ * nothing.
+ */
 const blockedElsewhere = ({ elapsedMs }: VerifyInput, { summary }: Evidence): VerifyResult =>
   elapsedMs < STALE_FINDING_MS
     ? CONTINUE
@@ -133,29 +143,30 @@ const checkReplacement = ({ record, answers: { pod: read } }: VerifyInput): Veri
   });
 };
 
-/** The worst result among the sides counts. */
+/** Returns the worst result among the workloads, once the verification has lasted long enough. */
 const conclude = (
   { elapsedMs, watchedMs, windowMs }: VerifyInput,
   results: readonly End[],
 ): VerifyResult => {
-  const seenMs = Math.min(elapsedMs, watchedMs);
-  const bad = ['Failed', 'Inconclusive'].flatMap((phase) =>
-    results.filter((each) => each.phase === phase),
-  );
-  const endsAfterMs = windowMs + (bad.length > 0 ? OVERTIME_MS : 0);
-  return seenMs < endsAfterMs ? CONTINUE : (bad[0] ?? results[0] ?? CONTINUE);
+  const unsuccessful =
+    results.find(({ phase }) => phase === 'Failed') ??
+    results.find(({ phase }) => phase === 'Inconclusive');
+  const endsAfterMs = windowMs + (unsuccessful ? OVERTIME_MS : 0);
+  if (Math.min(elapsedMs, watchedMs) < endsAfterMs) return CONTINUE;
+  return unsuccessful ?? results[0] ?? CONTINUE;
 };
 
 /** Evaluates one check, or requests the data that is still missing. A new leader watches a whole window itself. */
 export const checkDeadlock = (input: VerifyInput): VerifyResult => {
   const { record, answers } = input;
-  const ofPod = checkReplacement(input);
-  if (ofPod !== null) return ofPod;
+  const podResult = checkReplacement(input);
+  if (podResult !== null) return podResult;
   const results: End[] = [];
-  const sides = new Map(
+  // A call cycle runs through several workloads, and each has its own part of the HealingAction.
+  const partsByWorkload = new Map(
     [record, ...otherPartsOf(record)].map((part) => [part.spec.workload.uid, part]),
   );
-  for (const [workloadUid, part] of sides) {
+  for (const [workloadUid, part] of partsByWorkload) {
     const answer = answers[workloadUid];
     if (answer === undefined) {
       const query = { kind: 'symptom', trigger: triggerOf(part), workloadUid } as const;
@@ -165,8 +176,10 @@ export const checkDeadlock = (input: VerifyInput): VerifyResult => {
     const stuck = stuckAgain(record, evidence);
     if (stuck !== undefined) return failed(`the deadlock came back in pod ${stuck.name}`);
     if (hasOtherBlockers(record, evidence))
-      return (blocksReplacement(evidence.deadlock) ? blockedElsewhere : atNewPod)(input, evidence);
-    results.push(atCallers(part, evidence));
+      return blocksReplacement(evidence.deadlock)
+        ? blockedElsewhere(input, evidence)
+        : judgeByNewPod(input, evidence);
+    results.push(judgeByCallers(part, evidence));
   }
   return conclude(input, results);
 };

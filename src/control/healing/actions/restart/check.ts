@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Collects the data for verifying a restart: the replacement pod, then its samples since the restart. */
+/**
+ * Collects the data for verifying the restart of a leaking pod: the replacement, then its memory samples. verify.ts
+ * judges them.
+ */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { humanDuration } from '../../../../base/domain/text/duration.ts';
@@ -28,13 +31,13 @@ const samplesIn = (answer: VerifyResponse, { spec }: HealingAction): SampleFacts
 
 const conclude = (
   check: VerifyInput,
-  found: Pick<ReplacementFacts, 'pod' | 'samples'>,
+  collected: Pick<ReplacementFacts, 'pod' | 'samples'>,
 ): VerifyResult => {
   const { record, elapsedMs, watchedMs, nowMs } = check;
   const { uid = '', readyAt = '' } = record.status?.replacement ?? {};
   const result = evaluateReplacement({
     spec: record.spec,
-    ...found,
+    ...collected,
     elapsedMs,
     watchedMs,
     nowMs,
@@ -44,7 +47,7 @@ const conclude = (
   if (result.kind === 'continue') return result;
   const { afterTimeToOomMs: after, ...end } = result;
   const before = measure(record.spec, 'lower80TimeToOomMs');
-  const { samples } = found;
+  const { samples } = collected;
   const measurements = {
     samples: samples?.count ?? 0,
     ...(samples === null ? {} : { newestSampleAt: new Date(samples.newestMs).toISOString() }),
@@ -62,7 +65,7 @@ const sinceOf = (record: HealingAction, { facts }: ObservedPod): UnixMs => {
 };
 
 /** Evaluates the replacement, or requests the data that is still missing. */
-export const check = (input: VerifyInput): VerifyResult => {
+export const checkLeak = (input: VerifyInput): VerifyResult => {
   const { record, answers } = input;
   const { namespace, container } = record.spec.target;
   const { pod: read, samples } = answers;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a restart does differently for a deadlock. */
+/** What a restart does differently for a deadlock: when it needs approval, and which pods it evicts together. */
 
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
@@ -8,12 +8,16 @@ import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
-/** A pod that is starting, on a lost node, or not Ready because of a gate or a sidecar confirms nothing. */
-const failsProbe = ({ rawTarget, container }: ActionFacts): boolean =>
-  observedPod(rawTarget)?.trouble?.state === 'NotReady' &&
-  !listAt(rawTarget, 'status', 'containerStatuses').some(
+/**
+ * True if the affected container fails its own probe. A pod that is starting, on a lost node, or unready because of a
+ * readiness gate or a sidecar does not confirm a deadlock.
+ */
+const failsProbe = ({ rawTarget, container }: ActionFacts): boolean => {
+  const isContainerReady = listAt(rawTarget, 'status', 'containerStatuses').some(
     (status) => textAt(status, 'name') === container && at(status, 'ready') === true,
   );
+  return observedPod(rawTarget)?.trouble?.state === 'NotReady' && !isContainerReady;
+};
 
 /** Says why the restart of a deadlocked pod needs approval in every mode; `null`: it does not. */
 export const unconfirmedDeadlock = (facts: ActionFacts): string | null => {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The exceptions that the restart of a leaking pod asks for, because the OOM kill would come first. Pure. */
+/**
+ * Two rules can delay the restart of a leaking pod beyond its OOM kill: the cooldown, and the wait for a rollout. The
+ * restart then asks an approver for an exception from that rule. This file decides when, and words the request.
+ */
 import type { RestartException } from '../../../../base/domain/actions/healing.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { isExcepted } from '../../../safety/leak-exceptions.ts';
@@ -9,9 +12,11 @@ import { type RestartParams, resolveOrder } from './order.ts';
 
 type Facts = ActionFacts<RestartParams>;
 
+/** A rollout counts as stuck or slow only after this time. */
 const STUCK_MS = 180_000;
 
-const isStuck = ({ target, peers, nowMs }: Facts): boolean =>
+/** True if a pod of another template has had its time to start, and is still not Ready. */
+const isRolloutStuck = ({ target, peers, nowMs }: Facts): boolean =>
   peers.some(
     (pod) =>
       isLiving(pod) &&
@@ -20,45 +25,51 @@ const isStuck = ({ target, peers, nowMs }: Facts): boolean =>
       nowMs >= Math.max(pod.createdAtMs + STUCK_MS, pod.startsUntilMs ?? 0),
   );
 
-/** A rollout does not know which pod leaks, so it may take that one last. */
-const outlastsKill = ({ evidence, workload, target, peers, nowMs }: Facts): boolean => {
+/**
+ * True if the rollout, at its pace so far, may reach the leaking pod only after the OOM kill. It may take that pod
+ * last.
+ */
+const isRolloutTooSlow = ({ evidence, workload, target, peers, nowMs }: Facts): boolean => {
   const living = peers.filter((pod) => isLiving(pod) && pod.templateHash);
-  const old = living.filter(({ templateHash }) => templateHash === target.templateHash);
-  const updated = living.filter(({ templateHash }) => templateHash !== target.templateHash);
-  const beganMs = Math.min(...updated.map(({ createdAtMs }) => createdAtMs));
+  const oldPods = living.filter(({ templateHash }) => templateHash === target.templateHash);
+  const updatedPods = living.filter(({ templateHash }) => templateHash !== target.templateHash);
+  const beganMs = Math.min(...updatedPods.map(({ createdAtMs }) => createdAtMs));
   // Age alone does not tell the templates apart, because restarts make old pods young.
-  const isOld =
-    updated.length === workload.updatedReplicas &&
-    old.some(({ createdAtMs }) => createdAtMs < beganMs);
-  if (!isOld || nowMs - beganMs < STUCK_MS) return false;
-  const podMs = (nowMs - beganMs) / Math.max(1, updated.filter(({ ready }) => ready).length);
-  return old.length * podMs > (evidence?.measures['lower80TimeToOomMs'] ?? Infinity);
+  const targetHasOldTemplate =
+    updatedPods.length === workload.updatedReplicas &&
+    oldPods.some(({ createdAtMs }) => createdAtMs < beganMs);
+  const elapsedMs = nowMs - beganMs;
+  if (!targetHasOldTemplate || elapsedMs < STUCK_MS) return false;
+  const msPerPod = elapsedMs / Math.max(1, updatedPods.filter(({ ready }) => ready).length);
+  const timeToOomMs = evidence?.measures['lower80TimeToOomMs'] ?? Infinity;
+  return oldPods.length * msPerPod > timeToOomMs;
 };
 
-/** Only the old ReplicaSet of a Deployment is sure to replace a pod from that pod's own template. */
+/** True if the target leaks, and a rollout that is stuck or too slow blocks its restart. */
 export const leaksInStuckRollout = (facts: Facts): boolean => {
   const { evidence, rule, workload } = facts;
-  return (
-    evidence?.detector === 'MemoryLeak' &&
-    evidence.symptom === undefined &&
-    rule === undefined &&
-    workload.rollout?.strategy === 'RollingUpdate' &&
-    workload.argo === undefined &&
-    workload.observedGeneration >= workload.generation &&
-    blockingRollout(facts) !== null &&
-    (isStuck(facts) || outlastsKill(facts))
-  );
+  const isLeak = evidence?.detector === 'MemoryLeak' && evidence.symptom === undefined;
+  if (!isLeak || rule !== undefined) return false;
+  // Only the old ReplicaSet of a Deployment is sure to replace a pod from that pod's own template.
+  const isRollingDeployment =
+    workload.rollout?.strategy === 'RollingUpdate' && workload.argo === undefined;
+  const isStatusCurrent = workload.observedGeneration >= workload.generation;
+  if (!isRollingDeployment || !isStatusCurrent || blockingRollout(facts) === null) return false;
+  return isRolloutStuck(facts) || isRolloutTooSlow(facts);
 };
 
-/** One request stands for all pods, so the others wait for its answer. */
+/**
+ * Says why a rollout blocks the restart. One request for an exception covers all pods, so the other pods wait for its
+ * answer.
+ */
 export const rolloutObjection = (facts: Facts): string | null => {
   if (!leaksInStuckRollout(facts)) return blockingRollout(facts);
-  const request = facts.history.find(
+  const pendingRequest = facts.history.find(
     ({ exceptions, live, actedAtMs, finishedAtMs }) =>
       live && exceptions?.includes('Rollout') && (actedAtMs ?? finishedAtMs) === null,
   );
-  return request && facts.record.spec === undefined
-    ? `the rollout of ${facts.workload.ref.name} is stuck or slow, and HealingAction ${request.name} asks to replace its leaking pods anyway`
+  return pendingRequest && facts.record.spec === undefined
+    ? `the rollout of ${facts.workload.ref.name} is stuck or slow, and HealingAction ${pendingRequest.name} asks to replace its leaking pods anyway`
     : null;
 };
 
@@ -67,24 +78,25 @@ const evictsFirst = (facts: Facts): boolean => {
   return 'params' in variant && variant.params.order === 'EvictFirst';
 };
 
-export const exceptionsOf = (facts: Facts): RestartException[] => [
-  ...(facts.skipsCooldown && evictsFirst(facts) ? (['Cooldown'] as const) : []),
-  ...(leaksInStuckRollout(facts) && !isExcepted('Rollout', facts.history, facts.target, facts.nowMs)
-    ? (['Rollout'] as const)
-    : []),
-];
+/** The exceptions that this restart has to ask for. */
+export const exceptionsOf = (facts: Facts): RestartException[] => {
+  const { skipsCooldown, history, target, nowMs } = facts;
+  const exceptions: RestartException[] = [];
+  if (skipsCooldown && evictsFirst(facts)) exceptions.push('Cooldown');
+  if (leaksInStuckRollout(facts) && !isExcepted('Rollout', history, target, nowMs))
+    exceptions.push('Rollout');
+  return exceptions;
+};
 
-const WHY: Readonly<Record<RestartException, string>> = {
+const EXCEPTION_TEXTS: Readonly<Record<RestartException, string>> = {
   Cooldown:
     'its pods have to stop before they are replaced, and the default cooldown or budget would last beyond the OOM kill',
   Rollout: 'its rollout is stuck or too slow, so the replacement gets the previous template',
 };
 
 export const exceptionReason = (facts: Facts): string | null => {
-  const [reasons, { kind, name }] = [
-    exceptionsOf(facts).map((each) => WHY[each]),
-    facts.workload.ref,
-  ];
+  const { kind, name } = facts.workload.ref;
+  const reasons = exceptionsOf(facts).map((exception) => EXCEPTION_TEXTS[exception]);
   return reasons.length === 0
     ? null
     : `${kind} ${name} needs an exception: ${reasons.join(', and ')}. It applies to each of its present pods that leaks, one at a time, and ends if a restart fails`;

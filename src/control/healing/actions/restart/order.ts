@@ -49,14 +49,18 @@ export const restartParams = z
 /** The restart parameters of a policy, or the order that a record uses. */
 export type RestartParams = z.output<typeof restartParams>;
 
-/** `maxUnavailable: 0` does not protect a deadlocked pod that is unavailable already. */
+/**
+ * True if `maxUnavailable: 0` forbids evicting first. It does not protect a deadlocked pod that is unavailable
+ * already.
+ */
 const keepsAvailable = ({ workload, target, evidence }: ActionFacts<RestartParams>): boolean =>
   isZero(workload.rollout?.maxUnavailable ?? '') &&
   (target.ready || !blocksReplacement(evidence?.deadlock));
 
 /**
- * A replacement would wait for the same lock, and may never become Ready. It is still tried where the holder must not
- * be evicted first, whereas a call cycle would only lock the new pods too.
+ * Says why a deadlock keeps the replacement from starting first. A replacement would wait for the same lock, and may
+ * never become Ready; it is still tried if the lock's holder must not be evicted first. In a call cycle it is never
+ * tried, because the new pods would only get stuck too.
  */
 const deadlockBlocker = (facts: ActionFacts<RestartParams>): string | null => {
   const { evidence, params } = facts;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The default `minHealthy` keeps every pod of one or two Ready. A leak interrupts such a pod anyway, and without a
- * graceful shutdown, so an approver may choose the moment. Any other value is the user's own, and still refuses.
+ * Offers a "planned gap": the restart of a leaking pod that has to stop before its replacement starts, in a workload
+ * of one or two replicas. The default `minHealthy` forbids that. But the OOM kill would interrupt the pod anyway, and
+ * without a graceful shutdown, so an approver may choose the moment. A `minHealthy` that the user has changed still
+ * refuses.
  */
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import type { ActionFacts } from '../../execute/action.ts';
@@ -13,21 +15,24 @@ export const plannedGap = (facts: ActionFacts<RestartParams>): string | null => 
   const { evidence, minHealthy, target, workload, params, surroundings } = facts;
   const isLeak = evidence?.detector === 'MemoryLeak' && evidence.symptom === undefined;
   if (!isLeak || minHealthy !== DEFAULT_MIN_HEALTHY || workload.desiredReplicas > 2) return null;
-  const undone = recentlyUndone(facts);
-  // A killed container starts again, whereas a new pod has just failed to. One that ran may have waited for the old one.
-  if (!target.ready || undone.some(({ replacementRan }) => !replacementRan)) return null;
+  const undoneRestarts = recentlyUndone(facts);
+  // If a recent replacement could not even start, the OOM kill is the smaller risk, because a killed container starts
+  // again. A replacement that did run may only have waited for the old pod.
+  const hasFailedToStart = undoneRestarts.some(({ replacementRan }) => !replacementRan);
+  if (!target.ready || hasFailedToStart) return null;
   if (params.order !== 'EvictFirst' && surroundings.kind === 'unknown') return null;
   const variant = resolveOrder(facts, null);
   if (!('params' in variant) || variant.params.order !== 'EvictFirst') return null;
-  const left = workload.desiredReplicas === 2 ? 'only one' : 'no';
-  // `Recreate` orders only rollouts.
+
+  const readyPods = workload.desiredReplicas === 2 ? 'only one' : 'no';
+  // `Recreate` keeps old and new pods apart only in a rollout, not after an eviction.
   const overlap =
     workload.rollout?.strategy === 'Recreate'
       ? '; as in a node drain, the replacement can start while the pod still terminates'
       : '';
   const doubt =
-    undone.length > 0
+    undoneRestarts.length > 0
       ? '; a new pod did not become Ready beside it, as when it needs the Lease or a lock of the old one, and if that had another cause the replacement stays down too'
       : '';
-  return `pod ${target.name} has to stop first, so ${workload.ref.kind} ${workload.ref.name} has ${left} Ready pod until the replacement is Ready, and files outside persistent volumes are lost${overlap}${doubt}; without a restart it is OOM-killed`;
+  return `pod ${target.name} has to stop first, so ${workload.ref.kind} ${workload.ref.name} has ${readyPods} Ready pod until the replacement is Ready, and files outside persistent volumes are lost${overlap}${doubt}; without a restart it is OOM-killed`;
 };

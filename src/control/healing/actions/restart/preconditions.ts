@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { noFailedImage } from '../../execute/images/known.ts';
 import { jobPreconditions } from '../../execute/shared/data-jobs.ts';
@@ -16,6 +17,9 @@ import { rolloutObjection } from './exceptions.ts';
 import type { RestartParams } from './order.ts';
 import { notBusy, stillUnready } from './unready.ts';
 
+const verifiesRaisedMemory = ({ action, open, actedAtMs, trial }: ActionSummary): boolean =>
+  action === 'raiseLimit' && open && actedAtMs !== null && trial?.measure === 'Survival';
+
 /** What must hold before a pod is replaced. */
 export const preconditions: readonly Precondition<RestartParams>[] = [
   supportedOwner,
@@ -28,11 +32,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
     title: 'For a leak: has the verification of a raised memory limit ended?',
     reason: 'TargetBusy',
     objection: ({ evidence, history, target }) =>
-      evidence?.detector === 'MemoryLeak' &&
-      history.some(
-        ({ action, open, actedAtMs, trial }) =>
-          action === 'raiseLimit' && open && actedAtMs !== null && trial?.measure === 'Survival',
-      )
+      evidence?.detector === 'MemoryLeak' && history.some(verifiesRaisedMemory)
         ? `pod ${target.name} is not restarted while a raised memory limit is being verified, because its replacement may get the old limit`
         : null,
   },

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Proposes restarts to the planner: for the pod at the root of a symptom, for the blocker of a deadlock, and for
+ * leaks.
+ */
 import { verifiedPhase } from '../../../../base/domain/actions/action-result.ts';
 import type { Plan, PlanStep } from '../../../../base/domain/actions/healing.ts';
 import { attemptsOf, deadlockIn, planForCause, planOn } from '../../plan/candidates.ts';
@@ -7,27 +11,32 @@ import type { CandidatePlan, PlanInput, Remedy, Steps } from '../../plan/remedy.
 import { isGuess, isLeftToTrial } from '../../plan/trials.ts';
 
 /** After these phases nobody knows that another restart would help. A rejection is left to the guard `notRejected`. */
-const LAST_RESTART: ReadonlySet<string> = new Set(['Failed', 'Inconclusive', 'Simulated']);
+const UNPROMISING_PHASES: ReadonlySet<string> = new Set(['Failed', 'Inconclusive', 'Simulated']);
 
-/** A call cycle gets one plan for each stuck pod, which are later joined with those of its other sides. */
+/**
+ * Plans the restart of the first blocker. A call cycle gets a plan for each stuck pod, and these are later joined with
+ * the plans for the cycle's other workloads.
+ */
 const forDeadlock = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   const diagnosis = deadlockIn(problem);
-  const [deadlock, workload] = [diagnosis?.evidence.deadlock, diagnosis?.subject.workload];
+  const deadlock = diagnosis?.evidence.deadlock;
+  const workload = diagnosis?.subject.workload;
   if (!diagnosis || !deadlock || !workload || deadlock.kind === 'Database') return [];
   const isCycle = deadlock.kind === 'Cycle';
-  const isSpent = attemptsOf(problem)
-    // That a single restart failed is what a call cycle looks like.
-    .filter(
-      ({ action, together }) => action === step.action && (!isCycle || together !== undefined),
-    )
-    .some((each) => LAST_RESTART.has(verifiedPhase(each)) && each.reason !== 'TargetChanged');
-  if (isSpent) return [];
-  return deadlock.blockers
-    .filter((each) => each.workload?.uid === workload.uid)
-    .slice(0, isCycle ? undefined : 1)
-    .flatMap((subject) =>
-      planOn(problem, step, { ...diagnosis, subject }, { ...subject, workload }),
-    );
+  // The restart of a single pod is expected to fail in a call cycle, so it does not count there.
+  const earlierRestarts = attemptsOf(problem).filter(
+    ({ action, together }) => action === step.action && (!isCycle || together !== undefined),
+  );
+  const wasTriedInVain = earlierRestarts.some(
+    (attempt) =>
+      UNPROMISING_PHASES.has(verifiedPhase(attempt)) && attempt.reason !== 'TargetChanged',
+  );
+  if (wasTriedInVain) return [];
+  const blockers = deadlock.blockers.filter((blocker) => blocker.workload?.uid === workload.uid);
+  const subjects = isCycle ? blockers : blockers.slice(0, 1);
+  return subjects.flatMap((subject) =>
+    planOn(problem, step, { ...diagnosis, subject }, { ...subject, workload }),
+  );
 };
 
 const forSymptom = (problem: PlanInput, steps: Steps): readonly CandidatePlan[] => {
@@ -37,14 +46,16 @@ const forSymptom = (problem: PlanInput, steps: Steps): readonly CandidatePlan[] 
     .flatMap((step) => planForCause(isCrashing ? { ...problem, diagnoses: [] } : problem, step))
     .filter((plan) => !isLeftToTrial(problem, plan))
     .map((plan) => ({ ...plan, ranking: { isGuess: isGuess(problem, plan) } }));
-  // The guards refuse it beside a suspect release. An approver may still want it, if there is no way back.
+  // While a release is a suspect, the guards refuse an automatic restart. So it is also offered for approval, as a last
+  // resort in case the release cannot be undone.
   const doubted = plans.find(({ diagnosis }) => diagnosis.fault?.release);
-  return doubted?.live && !doubted.needsApproval
-    ? [
-        ...plans,
-        { ...doubted, needsApproval: true, ranking: { ...doubted.ranking, isLastResort: true } },
-      ]
-    : plans;
+  if (!doubted?.live || doubted.needsApproval) return plans;
+  const lastResort = {
+    ...doubted,
+    needsApproval: true,
+    ranking: { ...doubted.ranking, isLastResort: true },
+  };
+  return [...plans, lastResort];
 };
 
 export const proposal: Omit<Remedy, 'id'> = {

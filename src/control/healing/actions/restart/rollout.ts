@@ -3,7 +3,10 @@
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
-/** Earlier versions never restarted these pods, so `Auto` alone is no consent. */
+/**
+ * Says why the restart of a pod of an Argo Rollout needs approval. Earlier versions of Homeostat never restarted such
+ * pods, so mode Auto alone is no consent.
+ */
 export const argoNotAllowed = ({ workload, policyParams }: ActionFacts): string | null =>
   workload.argo === undefined || at(policyParams, 'argoRollouts') === 'Allow'
     ? null

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The restart of the one pod that a rule's trigger names. */
+/**
+ * What `restart` does and risks as a rule, which is a step that names its triggers. It restarts the one pod that the
+ * trigger names.
+ */
 import { because } from '../../../../base/domain/actions/approval-case.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { isLiving } from '../../../gather/population.ts';
@@ -14,7 +17,7 @@ import { argoNotAllowed } from './rollout.ts';
 
 type Facts = ActionFacts<RestartParams>;
 
-const guessedPod = (facts: Facts): string | null =>
+const whyTargetIsUnclear = (facts: Facts): string | null =>
   isNamedByTrigger(facts) || facts.peers.filter(isLiving).length <= 1
     ? null
     : `the trigger does not single out pod ${facts.target.name}: use an alert with the label \`pod\`, or \`restartWorkload\``;
@@ -32,7 +35,7 @@ export const asRule: NonNullable<Action<'restart', RestartParams>['asRule']> = {
     return `replaces pod ${facts.target.name} ${stopsFirst ? 'before its replacement starts' : 'after its replacement is Ready'}`;
   },
   risks: (facts) => [
-    because('UnclearTarget', guessedPod(facts)),
+    because('UnclearTarget', whyTargetIsUnclear(facts)),
     because('DataAtRisk', stateAtRisk(facts)),
     jobsAtRisk(facts),
     because('NodeAgent', nodeAtRisk(facts)),

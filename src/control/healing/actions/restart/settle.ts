@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Decides when a restart may take its next step. With ReplacementFirst, the pod has been released from its ReplicaSet
+ * (see execute/shared/replacement/release.ts), and is evicted once enough other pods serve. After the eviction, the
+ * restart waits until the replacement is Ready.
+ */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { getsTraffic } from '../../../../base/domain/actions/healing.ts';
+import { getsTraffic, type PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { DEADLOCK } from '../../../../base/domain/evidence/deadlock.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -35,18 +40,20 @@ export const findReplacement = (
       (!hasOrdinals(workload.kind) || pod.facts.name === target.name) &&
       (target.nodeName === undefined || pod.facts.nodeName === target.nodeName),
   );
-  const order = candidates.toSorted(
+  const byPreference = candidates.toSorted(
     (a, b) =>
       Number(b.readySinceMs !== null) - Number(a.readySinceMs !== null) ||
       a.facts.createdAtMs - b.facts.createdAtMs,
   );
-  return order[0] ?? null;
+  return byPreference[0] ?? null;
 };
 
 /** Returns why the replacement is not usable yet; `null` if it is Ready. */
-const notReadyReason = (found: ObservedPod | null): string | null => {
-  if (found === null) return 'no replacement';
-  return found.readySinceMs === null ? `replacement ${found.facts.name} is not Ready` : null;
+const notReadyReason = (replacement: ObservedPod | null): string | null => {
+  if (replacement === null) return 'no replacement';
+  return replacement.readySinceMs === null
+    ? `replacement ${replacement.facts.name} is not Ready`
+    : null;
 };
 
 /** A released pod, and how many replicas served before. */
@@ -54,6 +61,24 @@ interface Released {
   readonly uid: string;
   readonly servedBefore: number;
 }
+
+/**
+ * True if the old ReplicaSet has an unready pod that is younger than an unready pod of the current template. The
+ * rollout was then stuck before the restart, so the old ReplicaSet keeps its size. When it gets the released pod back,
+ * it deletes the unready replacement instead.
+ */
+const wasRolloutStuckBefore = (
+  pods: readonly PodFacts[],
+  oldHash: string | undefined,
+  currentHash: string | null,
+): boolean => {
+  const unready = pods.filter(({ ready }) => !ready);
+  const replacements = unready.filter((pod) => pod.templateHash === oldHash && !pod.deleting);
+  const stuckPods = unready.filter((pod) => pod.templateHash === currentHash);
+  return replacements.some(({ createdAtMs }) =>
+    stuckPods.some((stuck) => stuck.createdAtMs < createdAtMs),
+  );
+};
 
 /**
  * Decides what happens to a released pod. It is evicted once as many other pods serve as the workload wants, or as
@@ -74,7 +99,7 @@ export const settleRelease = (
   }
   const starting = startingWithData([released.facts], nowMs);
   if (starting !== null) return { kind: 'waiting', what: starting, keepWaiting: true };
-  const availableMs = (workload.rollout?.minReadySeconds ?? 0) * 1000;
+  const minReadyMs = (workload.rollout?.minReadySeconds ?? 0) * 1000;
   const serving = pods.filter(
     ({ facts, readySinceMs }) =>
       facts.uid !== released.facts.uid &&
@@ -82,7 +107,7 @@ export const settleRelease = (
       getsTraffic(workload, facts) &&
       readySinceMs !== null &&
       // Without minReadySeconds our clock is not consulted, because it may be wrong.
-      (availableMs === 0 || nowMs - readySinceMs >= availableMs),
+      (minReadyMs === 0 || nowMs - readySinceMs >= minReadyMs),
   );
   const wanted = Math.min(workload.desiredReplicas, Math.max(1, servedBefore));
   const peers = pods.map(({ facts }) => facts);
@@ -92,23 +117,14 @@ export const settleRelease = (
       : `${serving.length} of ${wanted} replicas are Ready beside ${released.facts.name}`;
   if (what === null) return { kind: 'settled' };
   const hash = releaseAnnotationOf(released.facts)?.hash;
-  // In a rollout that was stuck before the restart, the old ReplicaSet keeps its size, and deletes the unready pod.
-  const isKept = pods.some(
-    ({ facts }) =>
-      facts.templateHash === hash &&
-      !facts.ready &&
-      !facts.deleting &&
-      pods.some(
-        ({ facts: other }) =>
-          other.templateHash === templateHash &&
-          !other.ready &&
-          other.createdAtMs < facts.createdAtMs,
-      ),
-  );
-  return { kind: 'waiting', what, keepWaiting: hash !== templateHash && !isKept };
+  const canBeGivenBack = hash === templateHash || wasRolloutStuckBefore(peers, hash, templateHash);
+  return { kind: 'waiting', what, keepWaiting: !canBeGivenBack };
 };
 
-/** The evictions of a call cycle follow each other at once. One that comes much later would be a single restart. */
+/**
+ * The pods of a call cycle are evicted without a pause. After `timeout` the rest is given up, because a late eviction
+ * would only restart a single pod.
+ */
 const nextOfCycle = ({ record: { spec, status }, done, nowMs }: SettleInput): SettleResult =>
   nowMs - Date.parse(status?.actedAt ?? '') >= durationMs(spec.limits.timeout)
     ? {
@@ -119,8 +135,8 @@ const nextOfCycle = ({ record: { spec, status }, done, nowMs }: SettleInput): Se
     : { kind: 'settled' };
 
 /**
- * How many pods must serve before the released one goes. The workload may have changed during a wait for approval,
- * so the recorded number says nothing then: its replacement must be among those that serve.
+ * How many pods must serve before the released pod is evicted. The workload may have changed during a wait for
+ * approval, so the recorded number is not used then. Instead, the replacement must be Ready.
  */
 const servedBefore = ({ record, pods }: SettleInput): number => {
   const { mode, predicted, target } = record.spec;
@@ -130,28 +146,31 @@ const servedBefore = ({ record, pods }: SettleInput): number => {
     .length;
 };
 
-/** A node may never come, whereas an eviction frees the place of the leaking pod before its OOM kill. */
-const needsItsPlace = ({ record, pods, workload, nowMs }: SettleInput): boolean => {
+/**
+ * True if the replacement finds no node and the OOM kill is near. Evicting the leaking pod first would free its place.
+ */
+const needsPlaceOfOldPod = ({ record, pods, workload, nowMs }: SettleInput): boolean => {
   const { spec } = record;
-  const killMs =
+  const isUnschedulable = findReplacement(record, pods)?.obstacle?.reason === 'Unschedulable';
+  const mayLosePod =
+    (workload?.desiredReplicas ?? 0) > 2 && !isZero(workload?.rollout?.maxUnavailable ?? '');
+  const oomKillAtMs =
     Date.parse(spec.cause.observedAt) + (measure(spec, 'lower80TimeToOomMs') ?? Infinity);
-  return (
-    findReplacement(record, pods)?.obstacle?.reason === 'Unschedulable' &&
-    (workload?.desiredReplicas ?? 0) > 2 &&
-    !isZero(workload?.rollout?.maxUnavailable ?? '') &&
-    nowMs + (measure(spec, 'replacementMs') ?? 0) >= killMs
-  );
+  const replacedAtMs = nowMs + (measure(spec, 'replacementMs') ?? 0);
+  return isUnschedulable && mayLosePod && replacedAtMs >= oomKillAtMs;
 };
 
-/** After a deploy the pod cannot be given back, and its replacement no longer matters. */
+/** Undoes the restart if the replacement has pulled another image, and fails with it. */
 const ifImageFailed = ({
   record: { spec, status },
   templateHash,
-}: SettleInput): SettleResult | null =>
-  status?.newImage?.verdict === 'Failed' &&
-  (templateHash === null || templateHash === spec.images?.revision)
-    ? { kind: 'obsolete', reason: 'Ineffective', what: status.newImage.message }
-    : null;
+}: SettleInput): SettleResult | null => {
+  if (status?.newImage?.verdict !== 'Failed') return null;
+  // After a deploy the old pod cannot be given back, and its replacement no longer matters.
+  const wasDeployedSince = templateHash !== null && templateHash !== spec.images?.revision;
+  if (wasDeployedSince) return null;
+  return { kind: 'obsolete', reason: 'Ineffective', what: status.newImage.message };
+};
 
 /** A restart has settled when the replacement is Ready; a released pod, when enough other pods serve. */
 export const settleRestart = (observation: SettleInput): SettleResult => {
@@ -166,17 +185,17 @@ export const settleRestart = (observation: SettleInput): SettleResult => {
       observation,
       nowMs,
     );
-    return result.kind === 'waiting' && needsItsPlace(observation)
+    return result.kind === 'waiting' && needsPlaceOfOldPod(observation)
       ? { ...result, isUrgent: true }
       : result;
   }
   // A stuck process often ignores SIGTERM, and keeps its locks until the kubelet kills it.
   if (cause.type === DEADLOCK && pods.some(({ facts }) => facts.uid === target.uid))
     return { kind: 'waiting', what: `pod ${target.name} is still terminating` };
-  const found = findReplacement(record, pods);
-  const what = notReadyReason(found);
-  if (found === null || what !== null) return { kind: 'waiting', what: what ?? '' };
-  const { name, uid } = found.facts;
-  const readyAt = new Date(found.readySinceMs ?? 0).toISOString();
+  const replacement = findReplacement(record, pods);
+  const what = notReadyReason(replacement);
+  if (replacement === null || what !== null) return { kind: 'waiting', what: what ?? '' };
+  const { name, uid } = replacement.facts;
+  const readyAt = new Date(replacement.readySinceMs ?? 0).toISOString();
   return { kind: 'settled', replacement: { name, uid, readyAt } };
 };

@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A restart that only one source speaks for asks for approval. Each check returns what the approver has to weigh. */
+/**
+ * A restart needs approval if only one source of evidence supports it. Each check returns what the approver has to
+ * weigh, or `null`.
+ */
 import { isConcurrencyDetector } from '../../../../base/domain/evidence/deadlock.ts';
 import { RESOURCE_METRICS } from '../../../../base/domain/telemetry/telemetry.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
-/** While a release is a suspect, its rollback is tried first. */
+/** Applies to a Ready pod whose symptom shows only in telemetry. */
 export const unconfirmedSymptom = (facts: ActionFacts): string | null => {
   const { evidence, target, peers, release } = facts;
   if (evidence?.symptom === undefined || isConcurrencyDetector(evidence.detector ?? ''))
     return null;
-  if (!target.ready || (release !== undefined && facts.needsApproval !== true)) return null;
+  if (!target.ready) return null;
+  // While a release is a suspect, its rollback is tried first.
+  if (release !== undefined && facts.needsApproval !== true) return null;
   const others =
     peers.length > 1
       ? 'the other replicas do not have it, so a restart may help'
@@ -18,7 +23,10 @@ export const unconfirmedSymptom = (facts: ActionFacts): string | null => {
   return `pod ${target.name} is Ready and only telemetry reports a problem; ${others}`;
 };
 
-/** The kernel reclaims page cache before it kills, so a kill shows that the growth is the program's. */
+/**
+ * Applies to a leak that only metrics-server shows, which may be page cache. An OOM kill rules that out, because the
+ * kernel reclaims page cache before it kills.
+ */
 export const unconfirmedLeak = (
   facts: Pick<ActionFacts, 'evidence' | 'target' | 'peers' | 'container' | 'policyParams'>,
 ): string | null => {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Keeps a pod beside its Ready replacement while that may show that its memory levels off. Pure. */
+/**
+ * Delays the eviction of a pod that may be a cache rather than a leak. Its replacement is Ready already, so it is safe
+ * to watch whether the pod's memory levels off. If it does, the pod is given back to its ReplicaSet.
+ */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
@@ -9,14 +12,21 @@ import { releaseAnnotationOf } from '../../execute/shared/replacement/release.ts
 
 const CHECK_EVERY_MS = 3_000;
 
-/** Decides on a detached pod that could be evicted now; `null`: it is. In any doubt, it is. */
-export const besideSpare = (input: SettleInput): SettleResult | SettleQuery | null => {
+/**
+ * Decides on a released pod that could be evicted now. Returns `null` to evict it, which is also the answer in any
+ * doubt.
+ */
+export const whileMemoryMayLevelOff = (input: SettleInput): SettleResult | SettleQuery | null => {
   const { record, pods, templateHash, done, answer, nowMs } = input;
   const { spec, status } = record;
   const { uid: podUid, container } = spec.target;
+  const isEvictionPending = done < spec.intents.length;
+  const mayBeCache = spec.cause.measures['untested'] !== undefined;
+  if (!isEvictionPending || !mayBeCache) return null;
   const pod = pods.find(({ facts }) => facts.uid === podUid && serves(facts))?.facts;
-  const isOpen = done < spec.intents.length && spec.cause.measures['untested'] !== undefined;
-  if (!isOpen || pod === undefined || releaseAnnotationOf(pod)?.hash !== templateHash) return null;
+  const canBeGivenBack = pod !== undefined && releaseAnnotationOf(pod)?.hash === templateHash;
+  if (!canBeGivenBack) return null;
+
   if (status?.reason === 'SignalCleared')
     return { kind: 'waiting', what: 'it is being given back' };
   if (answer === undefined)
@@ -26,19 +36,18 @@ export const besideSpare = (input: SettleInput): SettleResult | SettleQuery | nu
     };
   if (answer?.kind !== 'evidence' || answer.evidence === null || status?.phase === 'Undoing')
     return null;
-  const {
-    measures: { plateauBytes, runsUntilMs = 0 },
-    summary,
-  } = answer.evidence;
+
+  const { measures, summary } = answer.evidence;
+  const { plateauBytes, runsUntilMs = 0 } = measures;
   if (plateauBytes !== undefined)
     return { kind: 'obsolete', reason: 'SignalCleared', what: summary };
-  const endMs = Date.parse(status?.actedAt ?? '') + durationMs(spec.limits.timeout);
-  return nowMs < Math.min(runsUntilMs, endMs)
-    ? {
-        kind: 'waiting',
-        what: 'its memory may level off',
-        keepWaiting: true,
-        againInMs: CHECK_EVERY_MS,
-      }
-    : null;
+  const timeoutAtMs = Date.parse(status?.actedAt ?? '') + durationMs(spec.limits.timeout);
+  const hasTimeLeft = nowMs < Math.min(runsUntilMs, timeoutAtMs);
+  if (!hasTimeLeft) return null;
+  return {
+    kind: 'waiting',
+    what: 'its memory may level off',
+    keepWaiting: true,
+    againInMs: CHECK_EVERY_MS,
+  };
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The restart of one pod that has stopped being Ready among Ready ones. The live pods are all its evidence. Pure. */
+/**
+ * The restart of the one pod that has stopped being Ready while the other replicas are. It needs no telemetry: the
+ * status of the pods is the only evidence.
+ */
 import { isOnlyUnready } from '../../../../base/domain/actions/healing.ts';
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -9,6 +12,7 @@ import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
 const isForOutage = ({ evidence, rule }: ActionFacts): boolean =>
   !rule && evidence?.detector === UNAVAILABLE;
 
+/** Says why such a restart needs approval; `null` for any other restart. */
 export const unreadyOnPurpose = (facts: ActionFacts): string | null =>
   isForOutage(facts)
     ? `pod ${facts.target.name} is no longer Ready while the other replicas are, so a restart may help, unless it is a standby or busy with long work`
@@ -26,10 +30,12 @@ export const stillUnready: Precondition = {
 
 export const notBusy = notBusyWorker(isForOutage);
 
+/** Verifies the restart: the replacement must still be Ready at the end of the window. */
 export const checkReady = (input: VerifyInput): VerifyResult => {
   const { record, answers, elapsedMs, windowMs } = input;
   if (elapsedMs < windowMs) return { kind: 'continue' };
-  const [{ name, uid } = {}, { pod: read }] = [record.status?.replacement, answers];
+  const { name, uid } = record.status?.replacement ?? {};
+  const read = answers['pod'];
   if (name !== undefined && read === undefined) {
     const place = {
       group: '',

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Verifies a restart: the replacement stays Ready, is not OOM-killed, and starts with the headroom that the
+ * Verifies the restart of a leak: the replacement stays Ready, is not OOM-killed, and has the headroom that the
  * previous pod started with. That the same code leaks again is not a failure of the restart; the `recurrence`
  * guard limits how soon that may happen.
  *
@@ -86,28 +86,29 @@ interface Headroom {
 }
 
 /** Compares both pods, with the same allowance for peaks above the baseline; `null` if a value is missing. */
-const headroom = (facts: ReplacementFacts): Headroom | null => {
+const headroomOf = (facts: ReplacementFacts): Headroom | null => {
   const { spec, samples } = facts;
   const value = (name: string): number => measure(spec, name) ?? Number.NaN;
-  const [limit, floor] = [value('limitBytes'), value('floorBytes')];
+  const limit = value('limitBytes');
+  const floor = value('floorBytes');
   const bytesPerMs = value('slopeBytesPerSecond') / 1000;
   const peak = Math.max(0, limit - floor - value('headroomBytes'));
   // A leak can be younger than the fitted window, and its line then starts below any memory that the pod had.
-  const began = Math.max(
+  const initialFloor = Math.max(
     measure(spec, 'lowestFloorBytes') ?? 0,
     floor - Math.max(0, bytesPerMs) * value('trendAgeMs'),
   );
   const limitNow = container(facts)?.memoryLimitBytes ?? limit;
   const sinceMs = Math.max(facts.actedAtMs, container(facts)?.startedAtMs ?? 0);
   const sampledMs = Math.max(0, (samples?.newestMs ?? Number.NaN) - sinceMs);
-  const found = {
+  const result = {
     // A resize of the previous pod does not carry over to the replacement.
-    before: Math.min(limit, limitNow) - began - peak,
+    before: Math.min(limit, limitNow) - initialFloor - peak,
     now: limitNow - (samples?.floorBytes ?? Number.NaN) - peak,
     leakedAgain: Math.max(0, bytesPerMs) * BASELINE_REACHED * sampledMs,
     bytesPerMs,
   };
-  return Object.values(found).some(Number.isNaN) ? null : found;
+  return Object.values(result).some(Number.isNaN) ? null : result;
 };
 
 const lastsMs = (bytes: number, { bytesPerMs }: Headroom): number =>
@@ -152,37 +153,39 @@ const isFresh = ({ samples, actedAtMs, nowMs }: ReplacementFacts): boolean => {
 };
 
 /** Returns which data is missing for a verdict; `null` if there is enough. */
-const missingData = (facts: ReplacementFacts, found: Headroom | null): string | null => {
+const missingData = (facts: ReplacementFacts, headroom: Headroom | null): string | null => {
   const { minSamples } = facts.spec.limits.verify;
   const count = facts.samples?.count ?? 0;
   if (count < minSamples || !isFresh(facts)) {
     return `${count} samples of ${facts.spec.cause.quantity} since the action, but ${minSamples} fresh samples are required`;
   }
-  return found === null ? 'the headroom cannot be computed: a measurement is missing' : null;
+  return headroom === null ? 'the headroom cannot be computed: a measurement is missing' : null;
 };
 
 /** Evaluates one verification check. */
 export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult => {
-  const wrong = evaluatePod(facts);
-  if (wrong !== null) return wrong;
+  const podFailure = evaluatePod(facts);
+  if (podFailure !== null) return podFailure;
   const { initialDelay, window } = facts.spec.limits.verify;
-  const found = headroom(facts);
-  const missing = missingData(facts, found);
-  const wholeMs = durationMs(window);
-  const runMs = found === null ? Number.POSITIVE_INFINITY : lastsMs(found.before, found);
-  const windowMs = missing === null ? Math.min(wholeMs, WATCHED_RUN_FRACTION * runMs) : wholeMs;
+  const headroom = headroomOf(facts);
+  const missing = missingData(facts, headroom);
+  const fullWindowMs = durationMs(window);
+  const runMs = headroom === null ? Number.POSITIVE_INFINITY : lastsMs(headroom.before, headroom);
+  const windowMs =
+    missing === null ? Math.min(fullWindowMs, WATCHED_RUN_FRACTION * runMs) : fullWindowMs;
   const endsAfterMs = durationMs(initialDelay) + windowMs;
   if (facts.elapsedMs < endsAfterMs) return { kind: 'continue' };
-  const leftMs = found === null ? null : lastsMs(found.now, found);
-  if (missing !== null || found === null) {
+
+  const leftMs = headroom === null ? null : lastsMs(headroom.now, headroom);
+  if (missing !== null || headroom === null) {
     // Samples sent before this process started are lost, so it watches a whole window itself.
     if (facts.watchedMs < endsAfterMs) return { kind: 'continue' };
     return end('Inconclusive', 'TooFewSamples', missing ?? '', leftMs);
   }
   const lasts =
     leftMs !== null && Number.isFinite(leftMs) ? `, enough for ${humanDuration(leftMs)}` : '';
-  const compared = `${wholeMib(found.now)} of memory left${lasts}; the old pod started with ${wholeMib(found.before)} left`;
-  return found.now + found.leakedAgain >= MIN_HEADROOM * found.before
+  const compared = `${wholeMib(headroom.now)} of memory left${lasts}; the old pod started with ${wholeMib(headroom.before)} left`;
+  return headroom.now + headroom.leakedAgain >= MIN_HEADROOM * headroom.before
     ? end('Succeeded', 'Effective', `the new pod stayed Ready and has ${compared}`, leftMs)
     : end('Failed', 'Ineffective', `the replacement has only ${compared}`, leftMs);
 };

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The action `runbook` runs a Job that the user has written, as the template of a suspended CronJob. Only a rule
+ * starts it, which is a step of a policy that names its triggers. The executor creates the Job, outcome.ts follows it
+ * to its end, and the action has helped if the trigger then stops firing.
+ */
 
 import { z } from 'zod';
 import { objectNameSchema } from '../../../../api/scalars.ts';
@@ -18,7 +23,7 @@ import { RULE_GUARDS } from '../../execute/rule/guards.ts';
 import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { confirmedObject } from '../../execute/rule/subject.ts';
 import { allowedMode, digestOf, jobFrom, programText, whyNoRunbook } from './cron-job.ts';
-import { follows, listOfOne, named, settle } from './outcome.ts';
+import { findByName, follows, listOfOne, settle } from './outcome.ts';
 
 const params = z
   .object({
@@ -39,36 +44,39 @@ const params = z
 type Params = z.output<typeof params>;
 
 const cronJobOf = ({ dependencies, params: { cronJob } }: ActionFacts<Params>): unknown =>
-  named(listAt(dependencies, 'cronJobs', 'items'), cronJob);
+  findByName(listAt(dependencies, 'cronJobs', 'items'), cronJob);
 
-const about = (facts: ActionFacts<Params>, clause: string | null | false): string | null =>
-  clause ? `CronJob ${facts.workload.ref.namespace}/${facts.params.cronJob} ${clause}` : null;
+/** Puts the name of the CronJob before a problem; `null` if there is no problem. */
+const aboutCronJob = (facts: ActionFacts<Params>, problem: string | null | false): string | null =>
+  problem ? `CronJob ${facts.workload.ref.namespace}/${facts.params.cronJob} ${problem}` : null;
 
-const jobOf = ({ path }: Intent): string => path.split('/').at(-1) ?? '';
+const jobNameOf = ({ path }: Intent): string => path.split('/').at(-1) ?? '';
 
 const risks = (facts: ActionFacts<Params>): Clauses => {
   const { rule, target, workload, policyParams } = facts;
-  const { kind, name } = rule?.alert?.object ?? {};
+  const alerted = rule?.alert?.object;
+  const allowsAuto = allowedMode(cronJobOf(facts)) === 'Auto';
+  const allowsAnyOwner = at(policyParams, 'anyOwner') === true;
+  const alertsOnOtherPod = alerted?.kind === 'Pod' && alerted.name !== target.name;
   return [
     because(
       'RunbookConsent',
-      about(
+      aboutCronJob(
         facts,
-        allowedMode(cronJobOf(facts)) !== 'Auto' &&
+        !allowsAuto &&
           `allows no run without approval, which takes the annotation \`${RUNBOOK}: Auto\``,
       ),
     ),
     because(
       'OtherOwner',
       isOnlyWatched(workload.ref) &&
-        at(policyParams, 'anyOwner') !== true &&
+        !allowsAnyOwner &&
         `${workload.ref.kind} ${workload.ref.name} manages these pods, and \`runbook.anyOwner\` is not set`,
     ),
     because(
       'UnclearTarget',
-      kind === 'Pod' &&
-        name !== target.name &&
-        `pod ${name} has ended or is being deleted, so the Job gets the name of pod ${target.name}`,
+      alertsOnOtherPod &&
+        `pod ${alerted.name} has ended or is being deleted, so the Job gets the name of pod ${target.name}`,
     ),
   ];
 };
@@ -78,10 +86,11 @@ const preconditions: readonly Precondition<Params>[] = [
     title: 'May the operator list CronJobs?',
     reason: 'RBACDenied',
     objection: (facts) =>
-      about(
+      aboutCronJob(
         facts,
-        !at(facts.dependencies, 'cronJobs') &&
-          'cannot be read: the operator needs `list` on cronjobs.batch',
+        at(facts.dependencies, 'cronJobs')
+          ? null
+          : 'cannot be read: the operator needs `list` on cronjobs.batch',
       ),
   },
   {
@@ -89,7 +98,7 @@ const preconditions: readonly Precondition<Params>[] = [
       'Does the CronJob exist, has it opted in, is it suspended, and does it keep the summary out of its commands?',
     reason: 'Protected',
     objection: (facts) =>
-      about(
+      aboutCronJob(
         facts,
         cronJobOf(facts)
           ? whyNoRunbook(cronJobOf(facts))
@@ -102,18 +111,17 @@ const preconditions: readonly Precondition<Params>[] = [
     objection: (facts) => {
       const { spec } = facts.record;
       if (at(facts.policyParams, 'cronJob') !== facts.params.cronJob)
-        return about(facts, 'is no longer the one that the step names');
-      return about(
-        facts,
-        spec !== undefined &&
-          spec.job?.digest !== digestOf(cronJobOf(facts)) &&
-          'has changed since the Job was planned',
-      );
+        return aboutCronJob(facts, 'is no longer the one that the step names');
+      const hasChanged = spec !== undefined && spec.job?.digest !== digestOf(cronJobOf(facts));
+      return hasChanged ? aboutCronJob(facts, 'has changed since the Job was planned') : null;
     },
   },
 ];
 
-/** The Job has the name of its HealingAction. The record has only a digest of the template, which may hold passwords. */
+/**
+ * The Job has the name of its HealingAction, which stores only a digest of the template, because that may hold
+ * passwords.
+ */
 export const runbook: Action<'runbook', Params> = {
   id: 'runbook',
   title: 'Runs a Job of your own, made from a suspended CronJob.',
@@ -164,10 +172,10 @@ export const runbook: Action<'runbook', Params> = {
     namespace,
     dryRun,
     isConfidential: true,
-    body: object ?? { metadata: { name: jobOf(intent) } },
+    body: object ?? { metadata: { name: jobNameOf(intent) } },
   }),
   probe: (intent, job) =>
-    at(job, 'metadata', 'labels', STARTED_BY) === jobOf(intent) ? 'done' : 'notDone',
+    at(job, 'metadata', 'labels', STARTED_BY) === jobNameOf(intent) ? 'done' : 'notDone',
   follows,
   settle,
   verify: verifyTrigger,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What makes a CronJob a runbook, and the Job that is made from it. Pure. */
+/** What makes a CronJob a runbook, and the Job that is made from it. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { RUNBOOK, STARTED_BY } from '../../../../base/domain/cluster/marks.ts';
@@ -10,9 +10,9 @@ import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
-/** The only variable that has free text. */
+/** The only environment variable of the Job that contains free text. */
 const SUMMARY = 'HOMEOSTAT_SUMMARY';
-/** Long enough to read its logs, and for a new leader to find it. */
+/** A finished Job is kept long enough to read its logs, and for a new leader to find it. */
 const KEPT_SECONDS = 86_400;
 
 const templateOf = (cronJob: unknown): unknown => at(cronJob, 'spec', 'jobTemplate');
@@ -25,7 +25,7 @@ const containersOf = (cronJob: unknown): readonly unknown[] =>
 export const allowedMode = (cronJob: unknown): string =>
   textAt(cronJob, 'metadata', 'annotations', RUNBOOK);
 
-/** Returns a clause about the CronJob; `null`: it is a runbook. */
+/** Says why the CronJob cannot be a runbook, as a clause about it; `null` if it can. */
 export const whyNoRunbook = (cronJob: unknown): string | null => {
   if (!['Approve', 'Auto'].includes(allowedMode(cronJob)))
     return `has not opted in: annotate it with \`${RUNBOOK}: Approve\``;
@@ -36,7 +36,7 @@ export const whyNoRunbook = (cronJob: unknown): string | null => {
     : null;
 };
 
-/** The uid is the key, so the digest alone does not help to guess a value of the template. */
+/** A digest of the Job template. It is keyed by the uid, so that it does not help to guess a value of the template. */
 export const digestOf = (cronJob: unknown): string =>
   digestWith(textAt(cronJob, 'metadata', 'uid'), templateOf(cronJob) ?? null);
 
@@ -46,7 +46,10 @@ export const programText = (cronJob: unknown): string => {
   return `ServiceAccount ${account}, image ${[...images].join(', ')}`;
 };
 
-/** From the record, so that the Job gets what its approver saw. Kubernetes expands `$(NAME)`, and reads `$$` as `$`. */
+/**
+ * The environment variables of the Job. They come from the HealingAction, so that the Job gets what its approver saw.
+ * Each `$` is doubled, because Kubernetes would expand `$(NAME)`.
+ */
 const variablesOf = (
   action: string,
   { target, workload, incidentRef, cause }: HealingAction['spec'],
@@ -68,15 +71,19 @@ const variablesOf = (
     value: value.replace(/\p{C}/gu, ' ').replaceAll('$', () => '$$'),
   }));
 
-/** One pod and one attempt, whatever the template says: a second run is a decision for the guards. */
+/**
+ * Builds the Job. It gets one pod and one attempt whatever the template says, because only the guards may allow a
+ * second run.
+ */
 export const jobFrom = (
   cronJob: unknown,
   { record, nowMs }: Pick<ActionFacts, 'record' | 'nowMs'>,
   object?: AlertObject,
 ) => {
-  const [template, pod] = [templateOf(cronJob), podOf(cronJob)];
+  const template = templateOf(cronJob);
+  const pod = podOf(cronJob);
   const variables = record.spec ? variablesOf(record.name, record.spec, object) : [];
-  // They come last, so that no other variable can refer to them.
+  // Our variables come last, so that no other variable can refer to them.
   const withVariables = (list: string) =>
     listAt(pod, 'spec', list).map((container) => ({
       ...Object(container),
@@ -95,7 +102,8 @@ export const jobFrom = (
       name: record.name,
       labels: { ...textsAt(template, 'metadata', 'labels'), [STARTED_BY]: record.name },
       annotations: textsAt(template, 'metadata', 'annotations'),
-      // Argo CD prunes a Job with its label and no owner. As its controller, the CronJob would delete it by its history limits.
+      // The Job needs an owner, or Argo CD would prune it. The CronJob is not made its controller, because it would
+      // then delete the Job by its history limits.
       ownerReferences: [
         {
           apiVersion: 'batch/v1',

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Follows the Job of a runbook to its end. Whether it has helped is for the trigger to say. Pure. */
+/** Follows the Job of a runbook to its end. Whether the Job has helped is decided later, by the rule's trigger. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { JOB_LIMITS, type JobResult } from '../../../../api/remediation-rule.ts';
@@ -18,10 +18,10 @@ import type { Place } from '../../../gather/reads.ts';
 import type { SettleInput, SettleResult } from '../../execute/action.ts';
 import { hasWorkEnded, workersOf } from './sidecars.ts';
 
-/** After the deadline, for its pod to stop. */
+/** How long the Job's pod may take to stop after the deadline. */
 const GRACE_MS = 120_000;
 
-/** The default roles may list Jobs and CronJobs, but not get them. */
+/** Reads one object by a list request, because the default roles may list Jobs and CronJobs, but not get them. */
 export const listOfOne = (
   { group, version, resource }: Place,
   namespace: string,
@@ -35,7 +35,7 @@ export const listOfOne = (
   fieldSelector: `metadata.name=${name}`,
 });
 
-export const named = (items: readonly unknown[], name: string): unknown =>
+export const findByName = (items: readonly unknown[], name: string): unknown =>
   items.find((each) => at(each, 'metadata', 'name') === name);
 
 export const follows = ({ metadata: { namespace, name } }: HealingAction) => ({
@@ -50,31 +50,35 @@ export const follows = ({ metadata: { namespace, name } }: HealingAction) => ({
   },
 });
 
-/** A sidecar is usually stopped with a signal, which is no failure of the Job. */
-const endsOf = (job: unknown, pod: unknown): readonly unknown[] => {
-  const steps = listAt(pod, 'spec', 'initContainers')
-    .filter((each) => at(each, 'restartPolicy') !== 'Always')
-    .map((each) => at(each, 'name'));
-  const counted = [...workersOf(job), ...steps];
+/**
+ * The `terminated` states of the workers and init containers. Sidecars are left out: a signal usually stops them,
+ * which is no failure.
+ */
+const terminationsOf = (job: unknown, pod: unknown): readonly unknown[] => {
+  const initNames = listAt(pod, 'spec', 'initContainers')
+    .filter((container) => at(container, 'restartPolicy') !== 'Always')
+    .map((container) => at(container, 'name'));
+  const countedNames = [...workersOf(job), ...initNames];
   return ['containerStatuses', 'initContainerStatuses']
     .flatMap((list) => listAt(pod, 'status', list))
-    .filter((each) => counted.includes(at(each, 'name')))
-    .flatMap((each) => at(each, 'state', 'terminated') ?? []);
+    .filter((status) => countedNames.includes(at(status, 'name')))
+    .flatMap((status) => at(status, 'state', 'terminated') ?? []);
 };
 
-const hasMark = (object: unknown): boolean =>
+const forbidsQuotes = (object: unknown): boolean =>
   forbidsLogQuotes({
     labels: textsAt(object, 'metadata', 'labels'),
     annotations: textsAt(object, 'metadata', 'annotations'),
   });
 
 const resultOf = (job: unknown, pods: readonly unknown[], isTextWithheld: boolean): JobResult => {
-  const ends = pods.flatMap((pod) => endsOf(job, pod));
-  const end = ends.find((each) => at(each, 'exitCode') !== 0) ?? ends[0];
+  const terminations = pods.flatMap((pod) => terminationsOf(job, pod));
+  const termination = terminations.find((each) => at(each, 'exitCode') !== 0) ?? terminations[0];
   // With FallbackToLogsOnError, the message is the end of the Job's log.
-  const lines = maskedLines(textAt(end, 'message'));
-  const isWithheld = isTextWithheld || [job, ...pods].some(hasMark);
-  const message = (isWithheld ? [classOfLine(endingLine(lines) ?? '')] : lines.map(quoteOf))
+  const lines = maskedLines(textAt(termination, 'message'));
+  const isWithheld = isTextWithheld || [job, ...pods].some(forbidsQuotes);
+  const parts = isWithheld ? [classOfLine(endingLine(lines) ?? '')] : lines.map(quoteOf);
+  const message = parts
     .join(' ')
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim()
@@ -82,10 +86,15 @@ const resultOf = (job: unknown, pods: readonly unknown[], isTextWithheld: boolea
     .toWellFormed();
   return {
     name: textAt(job, 'metadata', 'name'),
-    ...(end !== undefined && { exitCode: Number(at(end, 'exitCode')) }),
+    ...(termination !== undefined && { exitCode: Number(at(termination, 'exitCode')) }),
     ...(message !== '' && { message }),
   };
 };
+
+const trueCondition = (job: unknown, type: 'Complete' | 'Failed'): unknown =>
+  listAt(job, 'status', 'conditions').find(
+    (condition) => at(condition, 'type') === type && at(condition, 'status') === 'True',
+  );
 
 export const settle = ({
   record,
@@ -94,32 +103,29 @@ export const settle = ({
   isTextWithheld = false,
 }: SettleInput): SettleResult => {
   const { name, namespace } = record.metadata;
-  const found = named(listAt(followed, 'jobs'), name);
-  if (found === undefined) {
+  const rawJob = findByName(listAt(followed, 'jobs'), name);
+  if (rawJob === undefined) {
     const message = `Job ${name} was deleted before its result was read, and is not created again`;
     return { kind: 'ended', phase: 'Inconclusive', reason: 'TargetChanged', message };
   }
   const pods = listAt(followed, 'pods').filter(
-    (pod) => controllerOf(pod)?.uid === at(found, 'metadata', 'uid'),
+    (pod) => controllerOf(pod)?.uid === at(rawJob, 'metadata', 'uid'),
   );
-  const job = resultOf(found, pods, isTextWithheld);
+  const job = resultOf(rawJob, pods, isTextWithheld);
   // A program that is being stopped may exit with 0 too.
   const hasEnded = pods.some(
-    (pod) => !at(pod, 'metadata', 'deletionTimestamp') && hasWorkEnded(found, pod, nowMs),
+    (pod) => !at(pod, 'metadata', 'deletionTimestamp') && hasWorkEnded(rawJob, pod, nowMs),
   );
-  const [complete, failed] = ['Complete', 'Failed'].map((type) =>
-    listAt(found, 'status', 'conditions').find(
-      (each) => at(each, 'type') === type && at(each, 'status') === 'True',
-    ),
-  );
+  const complete = trueCondition(rawJob, 'Complete');
+  const failed = trueCondition(rawJob, 'Failed');
   if (complete || (hasEnded && job.exitCode === 0)) return { kind: 'settled', job };
-  const look = `kubectl describe job/${name} -n ${namespace}`;
+  const describeCommand = `kubectl describe job/${name} -n ${namespace}`;
   if (at(failed, 'reason') === 'DeadlineExceeded')
     return {
       kind: 'ended',
       phase: 'Failed',
       reason: 'Timeout',
-      message: `Job ${name} was stopped at its deadline: ${look}`,
+      message: `Job ${name} was stopped at its deadline: ${describeCommand}`,
       job,
     };
   if (failed || hasEnded)
@@ -138,6 +144,6 @@ export const settle = ({
         kind: 'ended',
         phase: 'Inconclusive',
         reason: 'Timeout',
-        message: `Job ${name} has not ended at its deadline, and may still run: ${look}`,
+        message: `Job ${name} has not ended at its deadline, and may still run: ${describeCommand}`,
       };
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Action } from '../action.ts';
 
-/** The strictest answer. An action that starts from it names only its exceptions. */
+/** Every guard applies. An action spreads this table, and then names only its exceptions. */
 export const ALL_GUARDS: Action['guards'] = {
   leader: 'applies',
   notPaused: 'applies',

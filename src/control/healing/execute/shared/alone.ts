@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Checks that an approver would make, for an action that a waiver lets run without one. Pure. */
+/**
+ * A policy can waive the approval of an action. These checks then stand in for what the approver would have weighed.
+ */
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import {
   type ActionSummary,
@@ -21,16 +23,17 @@ export const actedRecently = ({ history, record, nowMs }: ActionFacts): readonly
       name !== record.name && live && actedAtMs !== null && nowMs - actedAtMs < RECENT_MS,
   );
 
-/** For an action that replaces all pods. */
+/** The risks of an action that replaces all pods. `states` begins with the present state and the worst one. */
 export const rolloutRisks = (facts: ActionFacts, states: readonly PredictedState[]): Clauses => {
   const { workload, peers, minHealthy = 1 } = facts;
-  const [now = 0, worst = 0] = states.map(readyReplicasIn);
-  const floor = Math.max(1, healthyFloor(minHealthy, workload.desiredReplicas));
+  const [readyNow = 0, readyAtWorst = 0] = states.map(readyReplicasIn);
+  const minReady = Math.max(1, healthyFloor(minHealthy, workload.desiredReplicas));
+  const keepsEnoughReady = readyAtWorst >= Math.min(readyNow, minReady);
   return [
     because(
       'ServiceGap',
-      !(worst >= Math.min(now, floor)) &&
-        `${worst} of ${workload.desiredReplicas} pods stay Ready meanwhile`,
+      !keepsEnoughReady &&
+        `${readyAtWorst} of ${workload.desiredReplicas} pods stay Ready meanwhile`,
     ),
     because('DataAtRisk', peers.some(whyStateful) ? 'the pods may hold data' : emptiedStore(facts)),
     because(

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A worker may fail its readiness probe for as long as a job takes. A new pod has no job, so it stays Ready, and that
- * proves nothing. Only its CPU usage tells such a worker from one that hangs. Pure.
+ * Protects a worker that fails its readiness probe for as long as a job takes. Its restart would cut the job off, and
+ * would even seem to help, because a new pod has no job and stays Ready. Only CPU usage tells such a worker from one
+ * that hangs.
  */
 import { isNotReadyYet } from '../../../../base/domain/actions/healing.ts';
 import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
@@ -14,25 +15,34 @@ const IDLE_CORES = 0.01;
 /** More than two of the longest usual intervals of metrics-server. */
 const STALE_MS = 150_000;
 const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|telemetry/;
-const CLIENT = /curl|wget|grpc|http|fcgi/;
+/** A probe command that calls the pod over the network, which shows that the pod is a server. */
+const NETWORK_CLIENT = /curl|wget|grpc|http|fcgi/;
 
-/** `null`: it is Ready, starting or crashing. */
-export const unreadyActivity = (facts: ActionFacts): 'Busy' | 'Low' | 'Idle' | 'Unknown' | null => {
+/** How much CPU the unready containers of a pod use. `Unknown`: there is no recent reading. */
+type Activity = 'Busy' | 'Low' | 'Idle' | 'Unknown';
+
+/** A container that uses this share of its CPU limit is busy, however low that limit is. */
+const BUSY_LIMIT_SHARE = 0.8;
+
+/** Returns the activity of the busiest unready container; `null` if the pod is Ready, starting or crashing. */
+export const unreadyActivity = (facts: ActionFacts): Activity | null => {
   const { target, rawTarget, cpu = [], nowMs } = facts;
   const isRunning = target.containers.every(({ startedAtMs }) => startedAtMs !== null);
   if (target.ready || !isRunning || isNotReadyYet(target)) return null;
-  const ready = ['containerStatuses', 'initContainerStatuses']
+  const readyNames = ['containerStatuses', 'initContainerStatuses']
     .flatMap((list) => listAt(rawTarget, 'status', list))
-    .flatMap((each) => (at(each, 'ready') === true ? textAt(each, 'name') : []));
-  // A job may alternate between computing and waiting.
+    .filter((status) => at(status, 'ready') === true)
+    .map((status) => textAt(status, 'name'));
+  // A job may alternate between computing and waiting, so an earlier busy reading counts too.
   const sinceMs = Math.max(nowMs - STALE_MS, target.notReadySinceMs ?? 0);
   const levels = target.containers
-    .filter(({ name }) => !ready.includes(name))
+    .filter(({ name }) => !readyNames.includes(name))
     .flatMap(({ name, cpuLimitCores = Infinity }) =>
       cpu
         .filter(({ container, timeMs }) => container === name && nowMs - timeMs < STALE_MS)
         .map(({ cores = 0, busyMs = 0 }) => {
-          if (busyMs > sinceMs || cores >= Math.min(BUSY_CORES, 0.8 * cpuLimitCores)) return 'Busy';
+          const busyCores = Math.min(BUSY_CORES, BUSY_LIMIT_SHARE * cpuLimitCores);
+          if (busyMs > sinceMs || cores >= busyCores) return 'Busy';
           return cores > IDLE_CORES ? 'Low' : 'Idle';
         }),
     );
@@ -45,7 +55,10 @@ const hasService = ({ surroundings, target }: ActionFacts): boolean =>
     ({ kind, selector }) => kind === 'Service' && selectorMatches(selector, target.labels),
   );
 
-/** A server that is not Ready gets no requests, so it has no work to lose. A worker may have a Service for its metrics. */
+/**
+ * Tells a server from a worker. A server that is not Ready gets no requests, so it has no work to lose. A Service
+ * alone is no proof, because a worker may have one for its metrics.
+ */
 export const isServer = (facts: ActionFacts): boolean => {
   const containers = listAt(facts.rawTarget, 'spec', 'containers');
   const ports = containers.flatMap((each) => listAt(each, 'ports'));
@@ -53,14 +66,15 @@ export const isServer = (facts: ActionFacts): boolean => {
     ports.length > 0 && ports.every((each) => MONITORING_PORT.test(textAt(each, 'name')));
   const isProbedLocally = containers
     .map((each) => listAt(each, 'readinessProbe', 'exec', 'command').join(' '))
-    .some((command) => command !== '' && !CLIENT.test(command));
+    .some((command) => command !== '' && !NETWORK_CLIENT.test(command));
   return hasService(facts) && !isOnlyMonitored && !isProbedLocally;
 };
 
-/** Its CPU usage does not show whether an unready worker has a job. */
+/** True if the pod is an unready worker whose CPU usage leaves open whether it has a job. */
 export const mayBeWorking = (facts: ActionFacts): boolean => {
   const activity = unreadyActivity(facts);
-  return activity === 'Low' ? !isServer(facts) : activity === 'Unknown' && !hasService(facts);
+  if (activity === 'Low') return !isServer(facts);
+  return activity === 'Unknown' && !hasService(facts);
 };
 
 /** @param applies whether the action would stop the pod because it is not Ready */
@@ -80,9 +94,11 @@ export const notBusyWorker = <Params>(
   }),
 });
 
+/** Says why a restart may cut off a job; `null` if nothing suggests that. */
 export const workAtRisk = (facts: ActionFacts): string | null => {
-  const [activity, { name }] = [unreadyActivity(facts), facts.target];
-  if (activity === 'Busy') return `pod ${name} keeps using CPU, so a restart may cut off its work`;
+  const { name } = facts.target;
+  if (unreadyActivity(facts) === 'Busy')
+    return `pod ${name} keeps using CPU, so a restart may cut off its work`;
   return mayBeWorking(facts)
     ? `pod ${name} may be busy with a long job, which a restart would cut off: metrics-server does not show it to be idle`
     : null;

@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Whether the restart of a pod may lose data, judged by its volumes and its image. */
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { runsDataStore } from '../../../../kubernetes/objects/store-image.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';
 
-const SCRATCH = /\b(tmp|run|cache|shm|pid|var\/log)\b/;
+const SCRATCH_PATH = /\b(tmp|run|cache|shm|pid|var\/log)\b/;
 
-/** Finds a directory of the pod or its node in which the container may keep data. */
-const localData = ({ rawTarget, container }: ActionFacts): string | undefined => {
+/** Names an emptyDir or hostPath volume in which the container may keep data. */
+const localDataVolume = ({ rawTarget, container }: ActionFacts): string | undefined => {
   const named = (list: string, name: unknown) =>
     listAt(rawTarget, 'spec', list).find((each) => at(each, 'name') === name);
   return listAt(named('containers', container), 'volumeMounts')
-    .filter((mount) => !at(mount, 'readOnly') && !SCRATCH.test(textAt(mount, 'mountPath')))
+    .filter((mount) => !at(mount, 'readOnly') && !SCRATCH_PATH.test(textAt(mount, 'mountPath')))
     .map((mount) => textAt(mount, 'name'))
     .find((name) => ['emptyDir', 'hostPath'].some((type) => at(named('volumes', name), type)));
 };
 
-/** Without a volume, a new pod of a data store is empty. It would answer without errors, and so pass its trial. */
+/**
+ * Warns if the image is a known data store. Without a volume its new pod is empty, answers without errors, and so
+ * passes a trial.
+ */
 export const emptiedStore = ({ rawTarget, target }: ActionFacts): string | null =>
   runsDataStore(rawTarget)
     ? `pod ${target.name} runs a data store, so a restart may lose data`
@@ -24,7 +28,8 @@ export const emptiedStore = ({ rawTarget, target }: ActionFacts): string | null 
 
 /** Says why a pod may hold data; `null`: nothing suggests it. */
 export const dataAtRisk = (facts: ActionFacts): string | null => {
-  const [{ target }, volume] = [facts, localData(facts)];
+  const { target } = facts;
+  const volume = localDataVolume(facts);
   const why = whyStateful(target) ?? (volume ? `can write to volume ${volume}` : null);
   return why && `pod ${target.name} ${why}, so a restart may lose data or interrupt writes`;
 };

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Which running Jobs the restart of a store would cut off. A backup also holds locks, so it may be the reason why the
- * store looks stuck. Pure.
+ * Finds the running Jobs that the restart of a data store would cut off, such as a backup. A backup also holds locks,
+ * so it may be the reason why the store looks stuck.
+ *
+ * A Job certainly uses the store if it names the store's Service as a host, or mounts its claim; that is a reason to
+ * ask for approval. A Job for which it cannot be ruled out is only mentioned in the request.
  */
 import { because, type Clause, note } from '../../../../base/domain/actions/approval-case.ts';
 import { type Selector, selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
@@ -21,7 +24,7 @@ import { configMapHosts, podSettings } from '../../detect/investigate/settings.t
 import type { ActionFacts, Precondition } from '../action.ts';
 import { emptiedStore, holdsNoData } from './data-at-risk.ts';
 
-/** Further pods and ConfigMaps count as unreadable. */
+/** At most this many pods, and as many ConfigMaps, are read. Further ones count as unreadable. */
 const MAX_READS = 20;
 /** The text of a request is limited, and must keep room for its other warnings. */
 const MAX_NAMES_LENGTH = 350;
@@ -56,7 +59,10 @@ const runningTasks = (facts: ActionFacts): readonly unknown[] =>
       runsToCompletion(pod) && !['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase')),
   );
 
-/** A list leaves out the settings of its pods. Returns `undefined` if the pod was not read, and `null` if it is gone. */
+/**
+ * The full object of a listed pod, since a list leaves out the settings. `undefined`: it was not read; `null`: it is
+ * gone.
+ */
 const wholePod = ({ dependencies }: ActionFacts, listed: unknown): unknown =>
   dependencies?.[`pods/${nameOf(listed)}`];
 
@@ -64,9 +70,9 @@ const configMapNames = (pod: unknown): readonly string[] => configMapsOf([config
 
 interface Settings {
   readonly hosts: readonly string[];
-  /** Also catches an address in a form that is not recognized as one. */
+  /** All words of the settings. They also catch an address that is not recognized as a host. */
   readonly words: ReadonlySet<string>;
-  /** It has no Secret, and all its ConfigMaps were read. */
+  /** The pod uses no Secret, and all its ConfigMaps were read. */
   readonly isComplete: boolean;
 }
 
@@ -91,13 +97,14 @@ interface Service {
   readonly selector: Selector;
 }
 
+/** Splits the Services of the namespace into those that select the store, and the others. */
 const servicesOf = ({ surroundings, peers }: ActionFacts) => {
   const selecting = surroundings.kind === 'known' ? surroundings.value.selecting : [];
-  const all = selecting.filter(({ kind }) => kind === 'Service');
-  const own = all.filter(({ selector }) =>
+  const services = selecting.filter(({ kind }) => kind === 'Service');
+  const ofStore = services.filter(({ selector }) =>
     peers.some(({ labels }) => selectorMatches(selector, labels)),
   );
-  return { own, others: all.filter((each) => !own.includes(each)) };
+  return { ofStore, others: services.filter((service) => !ofStore.includes(service)) };
 };
 
 /** Matches `db`, `db.shop.svc` and `db-0.db`, but not the `db` of another namespace or domain. */
@@ -120,30 +127,31 @@ const calledPods = (facts: ActionFacts, { words }: Settings): readonly unknown[]
     );
 
 const mentionsStore = (facts: ActionFacts, { words }: Settings): boolean =>
-  servicesOf(facts).own.some(({ name }) => words.has(name));
+  servicesOf(facts).ofStore.some(({ name }) => words.has(name));
 
-const mayPassOn = (facts: ActionFacts, listed: unknown): boolean => {
+/**
+ * True if a pod that the Job calls may forward to the store: it was not read, is a known proxy, or mentions the store.
+ */
+const mayForwardToStore = (facts: ActionFacts, listed: unknown): boolean => {
   const pod = wholePod(facts, listed);
   return pod === undefined || holdsNoData(pod) || mentionsStore(facts, settingsOfPod(facts, pod));
 };
 
 const usesStore = (facts: ActionFacts, listed: unknown, { hosts }: Settings): boolean =>
   claimsOfPod(listed).some(({ name }) => facts.peers.some(({ claims }) => claims.includes(name))) ||
-  servicesOf(facts).own.some((service) => hosts.some((host) => isHostOf(service, host, facts)));
+  servicesOf(facts).ofStore.some((service) => hosts.some((host) => isHostOf(service, host, facts)));
 
-/** A Job that names no host may have the address in its image. */
+/** True if the Job's use of the store cannot be ruled out. */
 const mayUseStore = (facts: ActionFacts, pod: unknown, settings: Settings): boolean => {
-  const storeImages = containersOf(facts.rawTarget).map((each) => textAt(each, 'image'));
-  const hasStoreImage = containersOf(pod).some((each) =>
-    storeImages.includes(textAt(each, 'image')),
+  if (!settings.isComplete || facts.surroundings.kind === 'unknown') return true;
+  if (mentionsStore(facts, settings)) return true;
+  if (calledPods(facts, settings).some((called) => mayForwardToStore(facts, called))) return true;
+  // A Job that runs the store's image and names no host may have the address in that image.
+  const storeImages = containersOf(facts.rawTarget).map((container) => textAt(container, 'image'));
+  const hasStoreImage = containersOf(pod).some((container) =>
+    storeImages.includes(textAt(container, 'image')),
   );
-  return (
-    !settings.isComplete ||
-    facts.surroundings.kind === 'unknown' ||
-    mentionsStore(facts, settings) ||
-    calledPods(facts, settings).some((each) => mayPassOn(facts, each)) ||
-    (hasStoreImage && settings.hosts.length === 0)
-  );
+  return hasStoreImage && settings.hosts.length === 0;
 };
 
 const jobsUsingStore = (facts: ActionFacts): readonly JobUsingStore[] =>
@@ -161,7 +169,10 @@ const jobsUsingStore = (facts: ActionFacts): readonly JobUsingStore[] =>
     };
   });
 
-/** It is called again with what has been read: the pods of the namespace, then those of Jobs, then their settings. */
+/**
+ * The objects to read. It is called again with each result: first for the pods of the namespace, then for the whole
+ * pods of Jobs, then for their ConfigMaps.
+ */
 export const jobReads = (facts: ActionFacts): Readonly<Record<string, Place>> => {
   if (!isStoreOrBackend(facts)) return {};
   const inNamespace = { group: '', version: 'v1', namespace: facts.target.namespace };
@@ -179,8 +190,10 @@ export const jobReads = (facts: ActionFacts): Readonly<Record<string, Place>> =>
   return { pods: { ...inNamespace, resource: 'pods' }, ...bestEffort(Object.fromEntries(details)) };
 };
 
-const listText = (names: readonly string[], room: number): string => {
-  const shown = names.filter((_, index) => names.slice(0, index + 1).join(', ').length <= room);
+const listText = (names: readonly string[], maxLength: number): string => {
+  const shown = names.filter(
+    (_, index) => names.slice(0, index + 1).join(', ').length <= maxLength,
+  );
   const more = names.length - shown.length;
   return [...shown, ...(more > 0 ? [`${more} more (see \`kubectl get jobs\`)`] : [])].join(', ');
 };
@@ -193,10 +206,9 @@ export const jobsAtRisk = (facts: ActionFacts): Clause | null => {
   const possible = new Set(jobs.map(({ name }) => name).filter((name) => !certain.has(name)));
   const using = listText([...certain], MAX_NAMES_LENGTH);
   const maybeUsing = listText([...possible], MAX_NAMES_LENGTH - using.length);
-  const running = [
-    using && `${using}, which ${certain.size === 1 ? 'uses' : 'use'} it`,
-    maybeUsing && `${maybeUsing}, which may use it`,
-  ].filter(Boolean);
+  const running: string[] = [];
+  if (using) running.push(`${using}, which ${certain.size === 1 ? 'uses' : 'use'} it`);
+  if (maybeUsing) running.push(`${maybeUsing}, which may use it`);
   if (running.length === 0) return null;
   const text = `a restart of ${facts.workload.ref.name} would cut off the running ${running.join(', and ')}; a Job can also hold locks that end with it`;
   return certain.size > 0 || facts.needsApproval ? because('DataAtRisk', text) : note(text);
@@ -206,18 +218,19 @@ export const jobsAtRisk = (facts: ActionFacts): Clause | null => {
 const seriesOf = ({ name }: JobUsingStore): string => name.replace(/-\d{8,}$/, '');
 
 /** The Jobs that have begun to use the store since the request was made. */
-const unnamedJobs = (facts: ActionFacts): readonly JobUsingStore[] => {
+const jobsSinceRequest = (facts: ActionFacts): readonly JobUsingStore[] => {
   const { record, history } = facts;
   const askedAtMs = history.find(({ name }) => name === record.name)?.createdAtMs;
   if (record.spec?.mode !== 'Approve' || askedAtMs === undefined) return [];
   if (record.spec.target.uid !== facts.target.uid || !isStoreOrBackend(facts)) return [];
   const jobs = jobsUsingStore(facts);
-  // Runs of a CronJob pile up behind a stuck store, and must not end one request after the other.
-  const named = new Set(jobs.filter((job) => job.createdAtMs <= askedAtMs).map(seriesOf));
-  return jobs.filter((job) => job.isCertain && !named.has(seriesOf(job)));
+  // Later runs of a CronJob that the request names are covered too. They pile up behind a stuck store, and would
+  // otherwise end one request after the other.
+  const namedSeries = new Set(jobs.filter((job) => job.createdAtMs <= askedAtMs).map(seriesOf));
+  return jobs.filter((job) => job.isCertain && !namedSeries.has(seriesOf(job)));
 };
 
-const unnamedText = (job: JobUsingStore | undefined, { workload }: ActionFacts): string | null =>
+const newJobText = (job: JobUsingStore | undefined, { workload }: ActionFacts): string | null =>
   job ? `${job.name} has begun to use ${workload.ref.name} since the request was made` : null;
 
 /** An approval covers only the Jobs that its request has named. */
@@ -226,13 +239,15 @@ export const jobPreconditions: readonly Precondition[] = [
     title: 'For a store: does the request name each Job that has used it for 30 s or more?',
     reason: 'TargetChanged',
     objection: (facts) => {
-      const job = unnamedJobs(facts).find((each) => facts.nowMs - each.createdAtMs >= SHORT_JOB_MS);
-      return unnamedText(job, facts);
+      const job = jobsSinceRequest(facts).find(
+        (each) => facts.nowMs - each.createdAtMs >= SHORT_JOB_MS,
+      );
+      return newJobText(job, facts);
     },
   },
   {
     title: 'For a store: have the shorter Jobs ended that began to use it after the request?',
     reason: 'TargetBusy',
-    objection: (facts) => unnamedText(unnamedJobs(facts)[0], facts),
+    objection: (facts) => newJobText(jobsSinceRequest(facts)[0], facts),
   },
 ];

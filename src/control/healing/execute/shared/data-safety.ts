@@ -1,23 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When stopping or starting a pod may corrupt its data. No approval overrides this. Pure. */
+/** Preconditions that refuse to stop or start a pod when that may corrupt its data. No approval overrides them. */
 
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
 
+/** Names a Job or a single pod that is using a volume claim on which the action would start a pod. */
 const claimInUse = ({ claimUsers = [], peers, workload }: ActionFacts): string | null => {
-  const found = claimUsers.find(({ claim, endMs, isTask, writes }) => {
-    const own = peers.filter(({ claims, deleting }) => claims.includes(claim) && !deleting);
-    // A backup that runs beside several writers is not disturbed by another. A Job that writes may be a restore.
-    const isShared = !writes && own.length > 1 && own.some(({ ready }) => ready);
-    return endMs === Infinity && (isTask ? !isShared : own.length === 0);
+  const blocker = claimUsers.find(({ claim, endMs, isTask, writes }) => {
+    const isRunning = endMs === Infinity;
+    if (!isRunning) return false;
+    const mounting = peers.filter(({ claims, deleting }) => claims.includes(claim) && !deleting);
+    if (!isTask) return mounting.length === 0;
+    // A backup that already runs beside several writers is not disturbed by another. A
+    // Job that writes may be a restore.
+    const isHarmlessBackup = !writes && mounting.length > 1 && mounting.some(({ ready }) => ready);
+    return !isHarmlessBackup;
   });
-  return found === undefined
-    ? null
-    : `${found.user} is using PersistentVolumeClaim ${found.claim}, as for a restore or a backup, so no pod of ${workload.ref.name} is started on it: wait until that has ended`;
+  if (blocker === undefined) return null;
+  return `${blocker.user} is using PersistentVolumeClaim ${blocker.claim}, as for a restore or a backup, so no pod of ${workload.ref.name} is started on it: wait until that has ended`;
 };
 
-/** It takes the place of the Incident's advice, which would be to do the refused thing by hand. */
+/**
+ * Advises the user to wait. This replaces the Incident's usual advice, which would be to do the refused action by
+ * hand.
+ */
 export const waitStep = (until: string, { workload: { ref } }: ActionFacts) => ({
   purpose: `do not roll back, restart or scale ${ref.name} until ${until}`,
   command: `kubectl get pods -n ${ref.namespace}`,
@@ -32,16 +39,17 @@ export const dataPreconditions = <Params>(
   stopped: (facts: ActionFacts<Params>) => readonly PodFacts[],
 ): readonly Precondition<Params>[] => [
   {
-    // An approval must not take effect the moment that a conversion or a restore ends. But a crash loop, or a
-    // CronJob beside running pods, would end one request after the other.
+    // This ends the request, so that its approval does not take effect the moment that a conversion or a restore ends.
+    // Crash loops, and Jobs beside running pods, are left out, because they would end one request after the other.
     title:
       'Since it was planned, has no pod with data begun to start, and no Job taken the volume of a stopped workload?',
     reason: 'TargetChanged',
-    objection: (facts) =>
-      facts.record.spec === undefined
-        ? null
-        : (startingWithData(stopped(facts).filter(isInFirstRun), facts.nowMs) ??
-          (facts.workload.desiredReplicas === 0 ? claimInUse(facts) : null)),
+    objection: (facts) => {
+      if (facts.record.spec === undefined) return null;
+      const starting = startingWithData(stopped(facts).filter(isInFirstRun), facts.nowMs);
+      if (starting !== null) return starting;
+      return facts.workload.desiredReplicas === 0 ? claimInUse(facts) : null;
+    },
   },
   {
     title:

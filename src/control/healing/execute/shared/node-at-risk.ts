@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** When replacing the pods of a DaemonSet needs approval, because other pods of their nodes may depend on them. */
 import { z } from 'zod';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import { isOnEachNode } from '../../../../base/domain/cluster/workload-kinds.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How long every action waits for its new pods. Until its containers have started, a pod proves nothing and gets the
- * step's `timeout`. `settle` counts from their start. Pure.
+ * How long an action waits for its new pods. A pod whose containers have not started proves nothing about the action,
+ * so it gets the step's longer limit, `timeout`. The shorter limit, `settle`, counts from the start of its containers.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { externalWaitOf } from '../../../../base/domain/diagnosis/pod-wait.ts';
@@ -23,11 +23,11 @@ const pendingText = (pod: ObservedPod): string | undefined => {
   if (facts.phase !== 'Pending' || facts.ready || keepsCrashing(pod)) return undefined;
   if (obstacle === undefined) return 'is waiting for an image, a volume or an init container';
   const { reason, message } = obstacle;
-  // The manifest names something that does not exist, so waiting does not help.
-  return reason === 'CreateContainerConfigError' ||
-    (isPullError(reason) && isImageMissing(reason, message))
-    ? undefined
-    : `has not started (${reason})`;
+  // If the manifest names something that does not exist, waiting does not help.
+  const isManifestWrong =
+    reason === 'CreateContainerConfigError' ||
+    (isPullError(reason) && isImageMissing(reason, message));
+  return isManifestWrong ? undefined : `has not started (${reason})`;
 };
 
 /** Says what keeps a pod from being Ready, if that is not its program or its manifest. */
@@ -43,62 +43,69 @@ export const startObstacle = (pod: ObservedPod): string | null => {
 export const overdueText = (obstacle: string): string =>
   `${obstacle}, which says nothing about the remedy: find out what delays that, or raise the step's \`timeout\``;
 
-/** When the last of its containers began to run; 0 if that is unknown. A crash loop must not renew that time. */
-export const startedAtMs = (pod: ObservedPod): UnixMs =>
-  Math.max(
-    pod.facts.scheduledAtMs ?? 0,
-    ...(keepsCrashing(pod) ? [] : pod.facts.containers).map(
-      ({ startedAtMs: runningMs, lastTermination: end }) =>
-        end ? end.finishedAtMs - (end.ranMs ?? 0) : (runningMs ?? 0),
-    ),
+/** When the pod's last container began to run; 0 if that is unknown. */
+export const startedAtMs = (pod: ObservedPod): UnixMs => {
+  const scheduledAtMs = pod.facts.scheduledAtMs ?? 0;
+  // The restarts of a crash loop must not move the time forward again and again.
+  if (keepsCrashing(pod)) return scheduledAtMs;
+  const startsMs = pod.facts.containers.map(
+    ({ startedAtMs: runningSinceMs, lastTermination: end }) =>
+      end ? end.finishedAtMs - (end.ranMs ?? 0) : (runningSinceMs ?? 0),
   );
+  return Math.max(scheduledAtMs, ...startsMs);
+};
 
-type Seen = Pick<SeenWorkload, 'pods'> & Partial<SeenWorkload>;
+type SeenPods = Pick<SeenWorkload, 'pods'> & Partial<SeenWorkload>;
 
-/** A rollback also waits for the pods of its revision that were on their way before it. */
-const awaitedPods = ({ spec }: HealingAction, { pods, templateHash }: Seen) =>
-  pods.filter(
-    ({ facts }) =>
-      isLiving(facts) &&
-      (!spec.peersBefore.includes(facts.uid) ||
-        (facts.phase === 'Pending' && facts.templateHash === templateHash)),
-  );
+/**
+ * The pods that the action has created. A rollback also waits for older pods of its revision that are still Pending.
+ */
+const awaitedPods = ({ spec }: HealingAction, { pods, templateHash }: SeenPods) =>
+  pods.filter(({ facts }) => {
+    const isNew = !spec.peersBefore.includes(facts.uid);
+    const isPendingWithTemplate = facts.phase === 'Pending' && facts.templateHash === templateHash;
+    return isLiving(facts) && (isNew || isPendingWithTemplate);
+  });
 
 export interface PodWait {
   /** The action is not late before this time. */
   readonly untilMs: UnixMs;
-  /** Set if that is all that keeps the new pods from being Ready. */
+  /** The first of the start obstacles, if each unready new pod has one. */
   readonly obstacle: string | null;
   /** The containers of a new pod have started, and it is not Ready. */
   readonly hasRun: boolean;
 }
 
 /** As with the progress deadline of a Deployment, `timeout` begins again with each pod that becomes Ready. */
-export const podWaitOf = (record: HealingAction, seen: Seen): PodWait => {
+export const podWaitOf = (record: HealingAction, seen: SeenPods): PodWait => {
   const { spec, status, metadata } = record;
-  const [settleMs, timeoutMs] = [durationMs(spec.limits.settle), durationMs(spec.limits.timeout)];
+  const settleMs = durationMs(spec.limits.settle);
+  const timeoutMs = durationMs(spec.limits.timeout);
   const minReadyMs = 1_000 * (seen.workload?.rollout?.minReadySeconds ?? 0);
   const pods = awaitedPods(record, seen);
-  // A probe that flaps is no progress.
+  // When a pod last became Ready. The time is capped, because a probe that flaps is no progress.
   const progressMs = pods.reduce(
     (ms, { readySinceMs, facts }) =>
       Math.max(ms, Math.min(readySinceMs ?? 0, facts.createdAtMs + timeoutMs) + minReadyMs),
     0,
   );
-  const began = status?.doneAt?.slice(1).at(-1) ?? status?.admittedAt ?? metadata.creationTimestamp;
+  const lastWriteAt =
+    status?.doneAt?.slice(1).at(-1) ?? status?.admittedAt ?? metadata.creationTimestamp;
   const unready = pods.filter(({ facts }) => !facts.ready);
-  const neededMs = (pod: ObservedPod): UnixMs => {
+  const deadlineOf = (pod: ObservedPod): UnixMs => {
     if (keepsCrashing(pod)) return 0;
     return startObstacle(pod) === null
       ? Math.max(startedAtMs(pod) + settleMs, pod.facts.startsUntilMs ?? 0)
       : pod.facts.createdAtMs + timeoutMs;
   };
   const obstacles = unready.map(startObstacle);
+  const timeoutAtMs = Math.max(Date.parse(lastWriteAt), progressMs) + timeoutMs;
+  const neededUntilMs = unready.reduce(
+    (ms, pod) => Math.max(ms, deadlineOf(pod)),
+    progressMs + settleMs,
+  );
   return {
-    untilMs: Math.min(
-      Math.max(Date.parse(began), progressMs) + timeoutMs,
-      unready.reduce((ms, pod) => Math.max(ms, neededMs(pod)), progressMs + settleMs),
-    ),
+    untilMs: Math.min(timeoutAtMs, neededUntilMs),
     hasRun: unready.some(({ facts }) => facts.phase === 'Running'),
     obstacle: obstacles.includes(null) ? null : (obstacles[0] ?? null),
   };

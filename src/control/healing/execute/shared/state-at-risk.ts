@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which restarts may lose state. No list of programs is complete, so only the way in which a pod is deployed counts. */
+/**
+ * Applies `restart.stateful`. Whether a pod may hold state is judged only by how it is deployed, since no list of
+ * programs is complete.
+ */
 
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
 import { isReplacement } from '../../../../base/domain/actions/action-traits.ts';

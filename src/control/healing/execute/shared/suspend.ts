@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * `git: Suspend`: keeps Argo CD or Flux from undoing a rollback or a revert. For Flux a label goes into the same patch as
- * the restored values. An Application is a write of its own, before them. `healing/suspension` resumes them.
+ * Implements `git: Suspend`, which keeps Argo CD or Flux from undoing a rollback or a revert. Both actions call this
+ * file to plan the suspension, to refuse it, and to build its writes. `healing/suspension` resumes the sync later.
+ *
+ * For Flux, a label goes into the same patch as the restored values. An Argo CD Application is suspended by a separate
+ * write before them. An "application" is the Argo CD or Flux object that deploys the workload, and its "parent" is an
+ * object that manages an Application in turn.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -69,12 +73,13 @@ const argocdNamespace = ({ argocd }: SuspendFacts): string => argocd?.namespace 
 
 /** Returns where the application may be and, once that is read, its parent. */
 export const suspensionReads = (subject: Suspendable): Readonly<Record<string, Place>> => {
-  const [application, home] = [applicationFor(subject), argocdNamespace(subject.facts)];
+  const application = applicationFor(subject);
   if (application === null) return {};
+  const namespace = argocdNamespace(subject.facts);
   const isArgo = typeof application !== 'string' && application.kind === 'Application';
   return {
-    ...applicationPlaces(subject.member, home),
-    ...(isArgo && parentPlaces(application.raw, home)),
+    ...applicationPlaces(subject.member, namespace),
+    ...(isArgo && parentPlaces(application.raw, namespace)),
   };
 };
 
@@ -87,28 +92,32 @@ export const applicationFor = ({ facts, member }: Suspendable): Application | st
     ? null
     : applicationOf(member, facts.dependencies ?? {}, argocdNamespace(facts));
 
-/** Plans the suspension; `null` if none is wanted or possible, or if somebody else has suspended already. */
-export const planSuspension = (subject: Suspendable): Suspension | null => {
-  const application = applicationFor(subject);
-  if (application === null || typeof application === 'string') return null;
-  const { facts, objects, badTemplate } = subject;
-  const common = { badTemplate, escalateAfter: facts.params.suspendFor ?? SUSPEND_FOR };
-  if (application.kind === 'Application') {
-    const { kind, namespace, name, uid, raw } = application;
-    const others = facts.inGit?.holds?.filter(({ action }) => action.name !== facts.record.name);
-    const previous = noteFor(raw, facts.workload.ref.namespace, others ?? []);
-    const parent = parentOf(application, facts);
-    return previous === null
-      ? null
-      : {
-          object: { kind, namespace, name, uid },
-          ...(typeof parent === 'object' && parent && { parent }),
-          previous,
-          ...common,
-        };
-  }
-  const label = FLUX_SWITCHES[application.kind];
-  const [first, ...others] = objects
+const commonFields = ({ facts, badTemplate }: Suspendable) => ({
+  badTemplate,
+  escalateAfter: facts.params.suspendFor ?? SUSPEND_FOR,
+});
+
+const planForArgo = (application: Application, subject: Suspendable): Suspension | null => {
+  const { facts } = subject;
+  const { namespace, name, uid, raw } = application;
+  const otherHolds = facts.inGit?.holds?.filter(({ action }) => action.name !== facts.record.name);
+  const previous = noteFor(raw, facts.workload.ref.namespace, otherHolds ?? []);
+  const parent = parentOf(application, facts);
+  if (previous === null) return null;
+  return {
+    object: { kind: 'Application', namespace, name, uid },
+    ...(typeof parent === 'object' && parent && { parent }),
+    previous,
+    ...commonFields(subject),
+  };
+};
+
+/** Flux skips each object that gets the label. Objects that it skips already are left alone. */
+const planForFlux = (
+  label: NonNullable<Suspension['label']>,
+  subject: Suspendable,
+): Suspension | null => {
+  const [first, ...others] = subject.objects
     .filter(({ raw }) => !isSkippedByFlux(raw, label))
     .map(({ kind, raw }) => {
       const previous = textsAt(raw, 'metadata', 'labels')[label];
@@ -116,10 +125,23 @@ export const planSuspension = (subject: Suspendable): Suspension | null => {
       const object = { kind: kind as Suspension['object']['kind'], namespace, name, uid };
       return { object, ...(previous !== undefined && { previous }) };
     });
-  return first ? { ...first, label, ...(others.length > 0 && { others }), ...common } : null;
+  if (first === undefined) return null;
+  return { ...first, label, ...(others.length > 0 && { others }), ...commonFields(subject) };
 };
 
-/** Earlier releases refused these, so a stored policy has not agreed to them. */
+/** Plans the suspension; `null` if none is wanted or possible, or if somebody else has suspended already. */
+export const planSuspension = (subject: Suspendable): Suspension | null => {
+  const application = applicationFor(subject);
+  if (application === null || typeof application === 'string') return null;
+  return application.kind === 'Application'
+    ? planForArgo(application, subject)
+    : planForFlux(FLUX_SWITCHES[application.kind], subject);
+};
+
+/**
+ * Says why suspending an Application that has a parent needs approval. Earlier versions of Homeostat refused that, so
+ * an existing policy is no consent.
+ */
 export const parentToWeigh = (subject: Suspendable): string | null => {
   const planned = planSuspension(subject);
   return planned?.parent
@@ -128,16 +150,16 @@ export const parentToWeigh = (subject: Suspendable): string | null => {
 };
 
 const argoRefusal = (application: Application, subject: Suspendable): string | null => {
-  const own = nameOf(application);
+  const applicationName = nameOf(application);
   if (at(application.raw, 'operation') !== undefined)
-    return `is being synced by ${own}, which would deploy the bad release again: wait for the sync, or terminate it`;
+    return `is being synced by ${applicationName}, which would deploy the bad release again: wait for the sync, or terminate it`;
   if (planSuspension(subject) === null) return null;
   const advice = 'revert the release in Git';
   if (!isAmong(subject.facts.argocd?.suspendable ?? [], application))
-    return `is deployed by ${own}, which is not in the chart value \`gitops.argocd.suspendable\`: ${advice}`;
+    return `is deployed by ${applicationName}, which is not in the chart value \`gitops.argocd.suspendable\`: ${advice}`;
   const parent = parentOf(application, subject.facts);
   return typeof parent === 'string'
-    ? `is deployed by ${own}, which cannot be suspended, so ${advice}: ${parent}`
+    ? `is deployed by ${applicationName}, which cannot be suspended, so ${advice}: ${parent}`
     : null;
 };
 
@@ -149,7 +171,10 @@ export const whyNotSuspended = (subject: Suspendable): string | null => {
   return application?.kind === 'Application' ? argoRefusal(application, subject) : null;
 };
 
-/** Refuses a suspension whose end could not be recognized, as a clause about the object. */
+/**
+ * Refuses a suspension that would never end, because the fix in Git could not be recognized. Returns a clause about
+ * the object.
+ */
 export const whyUnrecognizable = (
   subject: Suspendable,
   undone: Pick<RevertFacts, 'release' | 'goodTemplate'>,
@@ -168,7 +193,10 @@ export const whyUnrecognizable = (
   return why && `${advice}. Not even a revert would end a suspension: ${why}, and ${refusal}`;
 };
 
-/** Resuming compares Git with what it had for the bad release, which can be determined only while that is live. */
+/**
+ * Delays the suspension until the sources of the bad release have been read. Resuming compares Git with them, and they
+ * can be determined only while that release is live.
+ */
 export const baselineMissing = (subject: Suspendable): string | null =>
   planSuspension(subject) === null || subject.baseline !== undefined
     ? null
@@ -192,10 +220,10 @@ export const fluxLabels = (subject: Suspendable): Readonly<Record<string, string
 
 /** The write that suspends an Application; `null` if there is none. */
 export const suspendIntent = (subject: Suspendable): Intent | null => {
-  const [planned, application] = [planSuspension(subject), applicationFor(subject)];
+  const planned = planSuspension(subject);
   if (planned?.object.kind !== 'Application') return null;
   const { group, version, resource, namespace, name } = placeOf(planned.object);
-  const raw = at(application, 'raw');
+  const raw = at(applicationFor(subject), 'raw');
   return {
     seq: 0,
     verb: 'suspend',
@@ -208,7 +236,7 @@ export const suspendIntent = (subject: Suspendable): Intent | null => {
   };
 };
 
-/** Builds the request of that write. */
+/** Builds the request for the intent of `suspendIntent`. */
 export const suspendRequest = (
   { path, body = '{}' }: Intent,
   sending: { readonly preconditions: ObjectPreconditions; readonly dryRun: boolean },
@@ -224,12 +252,15 @@ export const suspendRequest = (
   };
 };
 
-/** It is done if the Application has the annotation that it adds, unless a parent may have erased that. */
+/**
+ * The write is done if the Application has our annotation. A parent may erase that, so with a parent it is enough that
+ * automated sync is off.
+ */
 export const probeSuspend = ({ body = '{}' }: Intent, application: unknown): ProbeResult => {
   if (hasParent(application) && at(application, ...AUTOMATED) === undefined) return 'done';
-  const [own] = holdsOn('Application', JSON.parse(body));
+  const [ownHold] = holdsOn('Application', JSON.parse(body));
   const holds = holdsOn('Application', application);
-  return holds.some(({ action }) => action.name === own?.action.name) ? 'done' : 'notDone';
+  return holds.some(({ action }) => action.name === ownHold?.action.name) ? 'done' : 'notDone';
 };
 
 /** Decides when the next write is sent, once the Application is suspended. */

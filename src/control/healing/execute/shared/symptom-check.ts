@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Verifies an action against a symptom: telemetry from after the action must show that the symptom has ended. */
+/**
+ * Verifies an action against a symptom: telemetry from after the action must show that the symptom has ended.
+ *
+ * Two corrections can follow, and both read the Incident. `unlessSuperseded` does not blame the action for a later
+ * fault, and `ifRecoveryFollowed` does not credit it with a recovery that had another cause.
+ */
 
 import { type IncidentProblem, problemsSchema } from '../../../../api/incident-problems.ts';
 import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
@@ -13,6 +18,8 @@ import { relearned } from '../../detect/relearned.ts';
 import { type FaultRanking, lastingEvidence } from '../../diagnose/causes/ranking.ts';
 import type { VerifyInput, VerifyResult } from '../action.ts';
 import { symptomUidOf, triggerOf } from '../protocol/plan-of-record.ts';
+
+const MAX_INT32 = 2 ** 31 - 1;
 
 const inconclusive = (message: string): VerifyResult => ({
   kind: 'end',
@@ -28,9 +35,10 @@ const conclude = (
 ): VerifyResult => {
   const { summary, newestSampleMs } = evidence;
   if (evidence.classification === 'unknown') return inconclusive(summary);
-  if (!(newestSampleMs > Date.parse(status?.verification?.startedAt ?? '')))
+  const hasNewTelemetry = newestSampleMs > Date.parse(status?.verification?.startedAt ?? '');
+  if (!hasNewTelemetry)
     return inconclusive(`no telemetry from ${spec.workload.name} since verification began`);
-  const samples = Math.min(2 ** 31 - 1, Math.round(evidence.samples));
+  const samples = Math.min(MAX_INT32, Math.round(evidence.samples));
   const end = {
     kind: 'end',
     measurements: { samples, newestSampleAt: new Date(newestSampleMs).toISOString() },
@@ -46,8 +54,10 @@ const conclude = (
       message: `the symptom persists: ${what}`,
     };
   }
-  const asSlow = relearned(spec.cause.measures, evidence);
-  if (asSlow !== null) return { ...end, phase: 'Failed', reason: 'Ineffective', message: asSlow };
+  // A detector also stops firing once it has learned the slow responses as normal.
+  const stillSlow = relearned(spec.cause.measures, evidence);
+  if (stillSlow !== null)
+    return { ...end, phase: 'Failed', reason: 'Ineffective', message: stillSlow };
   const { minSamples } = spec.limits.verify;
   if (samples < minSamples)
     return inconclusive(`${samples} samples, \`verify.minSamples\` is ${minSamples}`);
@@ -133,29 +143,38 @@ const withIncident = (
 /** Keeps a later fault from counting against an action. The Incident has recorded whether a recovery came first. */
 export const unlessSuperseded = (check: VerifyInput, result: VerifyResult): VerifyResult => {
   if (result.kind !== 'end' || result.phase === 'Succeeded') return result;
-  return withIncident(check, (problems, next) => {
-    if (next === '') return result;
+  return withIncident(check, (problems, nextIncident) => {
+    if (nextIncident === '') return result;
     const states = problems.map(({ state }) => state);
     if (states.includes('Firing') || !states.includes('Clear'))
-      return inconclusive(`another fault began before a recovery could be seen: Incident ${next}`);
-    const message = `the symptom had ended; what has failed since is Incident ${next}`;
+      return inconclusive(
+        `another fault began before a recovery could be seen: Incident ${nextIncident}`,
+      );
+    const message = `the symptom had ended; what has failed since is Incident ${nextIncident}`;
     return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
   });
 };
 
-/** The Incident may be a pass behind the detector, or have handed the problem over to another one. */
+/**
+ * The Incident's problems for the workload that had the symptom. The Incident may be a pass behind the detector, or
+ * may have handed the problem over to another Incident; an end that only the detector reports is therefore added.
+ */
 const problemsFor = (
   { record, answers: { symptom }, nowMs }: VerifyInput,
   stored: readonly IncidentProblem[],
 ): readonly IncidentProblem[] => {
-  const [workloadUid, { type: detector }] = [symptomUidOf(record), record.spec.cause];
-  const own = stored.filter((each) => each.workloadUid === workloadUid);
+  const workloadUid = symptomUidOf(record);
+  const detector = record.spec.cause.type;
+  const ofWorkload = stored.filter((problem) => problem.workloadUid === workloadUid);
   const endedMs = symptom?.kind === 'symptom' ? symptom.evidence?.symptom?.endedMs : undefined;
-  // The symptom behind a revert may be in a caller.
-  if (endedMs === undefined) return own.length > 0 ? own : stored;
-  if (own.some((each) => each.detector === detector && each.state === 'Clear')) return own;
+  // The symptom that led to a revert may be in a caller.
+  if (endedMs === undefined) return ofWorkload.length > 0 ? ofWorkload : stored;
+  const isEndRecorded = ofWorkload.some(
+    (problem) => problem.detector === detector && problem.state === 'Clear',
+  );
+  if (isEndRecorded) return ofWorkload;
   const times = { endedAt: timeText(endedMs), lastTransitionTime: timeText(nowMs) };
-  return [...own, { workload: '', workloadUid, detector, state: 'Clear', ...times }];
+  return [...ofWorkload, { workload: '', workloadUid, detector, state: 'Clear', ...times }];
 };
 
 /** Lets a success stand only if the recovery followed the action. A leak needs no such check: its new pod is measured. */
@@ -165,9 +184,10 @@ export const ifRecoveryFollowed = (check: VerifyInput, result: VerifyResult): Ve
   if (result.kind !== 'end' || result.phase !== 'Succeeded' || since === undefined) return result;
   return withIncident(check, (stored, _, actions) => {
     const { name, namespace } = record.metadata;
-    // Restarts of several pods each do their part. After an undo, another fix is planned only if the harm goes on.
-    const later = isUndo(actionIdOf(record)) ? actions.slice(actions.indexOf(name) + 1) : [];
-    if (later.length > 0 && check.answers['actions'] === undefined) {
+    // After a rollback or a revert, a later fix shows that the harm went on. After a restart it does not, because
+    // several restarts may each do their part.
+    const laterActions = isUndo(actionIdOf(record)) ? actions.slice(actions.indexOf(name) + 1) : [];
+    if (laterActions.length > 0 && check.answers['actions'] === undefined) {
       const request = { ...RECORDS, namespace, verb: 'list' } as const;
       return { kind: 'ask', as: 'actions', question: { kind: 'read', request } };
     }
@@ -177,7 +197,7 @@ export const ifRecoveryFollowed = (check: VerifyInput, result: VerifyResult): Ve
       changes: check.changes?.() ?? [],
       wasWatched: watchedMs >= elapsedMs,
       laterFixesMs: listAt(check.answers, 'actions', 'object', 'items')
-        .filter((each) => later.includes(textAt(each, 'metadata', 'name')))
+        .filter((each) => laterActions.includes(textAt(each, 'metadata', 'name')))
         .map((each) => Date.parse(textAt(each, 'status', 'actedAt'))),
     });
     if (why === undefined) return result;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the pods of a client say about the restart of its backend. Their probes often fail with the backend. Pure. */
+/**
+ * Judges the restart of a backend by the pods of its client. Their probes often fail while the backend does, so the
+ * restart has helped if they become Ready again.
+ */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -10,18 +13,26 @@ import type { Compared, Comparison } from './comparison.ts';
 /** A running process finds its backend again, and passes its probe, within this time. */
 const RECONNECT_MS = 90_000;
 
-/** Since when the client has had a Ready pod; Infinity: it has none. */
+/** Since when the client has had a Ready pod; Infinity if it has none. */
 export const servesSinceMs = (pods: readonly ObservedPod[]): UnixMs =>
-  Math.min(...pods.flatMap(({ facts, readySinceMs }) => (serves(facts) && readySinceMs) || []));
+  Math.min(
+    ...pods
+      .filter(({ facts }) => serves(facts))
+      .map(({ readySinceMs }) => readySinceMs || Infinity),
+  );
 
-/** A container that waits in its back-off has not seen the new backend yet. */
-const hasHadItsChance = ({ facts }: ObservedPod, { sinceMs, nowMs }: Compared): boolean =>
+/**
+ * True if a container has started and failed again with the new backend. One that is still in its back-off has not
+ * tried yet.
+ */
+const hasCrashedAgain = ({ facts }: ObservedPod, { sinceMs, nowMs }: Compared): boolean =>
   nowMs - sinceMs >= RECONNECT_MS &&
   facts.containers.some(
     ({ lastTermination: end }) => end !== null && end.finishedAtMs - (end.ranMs ?? 0) > sinceMs,
   );
 
-const hasRunInVain = ({ facts }: ObservedPod, { sinceMs, nowMs }: Compared): boolean =>
+/** True if all containers have run for long enough to reconnect to the new backend. */
+const hadTimeToReconnect = ({ facts }: ObservedPod, { sinceMs, nowMs }: Compared): boolean =>
   nowMs >= (facts.startsUntilMs ?? 0) &&
   facts.containers.every(
     ({ startedAtMs }) => nowMs - Math.max(sinceMs, startedAtMs ?? Infinity) >= RECONNECT_MS,
@@ -31,24 +42,24 @@ export const byClientPods = (input: Compared, pods: readonly ObservedPod[]): Com
   const { spec, actedMs, sinceMs, nowMs } = input;
   const name = spec.client?.name;
   const living = pods.filter(({ facts }) => !facts.deleting);
-  const back = living.filter(({ readySinceMs }) => (readySinceMs ?? 0) > actedMs);
-  const forMs = nowMs - Math.max(sinceMs, servesSinceMs(back));
-  if (forMs >= 1_000 * spec.minSeconds)
+  const recovered = living.filter(({ readySinceMs }) => (readySinceMs ?? 0) > actedMs);
+  const readyForMs = nowMs - Math.max(sinceMs, servesSinceMs(recovered));
+  if (readyForMs >= 1_000 * spec.minSeconds)
     return {
       verdict: 'Better',
-      summary: `its client ${name} has been Ready again for ${humanDuration(forMs)}`,
+      summary: `its client ${name} has been Ready again for ${humanDuration(readyForMs)}`,
       isFinal: true,
     };
   const down = living.filter(({ facts }) => !facts.ready);
-  if (living.length > 0 && down.length + back.length === 0)
+  if (living.length > 0 && down.length === 0 && recovered.length === 0)
     return {
       verdict: 'OthersRecovered',
       summary: `its client ${name} was Ready before the restart`,
       isFinal: true,
     };
   const hasFailed =
-    back.length === 0 &&
-    down.some((pod) => hasHadItsChance(pod, input) || hasRunInVain(pod, input));
+    recovered.length === 0 &&
+    down.some((pod) => hasCrashedAgain(pod, input) || hadTimeToReconnect(pod, input));
   return {
     verdict: hasFailed ? 'NotBetter' : 'Unclear',
     summary: `its client ${name} has not become and stayed Ready`,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Did the trial pod serve its requests clearly better than the others? Pure.
+ * Decides whether the trial pod has served its requests clearly better than a control. The control is the other pods
+ * if the telemetry tells pods apart, and otherwise the time before the trial. A "step" holds the requests of a few
+ * seconds, and a "share" is the fraction of requests that failed or were slow.
  *
  * The Service assigns the requests, so a fault that all pods share hits both sides alike, however it varies. A G-test
  * rules out chance. It assumes independent requests, which a burst is not, so the difference must also show in each
@@ -19,7 +21,7 @@ import { evidenceOfChange } from '../../../../theory/inference/shift.ts';
 /** In nats. Over all checks of one trial, chance reaches `proof` about once in a thousand trials. */
 const EVIDENCE = { hint: 3.5, proof: 7 } as const;
 /** Fewer requests show nothing. */
-const LEAST = 5;
+const MIN_REQUESTS = 5;
 /** How much of the time before the trial is compared. */
 export const BEFORE_MS = 60_000;
 /** Without other pods to compare with, a recovery that begins later than this may have any cause. */
@@ -30,9 +32,9 @@ export interface RequestComparison extends ComparedRequests {
   readonly actedMs: UnixMs;
   readonly sinceMs: UnixMs;
   readonly minMs: number;
-  /** For this long, doing no better is not held against it. */
+  /** For this long, failures of the trial pod do not count against the remedy. */
   readonly warmUpMs: number;
-  /** The Ready pods without the remedy. */
+  /** The number of Ready pods without the remedy. */
   readonly otherPods: number;
 }
 
@@ -64,82 +66,110 @@ const isBelow = (low: Outcomes, high: Outcomes, factor: number, nats: number): b
   evidenceOfChange({ count: low.total, odd: low.bad }, { count: high.total, odd: high.bad }) >=
     nats;
 
-const third = (steps: Steps, at: number): Steps =>
-  steps.slice(Math.floor((at * steps.length) / 3), Math.floor(((at + 1) * steps.length) / 3));
+/** The first, second or last third of the steps, for the index 0, 1 or 2. */
+const third = (steps: Steps, index: number): Steps =>
+  steps.slice(Math.floor((index * steps.length) / 3), Math.floor(((index + 1) * steps.length) / 3));
 
 const inEachThird = (steps: Steps, holds: (part: Steps) => boolean): boolean =>
-  [0, 1, 2].every((at) => holds(third(steps, at)));
+  [0, 1, 2].every((index) => holds(third(steps, index)));
 
 const lengthMs = (steps: Steps): number => (steps.at(-1)?.toMs ?? 0) - (steps[0]?.fromMs ?? 0);
 
-/** A report may include time before the trial, and the last third must be free of that. */
+/**
+ * A source's first report may include time before the trial. The steps must span two reports, so that the last third
+ * is free of that.
+ */
 const isLongEnough = (steps: Steps, { minMs, resolutionMs }: RequestComparison): boolean =>
   lengthMs(steps) >= Math.max(minMs, 2 * resolutionMs);
 
+/** What is compared with what. Each function sums its side's requests in the given steps. */
 interface Design {
   readonly basis: RequestResult['basis'];
   readonly trial: (steps: Steps) => Outcomes;
   readonly control: (steps: Steps) => Outcomes;
-  /** The part of the control's failures that is left if the remedy works. */
-  readonly left: number;
+  /** The fraction of the control's share that remains if the remedy works. It is above 0 only for `Mixed`. */
+  readonly remaining: number;
   /** The requests that show whether the fault goes on without the remedy. */
   readonly untreated: (steps: Steps) => Outcomes;
 }
 
 /** Chooses the best control that the telemetry has. */
 const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
-  const trial = (steps: Steps) => sumOf(steps, 'trial');
-  const [own, others, unassigned] = [
-    trial(during),
-    sumOf(during, 'others'),
-    sumOf(during, 'unassigned'),
-  ];
-  const withBefore = {
+  const stepsWithRequests = before.filter((step) => allOf([step]).total > 0);
+  const againstBefore: Design = {
     basis: 'Before',
     trial: allOf,
     control: () => allOf(before),
-    left: 0,
-    untreated: () =>
-      allOf(
-        third(
-          before.filter((step) => allOf([step]).total > 0),
-          2,
-        ),
-      ),
-  } as const;
-  if (otherPods === 0) return withBefore;
+    remaining: 0,
+    untreated: () => allOf(third(stepsWithRequests, 2)),
+  };
+  if (otherPods === 0) return againstBefore;
+
+  const trial = (steps: Steps) => sumOf(steps, 'trial');
+  const trialTotal = trial(during).total;
+  const others = sumOf(during, 'others');
   // Pods that hang report nothing, so the calls that got no response are theirs.
-  const areOthersSilent = others.total < own.total / 10;
-  if (!areOthersSilent && unassigned.total > others.bad)
-    return { ...withBefore, basis: 'Mixed', left: otherPods / (otherPods + 1), untreated: allOf };
+  const areOthersSilent = others.total < trialTotal / 10;
+  // Too many requests belong to no known pod, so only the sum of all pods can be compared.
+  if (!areOthersSilent && sumOf(during, 'unassigned').total > others.bad)
+    return {
+      ...againstBefore,
+      basis: 'Mixed',
+      remaining: otherPods / (otherPods + 1),
+      untreated: allOf,
+    };
+
   const control = (steps: Steps) =>
     areOthersSilent ? sumOf(steps, 'others', 'unassigned') : sumOf(steps, 'others');
-  // Clients that reconnect after a failure all end up at the pod that works.
-  const areAbandoned = others.total - others.bad < 1 && control(third(during, 2)).total === 0;
-  return areAbandoned && own.total > 4 * control(during).total
-    ? { ...withBefore, trial }
-    : { basis: 'Others', trial, control, left: 0, untreated: control };
+  // Clients that reconnect after a failure all end up at the pod that works, which leaves no control.
+  const areOthersAbandoned =
+    others.total - others.bad < 1 &&
+    control(third(during, 2)).total === 0 &&
+    trialTotal > 4 * control(during).total;
+  if (areOthersAbandoned) return { ...againstBefore, trial };
+  return { basis: 'Others', trial, control, remaining: 0, untreated: control };
 };
 
-/** In the sum of all pods, a fault that fades passes through the share that a cure would leave, but does not stay there. */
-const isLevel = (steps: Steps, expected: number): boolean =>
-  lengthMs(steps) >= BEFORE_MS &&
-  share(allOf(third(steps, 2))) >= 0.75 * expected &&
-  !isBelow(allOf(third(steps, 2)), allOf(third(steps, 0)), 0.9, 1);
-
-const isBetter = (steps: Steps, { trial, control, left, untreated }: Design): boolean => {
-  const halfway = (1 + left) / 2;
-  const lasting = share(control(steps)) / 5;
+/**
+ * Returns whether the share of all pods together stays at the level that one cured pod would leave. A fault that fades
+ * by itself passes through that level too, but keeps falling.
+ */
+const staysAtLevel = (steps: Steps, expectedShare: number): boolean => {
+  const first = allOf(third(steps, 0));
+  const last = allOf(third(steps, 2));
   return (
-    trial(steps).total >= LEAST &&
-    (left === 0 || isLevel(steps, left * share(control(steps)))) &&
-    isBelow(trial(steps), control(steps), left === 0 ? 1 / 4 : halfway, EVIDENCE.proof) &&
-    inEachThird(
-      steps,
-      (part) =>
-        share(trial(part)) < halfway * share(control(part)) && share(untreated(part)) > lasting,
-    )
+    lengthMs(steps) >= BEFORE_MS &&
+    share(last) >= 0.75 * expectedShare &&
+    !isBelow(last, first, 0.9, 1)
   );
+};
+
+const isBetter = (steps: Steps, { trial, control, remaining, untreated }: Design): boolean => {
+  const controlShare = share(control(steps));
+  const hasEnoughRequests = trial(steps).total >= MIN_REQUESTS;
+  const isMixed = remaining !== 0;
+  if (!hasEnoughRequests || (isMixed && !staysAtLevel(steps, remaining * controlShare)))
+    return false;
+  // The factor that lies halfway between no effect and a cure.
+  const halfway = (1 + remaining) / 2;
+  if (!isBelow(trial(steps), control(steps), isMixed ? halfway : 1 / 4, EVIDENCE.proof))
+    return false;
+  return inEachThird(steps, (part) => {
+    const doesBetter = share(trial(part)) < halfway * share(control(part));
+    const faultGoesOn = share(untreated(part)) > controlShare / 5;
+    return doesBetter && faultGoesOn;
+  });
+};
+
+/**
+ * Returns whether the trial side fails about as often as the control, and clearly more often than a cure would leave.
+ */
+const failsLikeControl = (steps: Steps, { trial, control, remaining }: Design): boolean => {
+  const actual = trial(steps);
+  const controlShare = share(control(steps));
+  const ifCured = { total: actual.total, bad: actual.total * remaining * controlShare };
+  const halfway = (1 + remaining) / 2;
+  return share(actual) >= halfway * controlShare && isBelow(ifCured, actual, 1, EVIDENCE.hint);
 };
 
 const verdictOn = (
@@ -148,31 +178,27 @@ const verdictOn = (
   during: Steps,
   design: Design,
 ): TrialVerdict => {
-  const [trial, control] = [design.trial(during), design.control(during)];
-  if (trial.total < LEAST) return 'NoTraffic';
-  const fails = trial.bad >= LEAST && (during.at(-1)?.toMs ?? 0) - input.sinceMs >= input.warmUpMs;
-  // A pod that does harm is not given its full time.
-  if (fails && design.basis === 'Others' && isBelow(control, trial, 2 / 3, EVIDENCE.hint))
+  const trial = design.trial(during);
+  const control = design.control(during);
+  if (trial.total < MIN_REQUESTS) return 'NoTraffic';
+  const isWarm = (during.at(-1)?.toMs ?? 0) - input.sinceMs >= input.warmUpMs;
+  const trialPodFails = trial.bad >= MIN_REQUESTS && isWarm;
+  // A pod that does worse than the others is not given its full time.
+  if (trialPodFails && design.basis === 'Others' && isBelow(control, trial, 2 / 3, EVIDENCE.hint))
     return 'NotBetter';
-  if (!isLongEnough(during, input) || (design.left > 0 && lengthMs(during) < BEFORE_MS))
-    return 'Unclear';
-  const warm = during.slice(Math.floor(during.length / 2));
+  const isTooShortForMixed = design.remaining > 0 && lengthMs(during) < BEFORE_MS;
+  if (!isLongEnough(during, input) || isTooShortForMixed) return 'Unclear';
+
   const early = design.trial(during.filter(({ toMs }) => toMs <= input.sinceMs + PROMPT_MS));
-  const isLate = design.basis === 'Before' && !(share(early) < (3 / 4) * share(control));
-  if (
-    !isLate &&
-    [during, warm].some((steps) => isLongEnough(steps, input) && isBetter(steps, design))
-  )
-    return 'Better';
-  if (isBelow(design.untreated(warm), allOf(before), 1 / 10, EVIDENCE.proof))
+  const improvedPromptly = share(early) < (3 / 4) * share(control);
+  const mayGetCredit = design.basis !== 'Before' || improvedPromptly;
+  // The second half is also judged by itself, because a new process may be slow at first.
+  const secondHalf = during.slice(Math.floor(during.length / 2));
+  const isBetterIn = (steps: Steps) => isLongEnough(steps, input) && isBetter(steps, design);
+  if (mayGetCredit && (isBetterIn(during) || isBetterIn(secondHalf))) return 'Better';
+  if (isBelow(design.untreated(secondHalf), allOf(before), 1 / 10, EVIDENCE.proof))
     return 'OthersRecovered';
-  const late = design.trial(warm);
-  const ifCured = {
-    total: late.total,
-    bad: late.total * design.left * share(design.control(warm)),
-  };
-  const failsToo = share(late) >= ((1 + design.left) / 2) * share(design.control(warm));
-  return fails && failsToo && isBelow(ifCured, late, 1, EVIDENCE.hint) ? 'NotBetter' : 'Unclear';
+  return trialPodFails && failsLikeControl(secondHalf, design) ? 'NotBetter' : 'Unclear';
 };
 
 export const compareRequests = (input: RequestComparison): RequestResult => {

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Compares the trial pod with the others, by their requests or by what the kubelet reports. Pure. */
+/**
+ * Compares the trial pod with the pods that lack the remedy, by their requests (compare-requests.ts) or by what the
+ * kubelet reports. A backend is judged by its client instead (compare-client.ts). This file also computes the points
+ * of the comparison that the HealingAction stores.
+ */
 
 import { MAX_TRIAL_POINTS } from '../../../../api/trial.ts';
 import type { ComparedRequests, Outcomes } from '../../../../base/domain/actions/trial.ts';
@@ -25,12 +29,19 @@ const WARM_UP_MS = 90_000;
 const POINT_MS = 10_000;
 /** If each other pod serves so many requests, it is no chance that the trial pod gets none. */
 const AMPLE_REQUESTS = 10;
+/** So many failed requests speak against a trial pod that the kubelet reports as Ready. */
+const MIN_FAILED_REQUESTS = 5;
+/** The sender of telemetry chooses its interval, which must not extend a trial without limit. */
+const MAX_RESOLUTION_MS = 120_000;
 
-/** Pods often fail their requests first and then their probes, after which they get no requests to compare. */
-const comparesRequests = ({ spec, others, sinceMs }: Compared): boolean =>
-  isByRequests(spec) &&
-  (others.length === 0 ||
-    others.some(({ facts }) => (facts.notReadySinceMs ?? Infinity) > sinceMs));
+const comparesRequests = ({ spec, others, sinceMs }: Compared): boolean => {
+  if (!isByRequests(spec)) return false;
+  // Pods often fail their requests first and then their probes, after which they get no requests to compare.
+  const anyOtherGotRequests = others.some(
+    ({ facts }) => (facts.notReadySinceMs ?? Infinity) > sinceMs,
+  );
+  return others.length === 0 || anyOtherGotRequests;
+};
 
 const failingOthers = ({ spec, others, sinceMs }: Compared): number =>
   others.filter((pod) =>
@@ -44,14 +55,20 @@ const rounded = ({ total, bad }: Outcomes): Outcomes => ({
 
 const ratio = ({ total, bad }: Outcomes): string => `${Math.round(bad)} of ${Math.round(total)}`;
 
-/** Without another pod, only the time links a recovery to the restart. */
+/**
+ * True if the trial pod took long to become Ready. Without another pod, only a prompt recovery can be credited to the
+ * restart.
+ */
 const wasReadyLate = ({ spec, pod: { facts, readySinceMs, gatedMs = 0 } }: Compared): boolean =>
   spec.suspicion === 'NotReady' &&
   facts.containers.every(
     ({ startedAtMs }) => (readySinceMs ?? 0) - gatedMs - (startedAtMs ?? 0) > PROMPT_MS,
   );
 
-/** A pod without work stays Ready, and needs no memory, with or without a remedy. */
+/**
+ * True if only the trial pod got no requests. A pod without work stays Ready and needs no memory, with or without a
+ * remedy.
+ */
 const isOnlyIdlePod = ({ spec, others }: Compared, during: ComparedRequests['steps']): boolean => {
   const { total, bad } = sumOf(during, 'others');
   return (
@@ -69,7 +86,7 @@ const byKubelet = (input: Compared): Comparison => {
   // Telemetry may be forged, so here it can only speak against the remedy.
   const during = requests.steps.filter(({ fromMs }) => fromMs >= sinceMs);
   const served = sumOf(during, 'trial');
-  if (served.bad >= 5 && served.bad > served.total / 2)
+  if (served.bad >= MIN_FAILED_REQUESTS && served.bad > served.total / 2)
     return {
       verdict: 'NotBetter',
       summary: `${stayed}, but ${ratio(served)} requests to it failed`,
@@ -84,7 +101,8 @@ const byKubelet = (input: Compared): Comparison => {
     };
   if (others.length === 0) return { verdict: 'Better', summary: stayed, isFinal: isDue };
   const summary = `${stayed}, while ${failing} of ${others.length} without the remedy kept failing`;
-  // A pod that is Ready again shows that the fault has ended. One that has not been killed yet may still be.
+  // One other pod that is Ready again shows that the fault has ended. But a pod that has not been killed yet may still
+  // be, so half of them are enough for Survival.
   const isBetter =
     spec.measure === 'Survival' ? 2 * failing >= others.length : failing === others.length;
   if (isBetter && isOnlyIdlePod(input, during))
@@ -104,14 +122,16 @@ const requestsText = (
 ): string => {
   const how = spec.slowMs === undefined ? 'failed' : `failed or took over ${spec.slowMs} ms`;
   const comparesAllPods = basis === 'Mixed' || comparesAfterwards(spec);
-  const whose = comparesAllPods
-    ? `requests${spec.client ? ` to ${spec.client.name}` : ''} since the start of pod`
-    : 'requests to pod';
+  const client = spec.client ? ` to ${spec.client.name}` : '';
+  const whose = comparesAllPods ? `requests${client} since the start of pod` : 'requests to pod';
   const other = basis === 'Others' ? 'to the other pods' : 'before the trial';
   return `${ratio(trial)} ${whose} ${pod.facts.name} ${how}, and ${ratio(control)} ${other}`;
 };
 
-/** A caller does not say which pod served it. */
+/**
+ * If a caller's telemetry is used, the requests of the other pods count as unassigned: a caller does not say which pod
+ * served it.
+ */
 const stepsOf = ({ spec, requests: { steps } }: Compared): ComparedRequests['steps'] =>
   spec.callerUid === undefined
     ? steps
@@ -121,7 +141,10 @@ const stepsOf = ({ spec, requests: { steps } }: Compared): ComparedRequests['ste
         unassigned: sumOf([step], 'others', 'unassigned'),
       }));
 
-/** The analysis forgets the requests of an evicted pod, and a new leader may never have seen them. */
+/**
+ * Uses the stored points for the time before the action, if the analysis knows less than half of those requests. It
+ * forgets the requests of an evicted pod, and a new leader may never have seen them.
+ */
 const withRecorded = (steps: ComparedRequests['steps'], { points, actedMs }: Compared) => {
   const recorded = points
     .map(({ time, ...sides }) => ({
@@ -132,10 +155,10 @@ const withRecorded = (steps: ComparedRequests['steps'], { points, actedMs }: Com
     }))
     .filter(({ toMs }) => toMs <= actedMs);
   const before = steps.filter(({ toMs }) => toMs <= actedMs);
-  const [known, all] = [allOf(before), allOf(recorded)];
-  return known.total < all.total / 2 || known.bad < all.bad / 2
-    ? [...recorded, ...steps.slice(before.length)]
-    : steps;
+  const known = allOf(before);
+  const stored = allOf(recorded);
+  const hasForgotten = known.total < stored.total / 2 || known.bad < stored.bad / 2;
+  return hasForgotten ? [...recorded, ...steps.slice(before.length)] : steps;
 };
 
 const byRequests = (input: Compared): Comparison => {
@@ -157,28 +180,31 @@ const byRequests = (input: Compared): Comparison => {
   };
 };
 
-/** For a trial pod that has stayed Ready. */
+/** Judges a trial pod that has stayed Ready. */
 export const compare = (input: Compared): Comparison => {
   const { spec, clientPods } = input;
   if (clientPods === undefined)
     return comparesRequests(input) ? byRequests(input) : byKubelet(input);
   const sinceMs = Math.max(input.sinceMs, servesSinceMs(clientPods));
-  return isByRequests(spec) && sinceMs < Infinity
+  const isClientReady = sinceMs < Infinity;
+  return isByRequests(spec) && isClientReady
     ? byRequests({ ...input, sinceMs })
     : byClientPods(input, clientPods);
 };
 
-/** The sender chooses its interval, so that must not extend a trial without limit. */
+/** Returns whether an undecided comparison has to end. */
 export const isOutOfTime = ({ spec, requests, clientPods, sinceMs, nowMs }: Compared): boolean => {
-  const lateMs = clientPods ? servesSinceMs(clientPods) - sinceMs : 0;
-  return (
-    nowMs - sinceMs - Math.min(BACK_OFF_MS, Math.max(0, lateMs)) >=
-    1_000 * spec.minSeconds + PATIENCE_MS + 3 * Math.min(requests.resolutionMs, 120_000)
-  );
+  // The wait for a client to become Ready does not count, up to the kubelet's longest back-off.
+  const clientDelayMs = clientPods ? servesSinceMs(clientPods) - sinceMs : 0;
+  const elapsedMs = nowMs - sinceMs - Math.min(BACK_OFF_MS, Math.max(0, clientDelayMs));
+  const allowedMs =
+    1_000 * spec.minSeconds + PATIENCE_MS + 3 * Math.min(requests.resolutionMs, MAX_RESOLUTION_MS);
+  return elapsedMs >= allowedMs;
 };
 
 const pointTime = (ms: UnixMs): string => new Date(ms - (ms % POINT_MS)).toISOString();
 
+/** Sums the requests into points of POINT_MS each. The last point is left out until it is complete. */
 export const requestPoints = ({ steps: all }: ComparedRequests): Points => {
   const incomplete = pointTime(all.at(-1)?.toMs ?? 0);
   return [...Map.groupBy(all, ({ fromMs }) => pointTime(fromMs))]
@@ -208,7 +234,9 @@ const pointsOf = (input: Compared): Points => {
   return requestPoints(requests);
 };
 
-/** Appends to the stored points, which a new leader could not compute again; the same list if nothing is new. */
+/**
+ * Appends to the stored points, which a new leader could not compute again. Returns the same list if no point is new.
+ */
 export const withNewPoints = (input: Compared): Points => {
   const stored = input.points;
   const added = pointsOf(input).filter(({ time }) => time > (stored.at(-1)?.time ?? ''));

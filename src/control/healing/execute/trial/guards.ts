@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How a trial answers each guard. It needs no known cause, so other rules take the place of those about the cause. */
+/**
+ * The guards of a trial. A trial needs no known cause, so the guards about the cause are replaced by the checks in
+ * this file.
+ */
 
 import { limitsFor } from '../../../../api/limits.ts';
 import { hasHelped } from '../../../../base/domain/actions/action-result.ts';
@@ -26,47 +29,57 @@ import { hasRuledOut, helpedText, rivalTrial } from '../../plan/trial-history.ts
 import type { Action } from '../action.ts';
 import { ALL_GUARDS } from '../shared/all-guards.ts';
 
-/** The kubelet then confirms the failure, and telemetry no longer can. */
+/**
+ * True if the pod is not Ready. The kubelet then confirms the failure; telemetry cannot, because the pod gets no
+ * requests.
+ */
 export const isTargetDown = ({ target }: Pick<GuardInput, 'target'>): boolean =>
   target.kind === 'known' && target.value?.ready === false;
 
-const oneForEachFault = (input: GuardInput): Verdict =>
+/** Workloads that began to fail together probably share one fault, so only one of them gets a trial at a time. */
+const oneTrialPerFault = (input: GuardInput): Verdict =>
   withFacts({ records: input.records }, ({ records }) => {
     const { plan, recordName } = input;
-    const ownMs = records.find(({ name }) => name === recordName)?.createdAtMs ?? Infinity;
-    // Two requests must not wait for each other.
+    const ownCreatedAtMs = records.find(({ name }) => name === recordName)?.createdAtMs ?? Infinity;
+    // Later requests for approval are ignored, so that two requests do not wait for each other.
     const earlier = countedRecords(input, records).filter(
-      ({ phase, createdAtMs }) => phase !== 'AwaitingApproval' || createdAtMs < ownMs,
+      ({ phase, createdAtMs }) => phase !== 'AwaitingApproval' || createdAtMs < ownCreatedAtMs,
     );
-    const rival = rivalTrial(earlier, plan, beganAtMs(plan.diagnosis.evidence), input.nowMs);
-    if (rival === undefined) return plan.needsApproval || !plan.live ? PASS : noStorm.check(input);
-    const message = `another workload began to fail together with ${workloadText(plan.target.workload)}, and its trial ${rival.finishedAtMs === null || hasHelped(rival) ? 'goes first' : 'did not show that the remedy helps'}: see HealingAction ${rival.name}`;
+    const otherTrial = rivalTrial(earlier, plan, beganAtMs(plan.diagnosis.evidence), input.nowMs);
+    if (otherTrial === undefined) {
+      const isAutomatic = plan.live && !plan.needsApproval;
+      return isAutomatic ? noStorm.check(input) : PASS;
+    }
+    const goesFirst = otherTrial.finishedAtMs === null || hasHelped(otherTrial);
+    const outcome = goesFirst ? 'goes first' : 'did not show that the remedy helps';
+    const message = `another workload began to fail together with ${workloadText(plan.target.workload)}, and its trial ${outcome}: see HealingAction ${otherTrial.name}`;
     return { kind: 'Refuse', reason: 'StormActive', message };
   });
 
-/** A request is withdrawn once such a cause is known. Load is none: the retries of failed requests look like it. */
-const isBeyondRemedy = (found: Cause, { target, trial }: Plan): boolean => {
-  const { kind, followsFlag } = found;
-  const isVictim = !isCauseIn(found, target.workload.uid);
+/**
+ * Returns whether the remedy cannot end this cause, so that its request is withdrawn. High load is no such cause,
+ * because the retries of failed requests look like load.
+ */
+const isBeyondRemedy = (cause: Cause, { target, trial }: Plan): boolean => {
+  const { kind, followsFlag } = cause;
+  const isVictim = !isCauseIn(cause, target.workload.uid);
   if (isVictim && kind === 'Rollout') return true;
-  return (
-    found.isConfirmed &&
-    ((isVictim && (isShared(kind) || kind === 'Crash')) ||
-      (followsFlag && trial !== undefined && isByRequests(trial)))
-  );
+  if (!cause.isConfirmed) return false;
+  if (isVictim && (isShared(kind) || kind === 'Crash')) return true;
+  return followsFlag && trial !== undefined && isByRequests(trial);
 };
 
 /** A request may wait for hours, while the logs come to rule its restart out, or to point to other pods. */
-const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): string | false => {
-  if (trial === undefined || traitsOf(step.action).effect !== 'Replaced') return false;
+const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): string | null => {
+  if (trial === undefined || traitsOf(step.action).effect !== 'Replaced') return null;
   if (restartCheck === 'OutsideOfPods' || restartCheck === 'StoreRecovering')
     return `no restart is requested any more: ${RESTART_CHECKS[restartCheck][1]}`;
-  return (
-    !comparesAfterwards(trial) &&
+  const namesOtherPods =
     ['FailsCallers', 'StuckStore', 'OneReplica'].includes(restartCheck) &&
-    restartCheck !== trial.suspicion &&
-    'the fault has since been traced to one replica or to a backend, whose restart is requested instead'
-  );
+    restartCheck !== trial.suspicion;
+  return namesOtherPods && !comparesAfterwards(trial)
+    ? 'the fault has since been traced to one replica or to a backend, whose restart is requested instead'
+    : null;
 };
 
 const noBetterExplanation = (input: GuardInput): Verdict => {
@@ -74,24 +87,32 @@ const noBetterExplanation = (input: GuardInput): Verdict => {
   return withFacts({ cause, livelocks, records }, (known) => {
     const { workload } = plan.target;
     const name = workloadText(workload);
-    const found = known.cause;
-    const other = countedRecords(input, known.records).find(
-      ({ trial, workloadUid, phase, cause }) =>
-        !trial &&
-        cause !== 'MemoryLeak' &&
-        workloadUid === workload.uid &&
-        phase === 'AwaitingApproval',
+    const otherRequest = countedRecords(input, known.records).find(
+      (record) =>
+        !record.trial &&
+        record.cause !== 'MemoryLeak' &&
+        record.workloadUid === workload.uid &&
+        record.phase === 'AwaitingApproval',
     );
-    const message = [
-      livelockObjection(plan, known.livelocks),
-      whyOutdated(input),
-      isDeadlockVictim && `the symptoms of ${name} come from a deadlock`,
-      other && `a ${other.action} of ${name} is requested instead: see HealingAction ${other.name}`,
-      found &&
-        isBeyondRemedy(found, plan) &&
-        `the symptoms of ${name} have a cause that this remedy does not end: ${found.party.name} (${found.kind})`,
-    ].find(Boolean);
-    return message ? { kind: 'Refuse', reason: 'NotConfident', message } : PASS;
+    const refuse = (message: string): Verdict => ({
+      kind: 'Refuse',
+      reason: 'NotConfident',
+      message,
+    });
+    const livelock = livelockObjection(plan, known.livelocks);
+    if (livelock) return refuse(livelock);
+    const outdated = whyOutdated(input);
+    if (outdated) return refuse(outdated);
+    if (isDeadlockVictim) return refuse(`the symptoms of ${name} come from a deadlock`);
+    if (otherRequest)
+      return refuse(
+        `a ${otherRequest.action} of ${name} is requested instead: see HealingAction ${otherRequest.name}`,
+      );
+    if (known.cause && isBeyondRemedy(known.cause, plan))
+      return refuse(
+        `the symptoms of ${name} have a cause that this remedy does not end: ${known.cause.party.name} (${known.cause.kind})`,
+      );
+    return PASS;
   });
 };
 
@@ -114,7 +135,9 @@ const notRecurring = (input: GuardInput): Verdict =>
     return { kind: 'Refuse', reason: 'Recurrence', message };
   });
 
-/** A trial that has ruled out one place must not delay the next. A cooldown that the policy sets holds. */
+/**
+ * The default cooldown ignores a trial that has ruled out another suspect, so that the next one can be tried at once.
+ */
 const cooledDown = (input: GuardInput): Verdict => {
   const { policy, records, plan } = input;
   const isDefault = policy.kind === 'known' && !policy.value.spec.safety.cooldown.perAction;
@@ -146,7 +169,7 @@ export const trialGuards: Action['guards'] = {
   noStorm: {
     applies:
       'Of the workloads of a namespace that began to fail together, one gets a trial, and the next only if that helped, or has ruled out the client or another of its backends. The storm threshold applies to automatic trials, and counts the other workloads.',
-    check: (input) => refusalOf(oneForEachFault(input)),
+    check: (input) => refusalOf(oneTrialPerFault(input)),
   },
   cooldown: {
     applies:
@@ -160,7 +183,7 @@ export const trialGuards: Action['guards'] = {
   },
 };
 
-/** Evaluated again for each further pod. The others are about the evidence, or count whole actions. */
+/** The guards that run again for each further pod. The other guards are about the evidence, or count whole actions. */
 export const NEXT_POD_GUARDS: readonly GuardId[] = [
   'notPaused',
   'protected',

@@ -11,14 +11,14 @@ import type { SeenWorkload } from '../../../gather/workloads.ts';
 export interface TrialInput extends SeenWorkload {
   readonly nowMs: number;
   readonly record: HealingAction;
-  /** The pod whose turn it is; at first the record's target. It may be gone. */
+  /** The pod that is getting the remedy now; at first the record's target. It may be gone. */
   readonly current: TrialStatus['current'];
 }
 
 export type TrialStep =
-  /** The trial sets its `seq`. */
+  /** The trial fills in the `seq` of the intent. */
   | { readonly kind: 'write'; readonly intent: HealingAction['spec']['intents'][number] }
-  /** `what` is the message if it takes too long. */
+  /** `what` becomes the message if the wait takes too long. */
   | { readonly kind: 'wait'; readonly what: string }
   | {
       readonly kind: 'stop';
@@ -35,10 +35,10 @@ export interface TrialRemedy {
   byHand?(input: TrialInput): string;
   /** The pods that lack the remedy, in the order in which they get it. The trial pod is compared with them. */
   untreated(input: TrialInput): readonly ObservedPod[];
-  /** Applies it to the current pod, and finally returns the pod that has it. That need not be Ready yet. */
+  /** The next step that gives the current pod the remedy. At the end it returns the pod that has it, Ready or not. */
   apply(input: TrialInput): TrialStep | { readonly kind: 'applied'; readonly pod: ObservedPod };
   /** What follows once that pod has done well, such as the eviction of the old one; `null`: nothing is left. */
   keep?(input: TrialInput): TrialStep | null;
-  /** Takes it back from the current pod; `null`: nothing is left that can be. */
+  /** The next step that undoes the remedy for the current pod; `null`: nothing more can be undone. */
   putBack(input: TrialInput): Exclude<TrialStep, { kind: 'stop' }> | null;
 }

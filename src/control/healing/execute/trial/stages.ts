@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a trial does next, from its record and the pods as they are now. Pure.
+ * The state machine of a trial. The executor calls `nextMove` with the record and the pods as they are now, and carries
+ * out the move. Pods get the remedy one at a time; `current` is the pod whose turn it is.
  *
  * ```
  *   Comparing --clearly better--> Extending --every pod has the remedy--> verification
@@ -8,8 +9,8 @@
  * ```
  *
  * Each stage and each pod's turn is recorded before anything is sent for it. Nothing leads out of Stopping.
- * A rule needs no comparison, and begins with Extending. So does a trial that compares afterwards, which goes on to
- * Comparing, and from there to the verification.
+ * A rule needs no comparison, and begins with Extending. A trial that compares afterwards, such as the restart of a
+ * backend, begins with Extending too; it then goes on to Comparing, and from there to the verification.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { TrialStatus } from '../../../../api/trial.ts';
@@ -43,7 +44,7 @@ const BACK_OFF_MS = 300_000;
 /** A new leader collects telemetry for this long before it concludes that there is too little. */
 const TAKEOVER_MS = 60_000;
 /** Refusals of the next pod that may end once the previous one has settled. */
-const PASSING: ReadonlySet<string> = new Set(['MinHealthy', 'TargetBusy', 'PDBBlocked']);
+const TEMPORARY_REFUSALS: ReadonlySet<string> = new Set(['MinHealthy', 'TargetBusy', 'PDBBlocked']);
 
 export interface StageInput extends SettleInput {
   /** Time since this process took the record. */
@@ -84,7 +85,7 @@ const stop = (context: Context, reason: TerminalStatus['reason'], what: string):
   },
 });
 
-const UNPROVEN: Readonly<Partial<Record<TrialVerdict, string>>> = {
+const WHY_UNPROVEN: Readonly<Partial<Record<TrialVerdict, string>>> = {
   NoTraffic: 'the trial pod got too few requests, as when clients keep their connections',
   OthersRecovered: 'the fault ended without the remedy too',
   Unclear: 'the difference may be chance',
@@ -100,20 +101,18 @@ const conclude = (
       ? { kind: 'verify', trial }
       : { kind: 'record', trial: { ...trial, stage: 'Extending' } };
   const judged = { ...context, trial };
-  return verdict === 'NotBetter'
-    ? stop(
-        judged,
-        'Ineffective',
-        `the trial did not help: ${summary}; ${context.remedy.rulesOut(context)}`,
-      )
-    : stop(
-        judged,
-        'TooFewSamples',
-        `the trial proved nothing, because ${UNPROVEN[verdict]}: ${summary}`,
-      );
+  if (verdict === 'NotBetter') {
+    const message = `the trial did not help: ${summary}; ${context.remedy.rulesOut(context)}`;
+    return stop(judged, 'Ineffective', message);
+  }
+  const message = `the trial proved nothing, because ${WHY_UNPROVEN[verdict]}: ${summary}`;
+  return stop(judged, 'TooFewSamples', message);
 };
 
-/** The trial pod is not Ready, or has restarted. */
+/**
+ * Concludes when the trial pod is not Ready or has restarted. That counts against the remedy, unless it has another
+ * explanation.
+ */
 const concludeFailure = (context: Context, pod: ObservedPod, summary: string): TrialMove => {
   const why =
     pod.facts.phase === 'Failed'
@@ -134,7 +133,8 @@ const seqOf = ({ trial }: Context, write: 'apply' | 'keep' | 'putBack'): number 
 /** Returns the last refusal of a write that is not worth another attempt. A conflict is no refusal. */
 const lastingRefusal = ({ record, nowMs }: Context, seq: number) => {
   const refused = stepsOf(record).filter(
-    ({ seq: own, httpStatus = 0 }) => own === seq && httpStatus >= 400 && httpStatus !== 409,
+    ({ seq: stepSeq, httpStatus = 0 }) =>
+      stepSeq === seq && httpStatus >= 400 && httpStatus !== 409,
   );
   const isLasting =
     refused.length >= REFUSED.attempts &&
@@ -150,25 +150,24 @@ const hasLasted = (
 ): boolean => nowMs - Date.parse(since) >= durationMs(record.spec.limits[limit]) + moreMs;
 
 /**
- * A pod that hangs takes its whole grace period, and one that crashes waits for the kubelet.
- * @param pod the time that it has waited for its start or a readiness gate does not count
+ * Returns whether the current pod's turn has exceeded `settle`. With `pod`, the time for which that pod has waited for
+ * its start or for a readiness gate does not count.
  */
 const isLate = (context: Context, pod?: ObservedPod): boolean => {
   const { spec, pods, current, workload } = context;
-  const moreMs = spec.measure === 'Survival' ? BACK_OFF_MS : (pods[0]?.graceMs ?? 0);
-  const fromMs = Math.max(
-    Date.parse(current.since),
-    pod ? (pod.readySinceMs ?? startedAtMs(pod)) : 0,
-  );
-  return hasLasted(
-    context,
-    iso(fromMs),
-    'settle',
-    moreMs + 1_000 * (workload?.rollout?.minReadySeconds ?? 0),
-  );
+  // A pod that crashes waits for the kubelet's back-off, and one that hangs takes its whole grace period.
+  const extraMs = spec.measure === 'Survival' ? BACK_OFF_MS : (pods[0]?.graceMs ?? 0);
+  const minReadyMs = 1_000 * (workload?.rollout?.minReadySeconds ?? 0);
+  const podStartMs = pod ? (pod.readySinceMs ?? startedAtMs(pod)) : 0;
+  const fromMs = Math.max(Date.parse(current.since), podStartMs);
+  return hasLasted(context, iso(fromMs), 'settle', extraMs + minReadyMs);
 };
 
-const take = (
+/**
+ * Turns a step of the remedy into a move. It stops the trial if the step takes too long, or is refused again and
+ * again.
+ */
+const takeStep = (
   context: Context,
   step: TrialStep,
   write: 'apply' | 'keep',
@@ -177,9 +176,10 @@ const take = (
   if (step.kind === 'stop') return stop(context, step.reason, step.what);
   if (step.kind === 'wait')
     return isLate(context, pod) ? stop(context, 'SettleTimeout', step.what) : WAIT;
-  const [seq, { name }] = [seqOf(context, write), context.current];
+  const seq = seqOf(context, write);
+  const { name } = context.current;
   const { httpStatus, note = '' } = lastingRefusal(context, seq) ?? {};
-  // The guards' decision is outdated, as after a time without a leader.
+  // After so long, as when there was no leader, the guards' decision is outdated.
   if (write === 'apply' && isLate(context))
     return stop(context, 'Timeout', `pod ${name} was not changed in time`);
   if (httpStatus === undefined) return { kind: 'write', intent: { ...step.intent, seq } };
@@ -193,20 +193,21 @@ const take = (
   );
 };
 
-/** A new node, an image pull or the registration at a load balancer, often takes longer than `settle`. */
+/** Waits up to `timeout`, because a new node, an image pull or a load balancer often takes longer than `settle`. */
 const awaitExternal = (context: Context, obstacle: string): TrialMove =>
   hasLasted(context, context.current.since, 'timeout')
     ? stop(context, 'SettleTimeout', overdueText(obstacle))
     : WAIT;
 
 const awaitReady = (context: Context, pod: ObservedPod): TrialMove => {
-  const [{ trial, current, nowMs }, { facts }] = [context, pod];
-  const mayStart =
+  const { trial, current, nowMs } = context;
+  const { facts } = pod;
+  const mayBeStarting =
     nowMs < (facts.startsUntilMs ?? 0) && !hasLasted(context, current.since, 'timeout');
   const crashes = facts.uid !== current.uid && keepsCrashing(pod);
   const obstacle = startObstacle(pod);
   if (obstacle !== null) return awaitExternal(context, obstacle);
-  if (!crashes && (mayStart || !isLate(context, pod))) return WAIT;
+  if (!crashes && (mayBeStarting || !isLate(context, pod))) return WAIT;
   if (facts.phase === 'Pending')
     return stop(context, 'SettleTimeout', `pod ${facts.name} did not start in time`);
   const summary = `pod ${facts.name} did not become Ready`;
@@ -234,9 +235,10 @@ const queryOf = (
 const actedAtMs = ({ status, metadata }: HealingAction): number =>
   Date.parse(status?.actedAt ?? metadata.creationTimestamp);
 
-const starting = (context: Context): TrialMove => {
+/** Applies the remedy to the first pod, and records the trial pod once that is Ready. */
+const startTrialPod = (context: Context): TrialMove => {
   const step = context.remedy.apply(context);
-  if (step.kind !== 'applied') return take(context, step, 'apply');
+  if (step.kind !== 'applied') return takeStep(context, step, 'apply');
   const { name, uid, ready } = step.pod.facts;
   const pod = { name, uid, since: iso(context.nowMs) };
   return ready
@@ -247,22 +249,26 @@ const starting = (context: Context): TrialMove => {
 const trialPodOf = ({ pods, trial }: Context): ObservedPod | undefined =>
   pods.find(({ facts }) => facts.uid === trial.pod?.uid && !facts.deleting);
 
-/** The comparison begins again once the pod is Ready, unless the pod itself has failed. */
+/**
+ * Handles a trial pod that lost its readiness through no fault of its own: waits for it, and begins the comparison
+ * again once it is Ready. Returns `null` if the pod is to be judged as it is.
+ */
 const interruption = (context: Context, pod: ObservedPod, sinceMs: number): TrialMove | null => {
   const obstacle = externalObstacle(pod, sinceMs);
   if (obstacle !== null) return awaitExternal(context, obstacle);
   if (hasFailedSince(pod, sinceMs))
     return wasNotReadyAt(pod, sinceMs) && !hasLasted(context, iso(sinceMs), 'settle') ? WAIT : null;
-  const [{ trial, current, nowMs }, { name, uid }] = [context, pod.facts];
+  const { trial, current, nowMs } = context;
   const readyMs = pod.readySinceMs ?? 0;
-  return readyMs > sinceMs && readyMs <= nowMs && !hasLasted(context, current.since, 'timeout')
-    ? { kind: 'record', trial: { ...trial, pod: { name, uid, since: iso(readyMs) } } }
-    : null;
+  const isReadyAgain = readyMs > sinceMs && readyMs <= nowMs;
+  if (!isReadyAgain || hasLasted(context, current.since, 'timeout')) return null;
+  const { name, uid } = pod.facts;
+  return { kind: 'record', trial: { ...trial, pod: { name, uid, since: iso(readyMs) } } };
 };
 
 const comparing = (context: Context): TrialMove => {
   const { remedy, record, spec, trial, requests, nowMs, watchedMs } = context;
-  if (trial.pod === undefined) return starting(context);
+  if (trial.pod === undefined) return startTrialPod(context);
   const pod = trialPodOf(context);
   if (pod === undefined)
     return stop(context, 'ReplacementLost', `the trial pod ${trial.pod.name} was deleted`);
@@ -285,10 +291,12 @@ const comparing = (context: Context): TrialMove => {
   return plotted.points === points ? WAIT : { kind: 'record', trial: plotted };
 };
 
-/** A pod that hangs holds the connections of its clients until it is gone. */
+/** Ends the stage Extending of a trial that compares afterwards. */
 const toComparison = (context: Context, trial: TrialStatus, { facts }: ObservedPod): TrialMove => {
   const { pods, current, spec, record, nowMs } = context;
-  if (pods.some((each) => each.facts.uid === current.uid) && !isLate(context)) return WAIT;
+  // An old pod that hangs holds the connections of its clients until it is gone.
+  const isOldPodPresent = pods.some((each) => each.facts.uid === current.uid);
+  if (isOldPodPresent && !isLate(context)) return WAIT;
   const pod = { name: facts.name, uid: facts.uid, since: iso(nowMs) };
   // Redirects and denials are no failed requests, so only the trigger can tell whether they have ended.
   if (isByRequests(spec) && record.spec.cause.type === UNAVAILABLE)
@@ -296,11 +304,12 @@ const toComparison = (context: Context, trial: TrialStatus, { facts }: ObservedP
   return { kind: 'record', trial: { ...trial, stage: 'Comparing', pod } };
 };
 
+/** Completes the turn of the current pod, and begins that of the next pod if the guards allow it. */
 const nextPod = (context: Context, last: ObservedPod): TrialMove => {
   const { remedy, spec, current, admission, nowMs } = context;
   const trial = { ...context.trial, completed: context.trial.completed + 1 };
-  const isForAll = context.record.spec.rule || spec.client || spec.measure !== 'Readiness';
-  const next = remedy.untreated(context).find(({ facts }) => isForAll || !facts.ready);
+  const includesReadyPods = context.record.spec.rule || spec.client || spec.measure !== 'Readiness';
+  const next = remedy.untreated(context).find(({ facts }) => includesReadyPods || !facts.ready);
   if (next === undefined)
     return comparesAfterwards(spec)
       ? toComparison(context, trial, last)
@@ -316,69 +325,65 @@ const nextPod = (context: Context, last: ObservedPod): TrialMove => {
     admission.kind === 'Refuse'
       ? admission
       : ({ reason: 'FactMissing', message: admission.missing } as const);
-  if (
-    (reason === 'FactMissing' || PASSING.has(reason)) &&
-    !hasLasted(context, current.since, 'timeout')
-  )
-    return WAIT;
+  const mayClear = reason === 'FactMissing' || TEMPORARY_REFUSALS.has(reason);
+  if (mayClear && !hasLasted(context, current.since, 'timeout')) return WAIT;
   return stop({ ...context, trial: turn, current: turn.current }, reason, message);
 };
 
 const extending = (context: Context): TrialMove => {
   const { remedy, trial } = context;
-  const [first, sinceMs] = [trialPodOf(context), Date.parse(trial.pod?.since ?? '')];
-  const obstacle = first && externalObstacle(first, sinceMs);
+  const trialPod = trialPodOf(context);
+  const sinceMs = Date.parse(trial.pod?.since ?? '');
+  const obstacle = trialPod && externalObstacle(trialPod, sinceMs);
   if (obstacle) return awaitExternal(context, obstacle);
-  if (first && hasFailedSince(first, sinceMs))
-    return stop(
-      context,
-      'Ineffective',
-      `pod ${first.facts.name} did better at first, and then failed too`,
-    );
+  if (trialPod && hasFailedSince(trialPod, sinceMs)) {
+    const message = `pod ${trialPod.facts.name} did better at first, and then failed too`;
+    return stop(context, 'Ineffective', message);
+  }
   const step = remedy.apply(context);
-  if (step.kind !== 'applied') return take(context, step, 'apply');
+  if (step.kind !== 'applied') return takeStep(context, step, 'apply');
   if (!step.pod.facts.ready) return awaitReady(context, step.pod);
   const keep = remedy.keep?.(context);
-  return keep ? take(context, keep, 'keep', step.pod) : nextPod(context, step.pod);
+  return keep ? takeStep(context, keep, 'keep', step.pod) : nextPod(context, step.pod);
 };
 
-const stopping = (
-  context: Context,
-  { since, putsBack, reason, message }: NonNullable<TrialStatus['stop']>,
-): TrialMove => {
-  const { remedy, trial, current } = context;
-  const [step, seq] = [remedy.putBack(context), seqOf(context, 'putBack')];
-  if (step?.kind === 'write' && !lastingRefusal(context, seq))
-    return { kind: 'write', intent: { ...step.intent, seq } };
-  if (step?.kind === 'wait' && !hasLasted(context, since, 'settle')) return WAIT;
-  const isUndone = putsBack && step === null && trial.completed === 0;
+type Stop = NonNullable<TrialStatus['stop']>;
+
+const finalPhase = (trial: TrialStatus, { putsBack, reason }: Stop, isPutBack: boolean) => {
+  if (putsBack && isPutBack && trial.completed === 0) return 'Undone';
   const isUntested =
     reason === 'TooFewSamples' ||
     trial.verdict === 'Unclear' ||
     (reason === 'SettleTimeout' && trial.verdict === undefined);
-  const otherwise = isUntested ? 'Inconclusive' : 'Failed';
-  const clauses = [
-    message,
-    putsBack &&
-      `the change to pod ${current.name} ${step === null ? 'was' : 'could not be'} undone`,
-    trial.verdict === 'Better' &&
-      `the trial had helped, and ${trial.completed} of the pods were done`,
-    reason === 'TooFewSamples' &&
-      trial.verdict !== 'OthersRecovered' &&
-      !comparesAfterwards(context.spec) &&
-      remedy.byHand?.(context),
-  ];
-  return {
-    kind: 'end',
-    ending: {
-      phase: isUndone ? 'Undone' : otherwise,
-      reason,
-      message: clauses.filter(Boolean).join('; '),
-    },
-  };
+  return isUntested ? 'Inconclusive' : 'Failed';
 };
 
-/** A deploy, or the undo of one, goes first. */
+const finalMessage = (context: Context, stopped: Stop, isPutBack: boolean): string => {
+  const { remedy, spec, trial, current } = context;
+  const clauses: (string | undefined)[] = [stopped.message];
+  if (stopped.putsBack)
+    clauses.push(`the change to pod ${current.name} ${isPutBack ? 'was' : 'could not be'} undone`);
+  if (trial.verdict === 'Better')
+    clauses.push(`the trial had helped, and ${trial.completed} of the pods were done`);
+  const isUndecided = stopped.reason === 'TooFewSamples' && trial.verdict !== 'OthersRecovered';
+  if (isUndecided && !comparesAfterwards(spec)) clauses.push(remedy.byHand?.(context));
+  return clauses.filter(Boolean).join('; ');
+};
+
+/** Takes the remedy back from the current pod as far as possible, and then ends the action. */
+const stopping = (context: Context, stopped: Stop): TrialMove => {
+  const step = context.remedy.putBack(context);
+  const seq = seqOf(context, 'putBack');
+  if (step?.kind === 'write' && !lastingRefusal(context, seq))
+    return { kind: 'write', intent: { ...step.intent, seq } };
+  if (step?.kind === 'wait' && !hasLasted(context, stopped.since, 'settle')) return WAIT;
+  const isPutBack = step === null;
+  const phase = finalPhase(context.trial, stopped, isPutBack);
+  const message = finalMessage(context, stopped, isPutBack);
+  return { kind: 'end', ending: { phase, reason: stopped.reason, message } };
+};
+
+/** Says what has happened to the workload, if that ends the trial. A deploy or a rollback always has priority. */
 const whyObsolete = ({ workload, templateHash, spec }: Context): string | null => {
   if (workload === null) return 'was deleted';
   if (workload.desiredReplicas === 0) return 'was scaled to 0';
@@ -387,7 +392,10 @@ const whyObsolete = ({ workload, templateHash, spec }: Context): string | null =
   return isNew || workload.argo?.isUpdating ? 'got another pod template' : null;
 };
 
-/** With a waiver, nobody has agreed to another image. */
+/**
+ * Stops if a new pod has pulled another image and fails with it, or if approval was waived, so that nobody has agreed
+ * to that image.
+ */
 const stopForImage = (context: Context): TrialMove | null => {
   const { spec, status } = context.record;
   const image = status?.newImage;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether a pod has failed, and whether that says anything about its remedy. Pure. */
+/** Whether a pod has failed, and whether that says anything about its remedy. */
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { startObstacle } from '../shared/pod-start.ts';
@@ -14,12 +14,15 @@ const hasEndedSince = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
 export const hasFailedSince = (pod: ObservedPod, sinceMs: UnixMs): boolean =>
   !pod.facts.ready || hasEndedSince(pod, sinceMs);
 
-/** It seemed Ready at that time, but either that status or this one was outdated. */
+/**
+ * True if the pod, which seemed Ready at that time, was in fact not: one of the two statuses that we read was
+ * outdated.
+ */
 export const wasNotReadyAt = (pod: ObservedPod, atMs: UnixMs): boolean =>
   !pod.facts.ready &&
   !hasEndedSince(pod, atMs) &&
   (pod.facts.notReadySinceMs ?? 0) <= atMs + REPORT_MS;
 
-/** Says what keeps a pod from being Ready, if that is not its containers. */
+/** Says what keeps a pod from being Ready, unless one of its containers has terminated since that time. */
 export const externalObstacle = (pod: ObservedPod, sinceMs: UnixMs): string | null =>
   hasEndedSince(pod, sinceMs) ? null : startObstacle(pod);

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns a remedy into the parts of an action that all trials share. */
+/**
+ * A trial applies a remedy whose effect is uncertain to one pod, the "trial pod", and gives it to the other pods only
+ * if that pod does clearly better. The actions `restartWorkload` and `raiseLimit` each supply a remedy (remedy.ts),
+ * and get their guards, settling and verification from `asTrial`. While the action settles, the executor follows
+ * stages.ts, which has compare.ts judge the trial pod.
+ */
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
@@ -9,7 +14,10 @@ import { trialGuards } from './guards.ts';
 import type { TrialRemedy } from './remedy.ts';
 import { externalObstacle, hasFailedSince } from './trial-pod.ts';
 
-/** The trial pod has had the remedy longest, so a fault that returns shows there first. */
+/**
+ * Verifies a trial against an outage by its trial pod. That pod has had the remedy longest, so a returning fault shows
+ * there first.
+ */
 const checkTrialPod = ({
   record,
   answers: { pod: read },

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which pod of a workload may be stopped while another has the fault or is out. No approval overrides this. Pure. */
+/**
+ * Preconditions about which pod of a workload may be stopped: not a healthy pod while another has the fault, and not a
+ * pod with data while another replica is down. No approval overrides them.
+ */
 
 import type { PodFacts } from '../../../../../base/domain/actions/healing.ts';
 import { isBlocker } from '../../../../../base/domain/evidence/deadlock.ts';
@@ -22,6 +25,7 @@ interface Members {
 
 const isUp = (pod: PodFacts, nowMs: UnixMs): boolean => pod.ready && !isCrashing(pod, nowMs);
 
+/** Says which other replica is faulty, down or missing; `null` if none is. */
 const whoIsOut = (pod: PodFacts, members: Members): string | null => {
   const { peers, desiredReplicas, faultyPod, nowMs } = members;
   if (faultyPod !== undefined) return `pod ${faultyPod.name} has the fault`;
@@ -32,14 +36,19 @@ const whoIsOut = (pod: PodFacts, members: Members): string | null => {
   return missing > 0 ? `${missing} of its ${desiredReplicas} replicas are missing` : null;
 };
 
-/** Two members that are out can cost a store its quorum or its data. */
+/**
+ * Keeps a healthy pod while another replica is down, because losing two members can cost a store its quorum or its
+ * data.
+ */
 const whyHealthyPodStays = (pod: PodFacts, members: Members): string | null => {
   const isHealthy = isUp(pod, members.nowMs) && pod.uid !== members.faultyPod?.uid;
   const out = isHealthy ? whoIsOut(pod, members) : null;
   return out && `pod ${pod.name} works and may hold data, so it is not stopped while ${out}`;
 };
 
-/** For the last look before an eviction, when only the pods are read. `null`: it may be stopped. */
+/**
+ * The same check just before an eviction, when only the pods have been read. Returns `null` if the pod may be stopped.
+ */
 export const whyMemberStays = (pod: PodFacts, members: Members): string | null =>
   whyStateful(pod) === null ? null : whyHealthyPodStays(pod, members);
 
@@ -50,7 +59,7 @@ export const noOtherMemberOut: Precondition = {
   objection: (facts) => {
     const { target, peers, workload, faultyPod, evidence, nowMs } = facts;
     const mayHoldData = whyStateful(target) !== null || emptiedStore(facts) !== null;
-    // It is Ready, but the others wait for it.
+    // The blocker of a deadlock is Ready too, but the other replicas are down because they wait for it.
     const blocksOthers = evidence?.deadlock && isBlocker(evidence.deadlock, target.uid);
     if (!mayHoldData || blocksOthers) return null;
     const { desiredReplicas } = workload;
@@ -60,12 +69,13 @@ export const noOtherMemberOut: Precondition = {
 
 /** Returns whether the trigger of a rule names the pod. */
 export const isNamedByTrigger = ({ rule, evidence, target }: ActionFacts): boolean => {
-  const { kind, name = '' } = rule?.alert?.object ?? {};
-  return rule?.alert
-    ? (kind === 'Pod' && name === target.name) || target.claims.includes(name)
-    : !target.ready ||
-        (['CrashLoop', LOG_TEXT].includes(evidence?.detector ?? '') &&
-          evidence?.subject?.pod.uid === target.uid);
+  if (rule?.alert) {
+    const { kind, name = '' } = rule.alert.object ?? {};
+    return (kind === 'Pod' && name === target.name) || target.claims.includes(name);
+  }
+  if (!target.ready) return true;
+  const detectsPerPod = ['CrashLoop', LOG_TEXT].includes(evidence?.detector ?? '');
+  return detectsPerPod && evidence?.subject?.pod.uid === target.uid;
 };
 
 /** A leak, a deadlock and some triggers of rules name their own pod. */

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What must hold before any action replaces a pod. Pure. */
-import { REVISION_LABEL, serves } from '../../../../../base/domain/actions/healing.ts';
+/** What must hold before any action replaces a pod. */
+import {
+  type PodFacts,
+  REVISION_LABEL,
+  serves,
+  type WorkloadFacts,
+} from '../../../../../base/domain/actions/healing.ts';
 import { selectorMatches } from '../../../../../base/domain/cluster/label-selector.ts';
 import {
   isHealable,
@@ -23,6 +28,11 @@ export const supportedOwner: Precondition = {
   },
 };
 
+const hasNewestTemplate = (pod: PodFacts, workload: WorkloadFacts): boolean => {
+  if (pod.labels[REVISION_LABEL] === workload.update.revision) return true;
+  return isOnEachNode(workload.ref.kind) && workload.updatedReplicas >= workload.desiredReplicas;
+};
+
 /**
  * Describes the rollout that an eviction would interfere with; `null` if there is none. A rollout that a user
  * holds back on purpose does not count as in progress, however long it stays so.
@@ -37,7 +47,8 @@ export const blockingRollout = ({
   if (!(observedGeneration >= generation)) {
     return `the controller of ${name} has not seen generation ${generation} yet (observed ${observedGeneration})`;
   }
-  // Also while it is paused: a restart would hide the fault from its analysis, or be blamed on the canary.
+  // An Argo Rollout blocks even while paused: a restart would hide the fault from
+  // its analysis, or be blamed on the canary.
   if (workload.argo && (workload.argo.isUpdating || target.templateHash !== update.revision))
     return `${name} is in the middle of an update: no pod is replaced until it is promoted or aborted`;
   switch (update.mode) {
@@ -45,8 +56,7 @@ export const blockingRollout = ({
       // Each of its ReplicaSets still replaces a pod from its own template.
       return null;
     case 'OnDelete':
-      return target.labels[REVISION_LABEL] === update.revision ||
-        (isOnEachNode(ref.kind) && workload.updatedReplicas >= workload.desiredReplicas)
+      return hasNewestTemplate(target, workload)
         ? null
         : `${name} has \`updateStrategy: OnDelete\` and a newer template, which a restart would apply to pod ${target.name}: delete the pod when you are ready for that update, which also frees the leaked memory`;
     case 'Rolling': {
@@ -69,11 +79,10 @@ export const withinMaxUnavailable: Precondition = {
   objection: ({ workload, target, peers }) => {
     const { ref, desiredReplicas, readyReplicas } = workload;
     if (!isOnEachNode(ref.kind) || !target.ready) return null;
-    const [missing, allowed] = [
-      // Only the status leaves out the pods on nodes that were tainted later.
-      desiredReplicas - Math.min(readyReplicas, peers.filter(serves).length) + 1,
-      unavailable(workload, null),
-    ];
+    // The workload's status is used too, because only it leaves out the pods on nodes that were tainted later.
+    const readyAfterwards = Math.min(readyReplicas, peers.filter(serves).length) - 1;
+    const missing = desiredReplicas - readyAfterwards;
+    const allowed = unavailable(workload, null);
     return missing > allowed
       ? `${ref.kind} ${ref.namespace}/${ref.name} would have no Ready pod on ${missing} of its nodes, and its \`maxUnavailable\` is ${allowed}: wait for its other pods, or raise that value`
       : null;

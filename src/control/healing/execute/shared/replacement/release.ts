@@ -84,22 +84,22 @@ export const release = ({
     ...(trial && { isTrial: true }),
   } satisfies ReleaseAnnotation);
   const hasAnnotations = Object.keys(target.annotations).length > 0;
+  const removeLabel = [
+    { op: 'test', path: LABEL, value: hash },
+    { op: 'remove', path: LABEL },
+  ];
+  const annotate = hasAnnotations
+    ? [{ op: 'add', path: ANNOTATION, value: text }]
+    : [
+        // An annotation that was added meanwhile must not be overwritten.
+        { op: 'test', path: ANNOTATIONS, value: null },
+        { op: 'add', path: ANNOTATIONS, value: { [RELEASED]: text } },
+      ];
   return intent(target, 'release', [
-    ...(keepsLabels(target, hash)
-      ? []
-      : [
-          { op: 'test', path: LABEL, value: hash },
-          { op: 'remove', path: LABEL },
-        ]),
+    ...(keepsLabels(target, hash) ? [] : removeLabel),
     { op: 'test', path: `${OWNER}/uid`, value: owner.uid },
     { op: 'replace', path: OWNER, value: ownerReference(workload.ref) },
-    ...(hasAnnotations
-      ? [{ op: 'add', path: ANNOTATION, value: text }]
-      : [
-          // An annotation that was added meanwhile must not be overwritten.
-          { op: 'test', path: ANNOTATIONS, value: null },
-          { op: 'add', path: ANNOTATIONS, value: { [RELEASED]: text } },
-        ]),
+    ...annotate,
   ]);
 };
 

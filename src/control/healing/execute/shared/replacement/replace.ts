@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The parts that all actions share which replace pods. */
+/**
+ * What `restart` and `restartWorkload` share: their permissions, their requests, and the prediction of a replacement.
+ */
 import type { HealingAction } from '../../../../../api/healing-action.ts';
 import type { PodFacts, PredictedState } from '../../../../../base/domain/actions/healing.ts';
 import type { UnixMs } from '../../../../../base/domain/runtime/clock.ts';
@@ -24,6 +26,7 @@ export const beganAtMs = ({ metadata, spec, status }: HealingAction): UnixMs => 
   return Math.max(createdAtMs, Date.parse(status.admittedAt) - MAX_CLOCK_SKEW_MS);
 };
 
+/** Predicts the workload's pods before, during and after the replacement of the evicted pods. */
 export const predictReplacement = (
   { peers, workload }: ActionFacts,
   evicted: readonly PodFacts[],
@@ -57,20 +60,12 @@ export const replacesPods: Pick<Action, 'rbac' | 'claims' | 'request' | 'probe' 
     { apiGroups: ['apps'], resources: ['replicasets'], verbs: ['list'] },
   ],
   claims: ({ rawTarget }) => claimsOfPod(rawTarget),
-  request: (intent, { namespace }, sending) =>
-    intent.verb === 'evict'
-      ? eviction({ namespace, name: evictedBy(intent) }, sending)
-      : guardedPatch(
-          {
-            group: '',
-            version: 'v1',
-            resource: 'pods',
-            namespace,
-            name: intent.path.split('/').at(-1) ?? '',
-          },
-          intent,
-          sending,
-        ),
+  request: (intent, { namespace }, sending) => {
+    if (intent.verb === 'evict') return eviction({ namespace, name: evictedBy(intent) }, sending);
+    const name = intent.path.split('/').at(-1) ?? '';
+    const pod = { group: '', version: 'v1', resource: 'pods', namespace, name };
+    return guardedPatch(pod, intent, sending);
+  },
   probe: (intent, pod) =>
     intent.verb === 'evict' ? probeEviction(intent, pod) : probeRelease(intent, pod),
 };

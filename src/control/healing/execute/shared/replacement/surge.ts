@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether a replacement can start next to the pod that it replaces. */
+/**
+ * Decides whether a replacement can start next to the pod that it replaces, which is called a surge. Each check
+ * returns why it cannot, as a clause, or `null`.
+ */
 import type { Fact } from '../../../../../base/domain/actions/fact.ts';
-import type { PodSurroundings } from '../../../../../base/domain/actions/healing.ts';
+import type { ActionSummary, PodSurroundings } from '../../../../../base/domain/actions/healing.ts';
 import { selectorMatches } from '../../../../../base/domain/cluster/label-selector.ts';
 import { ARGO_HASH } from '../../../../../kubernetes/objects/argo-rollout.ts';
 import {
@@ -17,7 +20,7 @@ export const HASH = 'pod-template-hash';
 /** How long ReplacementFirst is avoided after a replacement did not become Ready, in ms. */
 const SURGE_BACKOFF_MS = 15 * 60_000;
 
-const rollout = ({ workload }: ActionFacts): string | null => {
+const strategyBlocker = ({ workload }: ActionFacts): string | null => {
   const { ref, rollout: strategy, update, updatedReplicas, desiredReplicas } = workload;
   if (strategy === null) return `a ${ref.kind} cannot run a replacement next to the pod`;
   // Of two ReplicaSets with replicas, only the current one can take a pod back.
@@ -27,15 +30,16 @@ const rollout = ({ workload }: ActionFacts): string | null => {
   return strategyWithoutSurge(workload);
 };
 
-const identity = ({ target, workload }: ActionFacts): string | null =>
+const ownerBlocker = ({ target, workload }: ActionFacts): string | null =>
   target.controller?.kind === 'ReplicaSet' &&
   Object.hasOwn(target.labels, workload.argo ? ARGO_HASH : HASH)
     ? null
     : `pod ${target.name} is not owned by a ReplicaSet of a ${workload.ref.kind}`;
 
-const exclusive = ({ target }: ActionFacts): string | null => exclusiveResource(target);
+const exclusiveResourceBlocker = ({ target }: ActionFacts): string | null =>
+  exclusiveResource(target);
 
-const claims = ({ target }: ActionFacts, known: PodSurroundings): string | null =>
+const claimBlocker = ({ target }: ActionFacts, known: PodSurroundings): string | null =>
   singleNodeClaim(target, known.claims);
 
 /** Kubernetes would add the replicas of the Rollout to those of its ReplicaSet, and then refuse the eviction. */
@@ -43,34 +47,43 @@ const relativeBudget = (
   { target, workload }: ActionFacts,
   known: PodSurroundings,
 ): string | null => {
-  const found = known.selecting.find(
+  const budget = known.selecting.find(
     ({ isRelative, selector }) => isRelative && selectorMatches(selector, target.labels),
   );
-  return found === undefined || workload.argo === undefined
+  return budget === undefined || workload.argo === undefined
     ? null
-    : `PodDisruptionBudget ${found.name} would count the replicas of the Rollout twice, because it has no whole number as \`minAvailable\``;
+    : `PodDisruptionBudget ${budget.name} would count the replicas of the Rollout twice, because it has no whole number as \`minAvailable\``;
 };
 
-const selectors = ({ workload }: ActionFacts, known: PodSurroundings): string | null => {
+const selectorBlocker = ({ workload }: ActionFacts, known: PodSurroundings): string | null => {
   if (workload.argo !== undefined) return null;
-  const found = known.selecting.find(
+  const selecting = known.selecting.find(
     ({ selector: { matchLabels = {}, matchExpressions = [] } }) =>
       Object.hasOwn(matchLabels, HASH) || matchExpressions.some(({ key }) => key === HASH),
   );
-  return found === undefined
+  return selecting === undefined
     ? null
-    : `${found.kind} ${found.name} selects pods by the label ${HASH}, which would have to be removed`;
+    : `${selecting.kind} ${selecting.name} selects pods by the label ${HASH}, which would have to be removed`;
 };
 
+/** True if the action was undone because its replacement did not become Ready, rather than for another reason. */
+const hadUnreadyReplacement = ({
+  phase,
+  trial,
+  rule,
+  cause,
+  newImage,
+  reason,
+}: ActionSummary): boolean => {
+  if (phase !== 'Undone' || trial || newImage || reason === 'SignalCleared') return false;
+  return !(rule && cause === 'MemoryLeak');
+};
+
+/** The recent restarts of the workload whose replacement did not become Ready. */
 export const recentlyUndone = ({ history, nowMs }: ActionFacts) =>
   history.filter(
-    ({ phase, finishedAtMs, trial, rule, cause, newImage, reason }) =>
-      !trial &&
-      !newImage &&
-      reason !== 'SignalCleared' &&
-      !(rule && cause === 'MemoryLeak') &&
-      phase === 'Undone' &&
-      nowMs - (finishedAtMs ?? 0) < SURGE_BACKOFF_MS,
+    (action) =>
+      hadUnreadyReplacement(action) && nowMs - (action.finishedAtMs ?? 0) < SURGE_BACKOFF_MS,
   );
 
 const recentFailure = (facts: ActionFacts): string | null => {
@@ -80,8 +93,13 @@ const recentFailure = (facts: ActionFacts): string | null => {
     : `the last replacement did not become Ready, and that restart was undone (${failed.name})`;
 };
 
-const WORKLOAD_CHECKS = [rollout, identity, exclusive, recentFailure] as const;
-const NAMESPACE_CHECKS = [claims, selectors, relativeBudget] as const;
+const WORKLOAD_CHECKS = [
+  strategyBlocker,
+  ownerBlocker,
+  exclusiveResourceBlocker,
+  recentFailure,
+] as const;
+const NAMESPACE_CHECKS = [claimBlocker, selectorBlocker, relativeBudget] as const;
 
 const withSurroundings = (
   facts: ActionFacts,
@@ -90,8 +108,8 @@ const withSurroundings = (
   if (surroundings.kind === 'unknown')
     return `the objects related to the pod could not be read: ${surroundings.missing}`;
   for (const blocker of NAMESPACE_CHECKS) {
-    const found = blocker(facts, surroundings.value);
-    if (found !== null) return found;
+    const why = blocker(facts, surroundings.value);
+    if (why !== null) return why;
   }
   return null;
 };
@@ -99,8 +117,8 @@ const withSurroundings = (
 /** Returns why the replacement cannot start first, as a clause; `null` if it can. */
 export const surgeBlocker = (facts: ActionFacts): string | null => {
   for (const blocker of WORKLOAD_CHECKS) {
-    const found = blocker(facts);
-    if (found !== null) return found;
+    const why = blocker(facts);
+    if (why !== null) return why;
   }
   return withSurroundings(facts, facts.surroundings);
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The second write of a rollback returns field ownership to the deployer, whose next server-side apply would
- * otherwise conflict.
+ * After an action has changed a pod template, a second write returns the ownership of those fields to the tool that
+ * deployed them. Otherwise that tool's next server-side apply would conflict with Homeostat.
  */
 import type { ApiRequest } from '../../../../../base/domain/cluster/cluster.ts';
 import {
@@ -29,26 +29,26 @@ interface Part {
   readonly managers: readonly PreviousManager[];
 }
 
-const first = (managers: readonly PreviousManager[]): readonly PreviousManager[] =>
+const firstWithoutFields = (managers: readonly PreviousManager[]): readonly PreviousManager[] =>
   managers.slice(0, 1).map(({ fields: _, ...manager }) => manager);
 
 /**
  * Records the field managers before the first write; `null` if the object has no managed fields. Fields without a
  * manager go to the manager of the template, whose next apply then removes them.
  */
-export const handBack = (revert: Intent, workload: unknown): Intent | null => {
+export const handBack = (firstWrite: Intent, workload: unknown): Intent | null => {
   if (listAt(workload, 'metadata', 'managedFields').length === 0) return null;
   const ofTemplate = previousManagers(workload, TEMPLATE);
   const others = OTHER_PATHS.map((path) => ({
     path,
-    managers: first([...previousManagers(workload, path), ...ofTemplate]),
+    managers: firstWithoutFields([...previousManagers(workload, path), ...ofTemplate]),
   }));
   const bodyWith = (managers: Part['managers']): string =>
     JSON.stringify([{ path: TEMPLATE, managers }, ...others] satisfies Part[]);
   const exact = bodyWith(ofTemplate);
   // If the list is too long to store, the fields are left unmanaged, which conflicts with no applier.
   return {
-    ...revert,
+    ...firstWrite,
     seq: 1,
     verb: 'handBack',
     body: exact.length > MAX_BODY ? bodyWith([]) : exact,
@@ -79,6 +79,9 @@ export const handBackRequest = (
   body: { metadata: { ...patchFor(intent, sending.object)?.metadata, ...sending.preconditions } },
 });
 
-/** It is done too when a forced apply has taken the fields, or the workload is gone. */
+/**
+ * The write is done when nothing is left to hand back, also if a forced apply has taken the fields or the workload is
+ * gone.
+ */
 export const probeHandBack = (intent: Intent, workload: unknown): ProbeResult =>
   patchFor(intent, workload) === null ? 'done' : 'notDone';

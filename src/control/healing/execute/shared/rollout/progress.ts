@@ -57,7 +57,7 @@ const unblocking = (
 export const settleRollout = ({
   record,
   workload,
-  pods: seen,
+  pods: observedPods,
   done,
   nowMs,
 }: SettleInput): SettleResult => {
@@ -69,22 +69,24 @@ export const settleRollout = ({
   if (next?.verb === 'handBack') return { kind: 'settled' };
   if (workload.observedGeneration < workload.generation)
     return { kind: 'waiting', what: "the workload's controller has not seen the change" };
-  const pods = seen.map(({ facts }) => facts);
-  // A container may have started since the guards ran. A pod that this action has started must not delay the next eviction.
+  const pods = observedPods.map(({ facts }) => facts);
+  // A pod with data may have begun to start since the guards ran. Before an eviction only that eviction's pod counts,
+  // so that the pods that this action has started do not delay it.
   const starting = startingWithData(
     pods.filter(({ uid }) => next === undefined || uid === next.preconditions.uid),
     nowMs,
   );
   if (starting !== null) return { kind: 'waiting', what: starting, keepWaiting: true };
-  const isPromoting = spec.intents.at(-1)?.verb === 'promote' && workload.argo?.isUpdating;
-  // A pod that has become Ready blocks nothing, and its controller replaces it in turn.
-  const isDue =
-    next === undefined
-      ? isComplete(workload, pods) && !isPromoting
-      : !pods.some((pod) => pod.uid === next.preconditions.uid && serves(pod));
-  if (isDue) return { kind: 'settled' };
+  if (next === undefined) {
+    const isPromoting = spec.intents.at(-1)?.verb === 'promote' && workload.argo?.isUpdating;
+    if (isComplete(workload, pods) && !isPromoting) return { kind: 'settled' };
+  } else {
+    // The next write evicts a stuck pod. If that has become Ready, it blocks nothing, and the controller replaces it.
+    const hasBecomeReady = pods.some((pod) => pod.uid === next.preconditions.uid && serves(pod));
+    if (!hasBecomeReady) return { kind: 'settled' };
+  }
   const { desiredReplicas, readyReplicas, updatedReplicas } = workload;
-  const isMoving = pods.some(
+  const isProgressing = pods.some(
     (pod) =>
       serves(pod) &&
       !spec.peersBefore.includes(pod.uid) &&
@@ -93,7 +95,7 @@ export const settleRollout = ({
   return {
     kind: 'waiting',
     what: `${updatedReplicas} of ${desiredReplicas} replicas are up to date and ${readyReplicas} are Ready`,
-    keepWaiting: isMoving,
+    keepWaiting: isProgressing,
     ...unblocking(record, workload, pods),
   };
 };
