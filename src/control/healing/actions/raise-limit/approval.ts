@@ -66,10 +66,12 @@ export const whyNotAlone = (facts: RaiseLimitFacts): Clauses => {
   const { suspicion } = facts.trial ?? {};
   const isKillReported = suspicion === RESOURCES.memory.type && Boolean(facts.oomKills?.length);
   const earlierRaise = actedRecently(facts).findLast(({ action }) => action === 'raiseLimit');
-  return [
+  const weakEvidence =
     suspicion === OUTGROWN
       ? because('OtherCause', 'a changed setting may be the cause')
-      : because('NoContrast', !isKillReported && 'no OOM kill is reported'),
+      : because('NoContrast', !isKillReported && 'no OOM kill is reported');
+  return [
+    weakEvidence,
     because('OtherCause', whyLimitUnproven(facts)),
     because(
       'EarlierFix',

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** The field `raiseLimit` of a policy's step. */
 import { z } from 'zod';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { ActionFacts } from '../../execute/action.ts';

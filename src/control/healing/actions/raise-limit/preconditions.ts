@@ -74,15 +74,16 @@ const whyRecovered = (facts: RaiseLimitFacts): string | null => {
   return isWaiting && hasRecovered ? 'its pods have recovered' : null;
 };
 
-const check = (
-  title: string,
-  reason: Precondition['reason'],
-  why: (facts: RaiseLimitFacts) => string | null,
-): Precondition<Params> => ({
+interface LimitCheck extends Pick<Precondition, 'title' | 'reason'> {
+  /** Says what is wrong, as a clause; `null` if nothing is. */
+  problem(facts: RaiseLimitFacts): string | null;
+}
+
+const check = ({ title, reason, problem }: LimitCheck): Precondition<Params> => ({
   title,
   reason,
   objection: (facts) => {
-    const clause = why(facts);
+    const clause = problem(facts);
     return (
       clause &&
       `the ${RESOURCES[resourceOf(facts)].noun} limit of ${containerText(facts)} is not raised: ${clause}`
@@ -91,34 +92,59 @@ const check = (
 });
 
 export const preconditions: readonly Precondition<Params>[] = [
-  check('Does the container have a limit of its own?', 'NotResizable', (facts) =>
-    presentLimit(facts) > 0 ? null : 'only the pod as a whole has one',
-  ),
-  check('After an outage: do the pods still fail?', 'SignalCleared', whyRecovered),
-  check('Is the limit free of a VerticalPodAutoscaler?', 'OwnedByController', setByVpa),
-  check('Does the utilization that an HPA measures stay the same?', 'NotResizable', misleadsHpa),
-  check('Is the limit still the one that was to be raised?', 'TargetChanged', whyLimitChanged),
-  check(
-    'In place: can the kubelet resize the container? For the template: is it free of Argo CD, Flux and an owning controller, and would it reach all pods?',
-    'NotResizable',
-    (facts) => (changesTemplate(facts) ? whyNotTemplate(facts) : whyNotInPlace(facts)),
-  ),
-  check('Is the workload free of a rollout, and the pod of another resize?', 'TargetBusy', whyBusy),
-  check(
-    "Do the ceiling, the ResourceQuotas, the LimitRanges and the pod's node leave room for all pods?",
-    'NotResizable',
-    (facts) => lacksRoom(facts, raisedLimit(facts), ceilingOf(facts)),
-  ),
-  check(
-    'If the heap is sized by the limit: does it leave room for the rest of the process?',
-    'NotResizable',
-    (facts) => heapFollows(facts, raisedLimit(facts).proposed),
-  ),
-  check(
-    'If the template gets a higher request: does a replacement start before a working pod stops?',
-    'NotResizable',
-    mayNotBeScheduled,
-  ),
+  check({
+    title: 'Does the container have a limit of its own?',
+    reason: 'NotResizable',
+    problem: (facts) => (presentLimit(facts) > 0 ? null : 'only the pod as a whole has one'),
+  }),
+  check({
+    title: 'After an outage: do the pods still fail?',
+    reason: 'SignalCleared',
+    problem: whyRecovered,
+  }),
+  check({
+    title: 'Is the limit free of a VerticalPodAutoscaler?',
+    reason: 'OwnedByController',
+    problem: setByVpa,
+  }),
+  check({
+    title: 'Does the utilization that an HPA measures stay the same?',
+    reason: 'NotResizable',
+    problem: misleadsHpa,
+  }),
+  check({
+    title: 'Is the limit still the one that was to be raised?',
+    reason: 'TargetChanged',
+    problem: whyLimitChanged,
+  }),
+  check({
+    title:
+      'In place: can the kubelet resize the container? For the template: is it free of Argo CD, Flux and an owning controller, and would it reach all pods?',
+    reason: 'NotResizable',
+    problem: (facts) => (changesTemplate(facts) ? whyNotTemplate(facts) : whyNotInPlace(facts)),
+  }),
+  check({
+    title: 'Is the workload free of a rollout, and the pod of another resize?',
+    reason: 'TargetBusy',
+    problem: whyBusy,
+  }),
+  check({
+    title:
+      "Do the ceiling, the ResourceQuotas, the LimitRanges and the pod's node leave room for all pods?",
+    reason: 'NotResizable',
+    problem: (facts) => lacksRoom(facts, raisedLimit(facts), ceilingOf(facts)),
+  }),
+  check({
+    title: 'If the heap is sized by the limit: does it leave room for the rest of the process?',
+    reason: 'NotResizable',
+    problem: (facts) => heapFollows(facts, raisedLimit(facts).proposed),
+  }),
+  check({
+    title:
+      'If the template gets a higher request: does a replacement start before a working pod stops?',
+    reason: 'NotResizable',
+    problem: mayNotBeScheduled,
+  }),
   notBusyWorker((facts: RaiseLimitFacts) => changesTemplate(facts) && resourceOf(facts) === 'cpu'),
   ...dataPreconditions((facts: RaiseLimitFacts) => (changesTemplate(facts) ? facts.peers : [])),
 ];

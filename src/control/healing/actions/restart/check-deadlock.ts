@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Verifies a restart for a deadlock. A stuck pod looks healthy, so the verdict comes from its callers. While other
- * replicas are still stuck the callers cannot recover, and the new pod alone decides whether the next may follow.
+ * replicas are still stuck, the callers cannot recover; then only the new pod is judged, which decides whether the
+ * next replica may be restarted.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { blocksReplacement, isLasting } from '../../../../base/domain/evidence/deadlock.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/** A cache that fills up looks like a leak, and restarting it early hides the difference forever. */
 import { EXPECTED_MEMORY } from '../../../../base/domain/cluster/marks.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
-/** What an approver has to weigh when many restarts in a row have not shown whether the memory would reach its limit. */
+/** Asks for approval after many restarts in a row, none of which has shown whether the memory would reach its limit. */
 export const unprovenLeak = ({ evidence, target }: Pick<ActionFacts, 'evidence' | 'target'>) => {
   const restarts = evidence?.measures['unprovenRestarts'];
   if (restarts === undefined) return null;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Verifies the restart of a leak: the replacement stays Ready, is not OOM-killed, and has the headroom that the
- * previous pod started with. That the same code leaks again is not a failure of the restart; the `recurrence`
- * guard limits how soon that may happen.
+ * Verifies the restart of a leaking pod. The replacement must stay Ready, must not be OOM-killed, and must start with
+ * the headroom that the previous pod started with. "Headroom" is the memory left below the limit, and the "floor" is
+ * the baseline of the usage, without peaks. That the same code leaks again is not a failure of the restart; the
+ * `recurrence` guard limits how soon that may happen.
  *
  * A fast leak is watched for only a quarter of its time to OOM, so that the next restart does not interrupt the
  * verification. Too few samples never count as success.

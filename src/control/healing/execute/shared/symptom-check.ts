@@ -54,7 +54,7 @@ const conclude = (
       message: `the symptom persists: ${what}`,
     };
   }
-  // A detector also stops firing once it has learned the slow responses as normal.
+  // After a restart of the operator, a detector may have learned the slow responses as normal.
   const stillSlow = relearned(spec.cause.measures, evidence);
   if (stillSlow !== null)
     return { ...end, phase: 'Failed', reason: 'Ineffective', message: stillSlow };

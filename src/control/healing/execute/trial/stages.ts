@@ -126,7 +126,7 @@ const concludeFailure = (context: Context, pod: ObservedPod, summary: string): T
   );
 };
 
-/** Each write of a pod's turn has a number of its own, so that its attempts are counted apart. */
+/** Gives each write of a pod's turn its own sequence number, so that their attempts are counted separately. */
 const seqOf = ({ trial }: Context, write: 'apply' | 'keep' | 'putBack'): number =>
   3 * trial.completed + { apply: 1, keep: 2, putBack: 3 }[write];
 
@@ -142,6 +142,7 @@ const lastingRefusal = ({ record, nowMs }: Context, seq: number) => {
   return isLasting ? refused.at(-1) : undefined;
 };
 
+/** Returns whether one of the step's time limits, plus `moreMs`, has passed since a time. */
 const hasLasted = (
   { record, nowMs }: Context,
   since: string,
@@ -199,6 +200,7 @@ const awaitExternal = (context: Context, obstacle: string): TrialMove =>
     ? stop(context, 'SettleTimeout', overdueText(obstacle))
     : WAIT;
 
+/** Waits for a pod that has the remedy to become Ready, and gives up if it keeps crashing or takes too long. */
 const awaitReady = (context: Context, pod: ObservedPod): TrialMove => {
   const { trial, current, nowMs } = context;
   const { facts } = pod;
@@ -280,15 +282,15 @@ const comparing = (context: Context): TrialMove => {
   const clientPods = spec.client && (context.others?.[0]?.pods ?? []);
   const others = remedy.untreated(context);
   const input = { spec, pod, others, clientPods, requests, points, ...times };
-  const plotted = { ...trial, points: withNewPoints(input) };
+  const withPoints = { ...trial, points: withNewPoints(input) };
   if (hasFailedSince(pod, times.sinceMs)) {
     const summary = `pod ${pod.facts.name} restarted or stopped being Ready`;
-    return concludeFailure({ ...context, trial: plotted }, pod, summary);
+    return concludeFailure({ ...context, trial: withPoints }, pod, summary);
   }
   const result = compare(input);
   if (result.isFinal || (isOutOfTime(input) && watchedMs >= TAKEOVER_MS))
-    return conclude({ ...context, trial: plotted }, result);
-  return plotted.points === points ? WAIT : { kind: 'record', trial: plotted };
+    return conclude({ ...context, trial: withPoints }, result);
+  return withPoints.points === points ? WAIT : { kind: 'record', trial: withPoints };
 };
 
 /** Ends the stage Extending of a trial that compares afterwards. */
@@ -403,40 +405,38 @@ const stopForImage = (context: Context): TrialMove | null => {
   return image && spec.approvalCase?.waived ? stop(context, 'TooFewSamples', image.message) : null;
 };
 
+/** Records the trial's first status. */
+const firstMove = (input: StageInput, spec: TrialSpec): TrialMove => {
+  const { record, requests } = input;
+  const { target, rule } = record.spec;
+  // The requests before the trial are recorded while their pod still exists.
+  if (isByRequests(spec) && requests === undefined) return queryOf({ ...input, spec }, '');
+  const points = requests && requestPoints(requests);
+  const stage = rule || comparesAfterwards(spec) ? 'Extending' : 'Comparing';
+  const current = { name: target.name, uid: target.uid, since: iso(actedAtMs(record)) };
+  return { kind: 'record', trial: { stage, current, completed: 0, ...(points && { points }) } };
+};
+
 export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
   const { record } = input;
-  const {
-    target,
-    workload,
-    rule,
-    trial: spec = { measure: 'Readiness', minSeconds: MIN_TRIAL_SECONDS, ...rule },
-  } = record.spec;
+  const { workload, rule } = record.spec;
+  // A rule has no trial spec, and only needs its new pods to become Ready.
+  const spec: TrialSpec = record.spec.trial ?? {
+    measure: 'Readiness',
+    minSeconds: MIN_TRIAL_SECONDS,
+    ...rule,
+  };
   const trial = record.status?.trial;
-  if (trial === undefined) {
-    // The requests before the trial are recorded while their pod still exists.
-    if (isByRequests(spec) && input.requests === undefined) return queryOf({ ...input, spec }, '');
-    const points = input.requests && requestPoints(input.requests);
-    const current = { name: target.name, uid: target.uid, since: iso(actedAtMs(record)) };
-    return {
-      kind: 'record',
-      trial: {
-        stage: rule || comparesAfterwards(spec) ? 'Extending' : 'Comparing',
-        current,
-        completed: 0,
-        ...(points && { points }),
-      },
-    };
-  }
+  if (trial === undefined) return firstMove(input, spec);
+
   const context = { ...input, remedy, spec, trial, current: trial.current };
   if (trial.stop !== undefined) return stopping(context, trial.stop);
   const why = whyObsolete(context);
-  if (why !== null)
-    return stop(
-      context,
-      'TargetChanged',
-      `${workload.kind} ${workload.name} ${why} ${rule ? 'meanwhile' : 'during the trial'}`,
-    );
-  return (
-    stopForImage(context) ?? (trial.stage === 'Comparing' ? comparing(context) : extending(context))
-  );
+  if (why !== null) {
+    const when = rule ? 'meanwhile' : 'during the trial';
+    return stop(context, 'TargetChanged', `${workload.kind} ${workload.name} ${why} ${when}`);
+  }
+  const stopMove = stopForImage(context);
+  if (stopMove !== null) return stopMove;
+  return trial.stage === 'Comparing' ? comparing(context) : extending(context);
 };

@@ -14,6 +14,7 @@ import { stuckPods } from '../../../diagnose/restart/pods.ts';
 import type { Intent, SettleInput, SettleResult } from '../../action.ts';
 import { evict } from '../writes.ts';
 
+/** Returns whether all replicas that the rollout covers have the new template and serve. */
 const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
   const { ref, update, desiredReplicas, updatedReplicas, presentReplicas } = workload;
   const serving = pods.filter(serves);
@@ -37,7 +38,7 @@ const CLOCK_SLACK_MS = 5_000;
  * being replaced, since group members may be unready just because of that, and skips pods created after the
  * rollback.
  */
-const unblocking = (
+const evictionOfStuckPod = (
   record: SettleInput['record'],
   workload: WorkloadFacts,
   pods: readonly PodFacts[],
@@ -96,6 +97,6 @@ export const settleRollout = ({
     kind: 'waiting',
     what: `${updatedReplicas} of ${desiredReplicas} replicas are up to date and ${readyReplicas} are Ready`,
     keepWaiting: isProgressing,
-    ...unblocking(record, workload, pods),
+    ...evictionOfStuckPod(record, workload, pods),
   };
 };
