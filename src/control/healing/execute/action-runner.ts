@@ -59,10 +59,10 @@ export class ActionRunner {
 
   /** Deleting a HealingAction may be meant to stop it, so nothing more is sent. Its leftovers are reported. */
   #reportUnfinished(record: HealingAction): void {
-    const left = unfinishedAction(record);
-    if (left === null) return;
+    const leftovers = unfinishedAction(record);
+    if (leftovers === null) return;
     const { namespace, name } = record.metadata;
-    const detail = unfinishedText(left);
+    const detail = unfinishedText(leftovers);
     this.#ports.log.warn('a HealingAction was deleted before it finished', {
       action: name,
       detail,
@@ -80,7 +80,7 @@ export class ActionRunner {
     const { execution, log, tracer, observer } = this.#ports;
     const { namespace, name, uid } = record.metadata;
     const span = decision ?? tracer.start('resume', { 'homeostat.action': name });
-    const keys = {
+    const logFields = {
       action: name,
       entity: `${namespace}/${record.spec.target.name}`,
       traceId: span.traceId,
@@ -90,7 +90,7 @@ export class ActionRunner {
       if (end.kind !== 'stopped') this.#finished.add(uid);
       const { phase = 'Planned', reason = '', message = '' } = end.record.status ?? {};
       log.info('a HealingAction has ended', {
-        ...keys,
+        ...logFields,
         reason: `${end.kind} ${phase} ${reason}`.trim(),
         detail: message,
       });
@@ -102,7 +102,7 @@ export class ActionRunner {
       });
     } catch (error) {
       // A programming error. The HealingAction stays unchanged and the next round resumes it.
-      log.error('a HealingAction could not be continued', { ...keys, error: String(error) });
+      log.error('a HealingAction could not be continued', { ...logFields, error: String(error) });
       span.end({ ok: false, message: String(error) });
     } finally {
       this.#running.delete(uid);

@@ -104,7 +104,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly workload: WorkloadFacts;
   /** All pods of the workload, the target among them. */
   readonly peers: readonly PodFacts[];
-  /** The one of them that the cause of a fault names. */
+  /** The pod among `peers` that the diagnosis names as the cause. */
   readonly faultyPod?: PodFacts | undefined;
   /** Related objects in the namespace: what selects pods, and the target's volume claims. */
   readonly surroundings: Fact<PodSurroundings>;
@@ -134,7 +134,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly configMapReads?:
     | readonly { readonly name: string; readonly readMs: UnixMs | null }[]
     | undefined;
-  /** Who else mounts one of {@link Action.claims}, unless both only read. */
+  /** Other users of {@link Action.claims}. A user is left out if both it and the workload only read the claim. */
   readonly claimUsers?: readonly ClaimUser[];
   /** For a rollback or a revert: what else may belong to the deploy that it undoes. */
   readonly deploy?: DeployFacts | undefined;
@@ -143,7 +143,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   /** The finding that the action responds to. */
   readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'> &
     Partial<Pick<Evidence, 'quantity' | 'symptom' | 'detector' | 'outage' | 'subject'>>;
-  /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
+  /** The evidence for and against the workload's last release as the cause; missing if the release is not suspected. */
   readonly release?: ReleaseEvidence | undefined;
   /** The kind of the likeliest cause, and the classes of its errors. */
   readonly diagnosed?:
@@ -151,7 +151,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
     | undefined;
   /** True while the diagnosis confirms no root cause. */
   readonly isUnconfirmed?: boolean;
-  /** From the log of changes. */
+  /** Recent changes of the workload and of its dependencies, from the change log. */
   readonly changes?:
     | Readonly<Record<'own' | 'ofDependencies', readonly WorkloadChange[]>>
     | undefined;
@@ -159,7 +159,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly argocd?:
     | { readonly namespace: string; readonly suspendable: readonly string[] }
     | undefined;
-  /** What the Incident has recorded about the release in Git, and the holds that an Application may not show. */
+  /** What the Incident has recorded about the release in Git, and the holds on its sync that an Application may not show. */
   readonly inGit?:
     | (Pick<IncidentStatus, 'source' | 'gitBaseline'> & { readonly holds?: readonly Hold[] })
     | undefined;
@@ -167,13 +167,15 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly revert?: RevertFacts;
   /** For a revert: the facts of its further workloads. Its preconditions cover them all, and the guards run for each. */
   readonly others?: readonly ActionFacts[];
+  /** Set if the action is tried on one pod first. */
   readonly trial?: TrialSpec | undefined;
+  /** Set if the step is a rule: it names its triggers, and needs no diagnosis. */
   readonly rule?: HealingAction['spec']['rule'];
-  /** The policy has mode Auto and the step has none, so that a rule asks. */
+  /** True if the policy has mode Auto and the step sets no mode. A rule then asks for approval. */
   readonly asksByDefault?: boolean;
   /** The other pods of a call cycle. */
   readonly together?: readonly PodFacts[];
-  /** See the same field of the plan. False once the restart would pass without an exception. */
+  /** True if the restart asks for an exception from the cooldowns or the budget. False once it would pass without. */
   readonly skipsCooldown?: boolean;
   /** The reasons that the policy's step waives now. */
   readonly waive?: readonly string[] | undefined;
@@ -264,7 +266,7 @@ export type SettleResult =
       readonly kind: 'waiting';
       readonly what: string;
       readonly keepWaiting?: boolean;
-      /** It ends after `settle` even if a new pod has not started, because a faster way is left. */
+      /** The wait ends after `settle` even if a new pod has not started, because a faster remedy remains. */
       readonly isUrgent?: boolean;
       /** With `keepWaiting`: the time until the next check, if the usual one is too long. */
       readonly againInMs?: number;
@@ -297,13 +299,13 @@ export interface VerifyInput {
   readonly answers: Readonly<Record<string, VerifyResponse>>;
   /** Time since the verification began in ms, by the monotonic clock. */
   readonly elapsedMs: number;
-  /** Time in ms since this process began to watch it; less than `elapsedMs` after a restart. */
+  /** Time in ms since this process began to drive the record; less than `elapsedMs` after a restart. */
   readonly watchedMs: number;
   /** The policy's verification period in ms; a check after that should end the verification. */
   readonly windowMs: number;
   /** The logged changes of the namespace. */
   changes?(): readonly ObservedChange[];
-  /** What its trigger has last found in the workload that had the symptom. */
+  /** The latest evidence of the record's trigger about the workload that had the symptom. */
   triggerEvidence?(): Evidence | null;
   readonly nowMs: UnixMs;
 }
@@ -323,14 +325,14 @@ export type VerifyResult =
       readonly measurements?: Partial<NonNullable<HealingActionStatus['verification']>>;
     };
 
-/** Keeps values out of the record that other objects of the cluster have. */
+/** Keeps sensitive values out of the record. They are read from other objects of the cluster when a write is sent. */
 export interface Masking {
   /** Returns the intent as it is recorded. */
   mask(intent: Intent, facts: ActionFacts): Intent;
   isMasked(intent: Intent): boolean;
   /** The list that has the values. */
   source(workload: WorkloadFacts): Place;
-  /** If the list lacks the values, the API server must refuse the result. */
+  /** Puts the values back. If the list lacks them, the API server must refuse the result. */
   unmask(intent: Intent, list: readonly unknown[], workloadUid: string): Intent;
 }
 
@@ -345,7 +347,7 @@ export interface Action<Id extends string = string, Params = unknown>
   readonly rbac: readonly RbacRule[];
   /** Sensitive permissions, which the chart grants only if `rbac.<id>` is set. */
   readonly rbacOnRequest?: readonly RbacRule[];
-  /** The chart values that grant these, if they are others. */
+  /** The chart values that grant `rbacOnRequest`, if they differ from `rbac.<id>`. */
   readonly grantedBy?: string;
   /**
    * A resource of the core API group that older clusters lack, and the first version that serves it by default.
@@ -358,13 +360,13 @@ export interface Action<Id extends string = string, Params = unknown>
   dependencies?(facts: ActionFacts<Params>): Readonly<Record<string, Place>>;
   /** Selects Jobs of the namespace, once {@link Action.reads} is answered; `null`: none are read. */
   jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
-  /** The pods created since then have their logs searched for a migration; `null`: none. */
+  /** The logs of pods created since this time are searched for a migration; `null`: no logs are read. */
   migrationLogsSince?(facts: ActionFacts<Params>): UnixMs | null;
   /** The volume claims on which it would start pods, once {@link Action.reads} is answered. */
   claims?(facts: ActionFacts<Params>): readonly ClaimUse[];
   /** Says what a user has to check first. If a clause has a reason, mode Auto asks for approval too. */
   whyAsk?(facts: ActionFacts<Params>): Clauses;
-  /** If `whyAsk` has a reason that can be waived: every further reason, which an approver would otherwise weigh. */
+  /** Lists the further risks that an approver would weigh. Used when `whyAsk` has a reason that a step can waive. */
   whyNotAlone?(facts: ActionFacts<Params>): Clauses;
   /** Present if a step that names its triggers can take the action. */
   readonly asRule?: {
@@ -372,7 +374,7 @@ export interface Action<Id extends string = string, Params = unknown>
     effect(facts: ActionFacts<Params>): string;
     /** Takes the place of `whyAsk`, without doubts about the cause. */
     risks(facts: ActionFacts<Params>): Clauses;
-    /** If more than the end of the trigger has to be checked. */
+    /** Replaces the default verification, which only checks that the trigger has stopped firing. */
     verify?(check: VerifyInput): VerifyResult;
   };
   /** How it replaces pods that are meant to keep their images; `null`: it does not. */
@@ -408,18 +410,21 @@ export interface Action<Id extends string = string, Params = unknown>
   >;
   /** For an action whose values are kept in the operator's Secret, not in its intents: the functions that know them. */
   withValues?(values: Reversal): Pick<Action, 'request' | 'probe' | 'deployed' | 'replaced'>;
-  /** The object of a write, with the test for the values that it replaced. Without it, the log of changes has to tell. */
+  /**
+   * Returns the object of a write, and a test for whether the replaced values are back. Without this function,
+   * an overwrite is detected from the change log.
+   */
   replaced?(
     intent: Intent,
   ):
     | { readonly object: ObjectName; readonly place: Place; isBack(live: unknown): boolean }
     | undefined;
-  /** The objects that are read while it settles, each with the test for a deploy since a time. */
+  /** The objects that are read while the action settles, each with a test for whether it was deployed again. */
   readonly deployed?: readonly {
     readonly place: Place;
     isRedeployed(object: unknown, sinceMs: UnixMs): boolean;
   }[];
-  /** The reconciliation that its writes suspend, which stays so after the record has ended; `null`: none. */
+  /** The GitOps reconciliation that the writes suspend. It stays suspended after the record has ended; `null`: none. */
   suspension?(facts: ActionFacts<Params>): Suspension | null;
   /**
    * Builds the request of an intent or an undo intent. The preconditions come from the latest read, not from the

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Takes a plan through the pipeline, up to its HealingAction. */
+/**
+ * Takes a plan through the pipeline, up to its HealingAction: gathers the facts, determines the mode, runs the guards
+ * and the dry run, and creates the object. No workload is changed here. The executor calls `admitPlan`.
+ */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { isActingMode, MODES, type Mode } from '../../../api/healing-policy.ts';
@@ -51,7 +54,7 @@ export interface AdmissionContext {
 /** `isOutdated`: other HealingActions were recorded while it was evaluated, so new facts may give another result. */
 type Attempt = Submission & { readonly isOutdated?: boolean };
 
-/** `missingPermission`: it is simulated without a server-side dry run, which was denied with this message. */
+/** A plan with one variant of its action. `missingPermission`: it is simulated without a server-side dry run, which was denied with this message. */
 type Variant = GatheredPlan & { readonly missingPermission?: string };
 
 /** Computes the mode in force; `null` while the policy or its namespace is unknown. */
@@ -83,7 +86,7 @@ export const changeOf = (
   reporter: null,
   evaluate: (input: GuardInput, ids?: readonly GuardId[]) => {
     const { together = [], nowMs, records, charges, dryRun } = input;
-    const others = together.map((own) => ({ ...own, nowMs, records, charges, dryRun }));
+    const others = together.map((other) => ({ ...other, nowMs, records, charges, dryRun }));
     for (const each of [input, ...others]) {
       const refusal =
         ports.evaluate === undefined
@@ -98,13 +101,14 @@ export const changeOf = (
 /** Returns whether the HealingActions about the plan's workload differ from those that it was gathered with. */
 export const isOutdated = (
   { facts, records }: GatheredPlan,
-  now: readonly HealingAction[] | null,
+  current: readonly HealingAction[] | null,
 ): boolean => {
-  const isOwn = ({ spec }: HealingAction) => spec.workload.uid === facts.plan.target.workload.uid;
+  const isSameWorkload = ({ spec }: HealingAction) =>
+    spec.workload.uid === facts.plan.target.workload.uid;
   return (
     records.kind === 'unknown' ||
-    now === null ||
-    !countTheSame(records.value.filter(isOwn), now.filter(isOwn))
+    current === null ||
+    !countTheSame(records.value.filter(isSameWorkload), current.filter(isSameWorkload))
   );
 };
 
@@ -115,8 +119,10 @@ const refused = (
   refusal: Refusal,
   retryAfterMs: number | null = null,
 ): Submission => {
-  const isExplained = fallbackReason !== null && refusal.reason !== 'FactMissing';
-  const message = isExplained ? `${asClause(refusal.message)}; ${fallbackReason}` : refusal.message;
+  const mentionsFallback = fallbackReason !== null && refusal.reason !== 'FactMissing';
+  const message = mentionsFallback
+    ? `${asClause(refusal.message)}; ${fallbackReason}`
+    : refusal.message;
   return { kind: 'refused', verdict: verdictOf({ ...refusal, message }), facts, retryAfterMs };
 };
 
@@ -139,14 +145,14 @@ const withFallback = (
   if (variantOf(preview) === variantOf(gathered.preview)) return null;
   const { predicted, objection } = preview;
   const facts = { ...gathered.facts, predicted, objection };
-  if (!(facts.plan.trial || facts.plan.rule || runsByWaiver(facts)) || !facts.plan.live)
-    return { ...gathered, preview, facts };
   // Only the preferred variant of a trial, a rule or a waived action may be automatic.
-  const found = mapFact(preview.actFacts, (each) =>
+  const needsApproval = facts.plan.trial || facts.plan.rule || runsByWaiver(facts);
+  if (!needsApproval || !facts.plan.live) return { ...gathered, preview, facts };
+  const fallbackCase = mapFact(preview.actFacts, (each) =>
     approvalCaseFor(action, each.rule ? { ...each, needsApproval: true } : each),
   );
-  const approvalReason = mapFact(found, reasonText);
-  const approvalCase = found.kind === 'known' ? found.value : undefined;
+  const approvalReason = mapFact(fallbackCase, reasonText);
+  const approvalCase = fallbackCase.kind === 'known' ? fallbackCase.value : undefined;
   const plan = { ...facts.plan, needsApproval: true };
   return { ...gathered, preview, facts: { ...facts, plan, approvalReason, approvalCase } };
 };
@@ -196,8 +202,8 @@ const create = async (context: AdmissionContext, gathered: Variant): Promise<Sub
   if (typeof creation === 'string') return refused(gathered, missing(creation));
   const { actFacts } = gathered.preview;
   if (facts.plan.revert && facts.plan.live && actFacts.kind === 'known') {
-    const unstored = await storeValues({ ...ports, cluster }, context.options, actFacts.value);
-    if (unstored !== null) return refused(gathered, unstored);
+    const storeRefusal = await storeValues({ ...ports, cluster }, context.options, actFacts.value);
+    if (storeRefusal !== null) return refused(gathered, storeRefusal);
   }
   if (ports.readOnly && actFacts.kind === 'known')
     await ports.readOnly.onSimulated(creation.body as HealingAction, actFacts.value);
@@ -225,16 +231,18 @@ const sendCreation = async (
         : missing(`the HealingAction could not be created: ${status} ${message}`);
     return refused(gathered, refusal, retryAfterMs);
   }
+  // The name is taken or the outcome is unknown, so read whether the HealingAction exists.
   const name = textAt(creation.body, 'metadata', 'name');
   const namespace = textAt(creation.body, 'metadata', 'namespace');
   const read = await cluster.send({ verb: 'get', ...RECORDS, namespace, name });
-  const found = read.kind === 'ok' ? parseHealingAction(read.body) : null;
-  if (found !== null) return { kind: 'recorded', record: found, adopted: true, facts };
+  const existing = read.kind === 'ok' ? parseHealingAction(read.body) : null;
+  if (existing !== null) return { kind: 'recorded', record: existing, adopted: true, facts };
   const message = reply.kind === 'ok' ? 'the response cannot be read' : reply.message;
   return { kind: 'inDoubt', message, facts };
 };
 
-const withRemedy = (
+/** Adds to a denial which chart values grant the missing permission. */
+const withGrantHint = (
   result: DryRunResult,
   { id, rbacOnRequest, grantedBy = `\`--reuse-values --set rbac.${id}=true\`` }: Action,
 ): DryRunResult =>
@@ -263,13 +271,14 @@ export const dryRunAction = async (
     }),
     ...(masking?.isMasked(masking.mask(intent, facts)) && { isConfidential: true }),
   });
-  const { true: first = [], false: later = [] } = Object.groupBy(
+  // Only the first write, and those that depend on no earlier one, have to be accepted.
+  const { true: independent = [], false: dependent = [] } = Object.groupBy(
     action.intents(facts),
     (intent, at) => String(at === 0 || action.isIndependent?.(intent) === true),
   );
-  if (first.length === 0) return unknown('a request for the dry run: the action has none');
-  const result = await dryRun(ports, first.map(requestOf), later.map(requestOf));
-  return mapFact(result, (each) => withRemedy(each, action));
+  if (independent.length === 0) return unknown('a request for the dry run: the action has none');
+  const result = await dryRun(ports, independent.map(requestOf), dependent.map(requestOf));
+  return mapFact(result, (each) => withGrantHint(each, action));
 };
 
 /** Sends the dry run for each pod, and returns the first result that is not an acceptance. */
@@ -279,7 +288,8 @@ const dryRunAll = async (
   ports: ExecutionPorts,
 ): Promise<Fact<DryRunResult>> => {
   // The requests of a revert are the same for each of its workloads.
-  for (const other of action.withValues ? [] : together) {
+  const othersToCheck = action.withValues ? [] : together;
+  for (const other of othersToCheck) {
     const result = await dryRunAll(action, other, ports);
     if (result.kind === 'unknown' || result.value.kind !== 'accepted') return result;
   }
@@ -310,28 +320,29 @@ const admitVariant = async (context: AdmissionContext, gathered: Variant): Promi
   });
   if (outcome.kind === 'passed') return outcome.result;
   const { step, refusal, dryRun } = outcome;
-  const other = withFallback(gathered, action, dryRun);
-  if (other !== null) return admitVariant(context, other);
+  const fallback = withFallback(gathered, action, dryRun);
+  if (fallback !== null) return admitVariant(context, fallback);
   if (dryRun?.kind === 'denied' && !gathered.facts.plan.live)
     return admitVariant(context, { ...gathered, missingPermission: dryRun.message });
   const retryAfterMs = dryRun?.kind === 'pdbBlocked' ? dryRun.retryAfterMs : null;
   return { ...refused(gathered, refusal, retryAfterMs), isOutdated: step === 'reserve' };
 };
 
-/** These guards are stricter without an approver, and a waiver must not cost the request that they would allow. */
+/**
+ * These guards are stricter for an action that runs without approval. If one refuses an action that runs by a waiver,
+ * approval is requested instead, as it would have been without the waiver.
+ */
 const ASKS_INSTEAD: Readonly<Record<string, ApprovalReason>> = {
   MinHealthy: 'ServiceGap',
   StormActive: 'OtherCause',
 };
 
-const reasonToAskInstead = (result: Attempt, facts: GatheredFacts): ApprovalReason | undefined =>
-  result.kind === 'refused' &&
-  result.verdict.kind === 'Refuse' &&
-  facts.plan.live &&
-  runsByWaiver(facts)
-    ? ASKS_INSTEAD[result.verdict.reason]
-    : undefined;
+const reasonToAskInstead = (result: Attempt, facts: GatheredFacts): ApprovalReason | undefined => {
+  if (result.kind !== 'refused' || result.verdict.kind !== 'Refuse') return undefined;
+  return facts.plan.live && runsByWaiver(facts) ? ASKS_INSTEAD[result.verdict.reason] : undefined;
+};
 
+/** @param isPreliminary a recent list of HealingActions is enough for the gathering */
 const attempt = async (
   context: AdmissionContext,
   submitted: Plan,
@@ -342,13 +353,13 @@ const attempt = async (
   const gathered = await gather(request, ports, options);
   const mode = lowestMode(gathered.facts);
   if (mode === 'Observe') return { kind: 'observed', facts: gathered.facts };
-  // A plan that was made early, for an approver, is not carried out because the mode has just become Auto.
+  // A plan that was made for an approver still needs approval if the mode has become Auto since.
   const needsApproval = mode === 'Approve' || (mode === 'Auto' && submitted.needsApproval === true);
   const inMode = { live: submitted.live && isActingMode(mode), needsApproval };
   const plan = { ...submitted, ...inMode };
-  const together = gathered.facts.together?.map((own) => ({
-    ...own,
-    plan: { ...own.plan, ...inMode },
+  const together = gathered.facts.together?.map((other) => ({
+    ...other,
+    plan: { ...other.plan, ...inMode },
   }));
   const facts = { ...gathered.facts, plan, ...(together && { together }) };
   const { records } = gathered;
@@ -369,11 +380,13 @@ const attempt = async (
   return reason ? attempt(context, asking(submitted, reason), isPreliminary) : result;
 };
 
-/** Gathers, evaluates and records a plan. If another was recorded meanwhile, it starts over once: that may be its own. */
+/**
+ * Gathers, evaluates and records a plan. If another HealingAction was recorded meanwhile, it starts over once,
+ * because that may be the HealingAction of this very plan.
+ */
 export const admitPlan = async (context: AdmissionContext, plan: Plan): Promise<Submission> => {
   const first = await attempt(context, plan, true);
-  const { isOutdated: _, ...result } = first.isOutdated
-    ? await attempt(context, plan, false)
-    : first;
-  return result;
+  const last = first.isOutdated ? await attempt(context, plan, false) : first;
+  const { isOutdated: _, ...submission } = last;
+  return submission;
 };

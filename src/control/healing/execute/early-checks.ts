@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Mode Auto restarts a leaking pod as late as is safe, which is too late to find out that a person is needed. So the
+ * Mode Auto restarts a leaking pod as late as is safe, which is too late to find out that it cannot run. So the
  * guards evaluate the restart beforehand, for the most urgent pod of each workload. That changes nothing in the cluster.
  */
 import type { Refusal } from '../../../api/container-decision.ts';
@@ -25,12 +25,16 @@ import type { PlanInput, PlannedLeak } from '../plan/remedy.ts';
 import type { HealingPorts } from '../ports.ts';
 import { refusalOf } from './submissions.ts';
 
-/** A request comes this many times earlier than a page, so that it can be answered without one. */
+/** Checks and approval requests begin this many times earlier than a page, so that a user can respond before it. */
 const BEFORE_PAGE = 4;
-/** A check is repeated after this share of the time that is left. A refusal pages, so it is checked as often as allowed. */
+/**
+ * A check is repeated after `share` of the time until the OOM kill, but not before `leastMs`. A refusal pages, so it
+ * is checked again after `leastMs`.
+ */
 const REPEAT = { share: 0.05, leastMs: 30_000 } as const;
 const NO_WAIT = { retryAfterMs: null, againInMs: null } as const;
 
+/** The result of a workload's last check, which is valid until `untilMs`. */
 interface EarlyCheckResult {
   readonly untilMs: MonoMs;
   readonly needsApproval: boolean;
@@ -39,22 +43,30 @@ interface EarlyCheckResult {
 
 const workloadKey = ({ policyUid, target }: Plan): string => `${policyUid}/${target.workload.uid}`;
 
-const isNear = ({ measures }: Evidence): boolean =>
+const isKillNear = ({ measures }: Evidence): boolean =>
   (measures['lower80TimeToOomMs'] ?? Infinity) < BEFORE_PAGE * warningMs(measures);
 
-/** During a rollout, which the action objects to, the prediction takes a surplus pod for the replacement. */
+/**
+ * Returns whether the restart would take a Ready pod away. The prediction is ignored while the action objects, as it
+ * does during a rollout, because it would mistake a surplus pod for the replacement.
+ */
 const takesReadyPod = ({ predicted, objection }: GatheredFacts): boolean =>
   predicted.kind === 'known' &&
   objection.kind === 'known' &&
   objection.value === null &&
   isDisruptive(predicted.value);
 
-/** Pods are replaced one at a time, and the horizon allows for only a few. @param leaks the most urgent first */
+/**
+ * Plays through the replacement of the leaking pods, one at a time, and refuses if one would be killed before its
+ * replacement is Ready.
+ * @param leaks the most urgent first
+ */
 const tooManyAtOnce = (
   leaks: readonly PlannedLeak[],
   pods: readonly ObservedPod[],
   cooldownMs: number,
 ): Refusal | null => {
+  // The shorter of the estimate and the fastest start of a current pod.
   const startupMs = pods.reduce(
     (least, { readySinceMs, facts }) =>
       Math.min(least, (readySinceMs ?? Infinity) - facts.createdAtMs),
@@ -72,19 +84,24 @@ const tooManyAtOnce = (
   return null;
 };
 
+/** Returns whether the OOM kill is near enough for a check, while the restart is not due yet. */
+const isAheadOfRestart = ({ plan, timeToOomMs, horizonMs }: PlannedLeak): boolean =>
+  timeToOomMs > horizonMs + REPEAT.leastMs && isKillNear(plan.diagnosis.evidence);
+
 export class EarlyChecks {
   readonly #ports: HealingPorts;
   readonly #refusals: Refusals;
   readonly #checked = new Map<string, EarlyCheckResult>();
 
   constructor(ports: HealingPorts, refusals: Refusals) {
-    [this.#ports, this.#refusals] = [ports, refusals];
+    this.#ports = ports;
+    this.#refusals = refusals;
   }
 
-  /** Returns whether the plan is near enough to ask for, and its workload was found to need approval. */
+  /** Returns whether the OOM kill is near enough to request approval, and its workload was found to need approval. */
   needsApproval(plan: Plan): boolean {
     return (
-      isNear(plan.diagnosis.evidence) &&
+      isKillNear(plan.diagnosis.evidence) &&
       this.#checked.get(workloadKey(plan))?.needsApproval === true
     );
   }
@@ -101,7 +118,8 @@ export class EarlyChecks {
     for (const [key, { untilMs }] of this.#checked) if (untilMs <= nowMs) this.#checked.delete(key);
     const actions = policy.spec.actions.map((each) => actionOf(each).type);
     const index = actions.findIndex(isReplacement);
-    const [name, action = ''] = [policy.spec.actions[index]?.name, actions[index]];
+    const name = policy.spec.actions[index]?.name;
+    const action = actions[index] ?? '';
     const mode = stepMode(problem.mode, policy, action);
     if (name === undefined || !isActingMode(mode)) {
       const message =
@@ -113,18 +131,9 @@ export class EarlyChecks {
     const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
     const leaks = leaksFor({ ...problem, mode }, { index, name, action });
     const early = leaks.filter(
-      ({
-        plan: {
-          diagnosis: { evidence },
-        },
-        timeToOomMs,
-        horizonMs,
-      }) =>
-        timeToOomMs > horizonMs + REPEAT.leastMs &&
-        isNear(evidence) &&
-        !inProgress.has(fixKey(evidence)),
+      (leak) => isAheadOfRestart(leak) && !inProgress.has(fixKey(leak.plan.diagnosis.evidence)),
     );
-    // A restart in progress would be taken for a lasting refusal.
+    // The guards refuse while a restart is in progress, which would be mistaken for a lasting refusal.
     const busy = new Set(
       [...inProgress.values()]
         .map(summarise)
@@ -135,16 +144,16 @@ export class EarlyChecks {
       ({ plan }) => !this.#checked.has(workloadKey(plan)) && !busy.has(plan.target.workload.uid),
     );
     if (next === undefined || mode !== 'Auto') return;
-    const own = leaks.filter(({ plan }) => workloadKey(plan) === workloadKey(next.plan));
-    const refusal = await this.#check(problem, next, own);
-    // The result stands for the workload's other pods too: which is the most urgent changes with each sample.
-    for (const { plan } of own) this.#note(problem, plan.diagnosis.evidence, refusal);
+    const workloadLeaks = leaks.filter(({ plan }) => workloadKey(plan) === workloadKey(next.plan));
+    const refusal = await this.#check(problem, next, workloadLeaks);
+    // The result applies to all pods of the workload, since the most urgent one changes with each sample.
+    for (const { plan } of workloadLeaks) this.#note(problem, plan.diagnosis.evidence, refusal);
   }
 
   async #check(
     { policy }: PlanInput,
     { plan, timeToOomMs }: PlannedLeak,
-    ofWorkload: readonly PlannedLeak[],
+    workloadLeaks: readonly PlannedLeak[],
   ): Promise<Refusal | null> {
     const result = await this.#ports.execution.check?.(plan);
     const repeatMs = result?.kind === 'refused' ? 0 : REPEAT.share * timeToOomMs;
@@ -155,26 +164,25 @@ export class EarlyChecks {
     });
     if (result?.kind === 'refused') return refusalOf(result);
     if (result?.facts.predicted.kind !== 'known' || result.facts.plan.needsApproval) return null;
-    // The planner then starts early enough, or asks.
+    // Unless the policy sets a horizon or a cooldown, the planner itself starts early enough or asks for approval.
     if (choosesTime(policy, plan) && policy.spec.safety.cooldown.perTarget === undefined)
       return null;
     const { perTarget } = limitsFor(policy.spec.safety, isDisruptive(result.facts.predicted.value));
     const pods = this.#ports.state.podsOf(plan.target.workload.uid);
-    return tooManyAtOnce(ofWorkload, pods, durationMs(perTarget.value));
+    return tooManyAtOnce(workloadLeaks, pods, durationMs(perTarget.value));
   }
 
+  /** Stores or clears the refusal that a container's restart is expected to meet. */
   #note({ policy, mode }: PlanInput, evidence: Evidence, refusal: Refusal | null): void {
     const key = aheadKey(runKey(evidence));
-    // A resize is there to outlast a refusal without waking anybody. If it cannot, the restart's own refusal pages.
+    // A resize can bridge a temporary refusal without a page. If it fails, the refusal of the restart itself pages.
     const mayResize =
       mode === 'Auto' && policy.spec.actions.some((each) => isStopgap(actionOf(each).type));
-    if (refusal === null || (mayResize && refusal.until !== undefined)) this.#refusals.clear(key);
-    else
-      this.#refusals.note(
-        key,
-        { ...refusal, policyGeneration: policy.metadata.generation },
-        NO_WAIT,
-        this.#ports.clock.monoMs(),
-      );
+    if (refusal === null || (mayResize && refusal.until !== undefined)) {
+      this.#refusals.clear(key);
+      return;
+    }
+    const policyGeneration = policy.metadata.generation;
+    this.#refusals.note(key, { ...refusal, policyGeneration }, NO_WAIT, this.#ports.clock.monoMs());
   }
 }

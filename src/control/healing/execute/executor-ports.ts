@@ -50,7 +50,7 @@ export interface ExecutionPorts {
   /** Replaces the evaluation of the guards; see `Change.evaluate`. */
   readonly evaluate?: (action: Action, facts: GuardInput) => Refusal | null;
   readonly observer?: ExecutionObserver;
-  /** Whether a mark forbids quoting a runbook's termination message. */
+  /** Whether an annotation or label forbids quoting a runbook's termination message. */
   readonly withholds?: Withholds;
   readonly loadChoices?: NonNullable<WaiverPorts['loadChoices']>;
   /** Set if nothing may be sent, not even a dry run. */
@@ -61,7 +61,7 @@ export interface ExecutionPorts {
   };
   /** Resolves at the next change of a pod of the workload, or when the signal aborts; never rejects. */
   readonly podsChanged?: (workloadUid: string, signal: AbortSignal) => Promise<void>;
-  /** The same for the approvals of a namespace. */
+  /** Like `podsChanged`, for the approvals of a namespace. */
   readonly approvalsChanged?: (namespace: string, signal: AbortSignal) => Promise<void>;
   /** Cached pods of the other workloads of a namespace; without it they are read from the API server. */
   readonly neighbours?: (namespace: string) => Promise<Neighbours | null>;
@@ -82,8 +82,9 @@ export interface ExecutionPorts {
   readonly group?: GroupLookup;
   /** What an Incident has recorded about its release in Git. Without it, reconciliation is never suspended. */
   readonly inGit?: (namespace: string, incident: string) => ActionFacts['inGit'];
+  /** What the diagnosis has found for an Incident. */
   readonly findingsOf?: (namespace: string, incident: string) => Findings | undefined;
-  /** Those of the unresolved Incidents of a namespace. */
+  /** The reported causes of the unresolved Incidents of a namespace. */
   readonly diagnosesIn?: (namespace: string) => readonly NonNullable<Findings['reportedCause']>[];
   /** The uids of the workloads whose problems an Incident lists. */
   readonly failingIn?: (namespace: string, incident: string) => readonly string[];
@@ -91,7 +92,7 @@ export interface ExecutionPorts {
   readonly platformCause?: (workloadUid: string) => string | undefined;
   /** Decides the cause of a plan's problem. Without it, the ranking alone does. */
   readonly causeOf?: (ranking: FaultRanking, plan: Plan) => Cause | null;
-  /** What a trigger has last found in each workload. Without it, no rule runs. */
+  /** The latest evidence of a trigger about each workload. Without it, no rule runs. */
   readonly evidenceOf?: (trigger: TriggerRef) => readonly Evidence[];
   /** Whether a deadlock explains the symptoms of a workload. */
   readonly isDeadlockVictim?: (workloadUid: string) => boolean;
@@ -104,7 +105,7 @@ export interface ExecutionOptions extends StoreOptions, NamespaceSettings {
   readonly isTelemetryAuthenticated?: boolean;
   /** True if a rule may act on an alert without approval. */
   readonly areAlertsTrusted?: boolean;
-  /** The same for an invariant on declared metrics from Prometheus. */
+  /** True if a rule may act without approval on an invariant over metrics from Prometheus. */
   readonly isPrometheusTrusted?: boolean;
   /** Absent: no Application is suspended. */
   readonly argocd?: ActionFacts['argocd'];
@@ -114,7 +115,7 @@ export interface ExecutionOptions extends StoreOptions, NamespaceSettings {
 
 /** The result of submitting a plan. */
 export type Submission =
-  /** The mode is Observe, or the plan has passed a mere check: nothing was written. */
+  /** The mode is Observe, or the plan was only checked and has passed: nothing was written. */
   | { readonly kind: 'observed'; readonly facts: GatheredFacts }
   /** No record exists, and nothing was sent except a dry run. */
   | {

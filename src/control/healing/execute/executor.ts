@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Admits plans, and drives their HealingActions through the protocol. */
+/**
+ * Carries out the plans of healing, one executor per process. `submit` runs the guards on a plan and stores it as a
+ * HealingAction, which this folder calls "the record" (admission.ts). `drive` then carries the record out, one write
+ * at a time (protocol/), and has the guards evaluate it again before the first write.
+ *
+ * Submissions calls `submit`, ActionRunner calls `drive`, and Takeover calls `adopt` when a replica becomes the leader.
+ */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { isLeakPlan, type Plan } from '../../../base/domain/actions/healing.ts';
@@ -55,22 +61,30 @@ import { isTargetDown, NEXT_POD_GUARDS } from './trial/guards.ts';
 
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
-/** The pods that it acts on do not show whether its problem goes on. */
+/**
+ * Returns whether only the trigger shows that the problem continues, and the pods that the record acts on do not.
+ * That is so for a rule, and for a trial on the backend of an unavailable client.
+ */
 const isEndedByTrigger = ({ spec }: HealingAction): boolean =>
   spec.rule !== undefined || (spec.trial?.client !== undefined && spec.cause.type === UNAVAILABLE);
 
-/** A precondition of these checks on live objects that the problem goes on. A trial that has begun has its own evidence. */
-const needsNoTelemetry = (record: HealingAction): boolean =>
-  record.status?.trial !== undefined ||
-  (!isEndedByTrigger(record) && (undoesDeploy(record) || record.spec.cause.type === UNAVAILABLE));
+const needsNoTelemetry = (record: HealingAction): boolean => {
+  // A trial that has begun has its own evidence.
+  if (record.status?.trial !== undefined) return true;
+  if (isEndedByTrigger(record)) return false;
+  // For a revert or an outage, a precondition checks on live objects that the problem continues.
+  return undoesDeploy(record) || record.spec.cause.type === UNAVAILABLE;
+};
 
-/** What only callers report is enough for a trial, which finds out whether the fault is in the pods. */
-const firingFor =
-  (record: HealingAction) =>
-  (evidence: Evidence | null | undefined): Evidence | null =>
-    evidence?.firing === true && (isTrial(record) || !isReportedByCallers(evidence))
-      ? evidence
-      : null;
+/** Returns the evidence if it shows that the record's problem continues, and otherwise `null`. */
+const ifFiring = (
+  record: HealingAction,
+  evidence: Evidence | null | undefined,
+): Evidence | null => {
+  if (evidence?.firing !== true) return null;
+  // A symptom that only callers report is enough for a trial, which finds out whether the fault is in the pods.
+  return isTrial(record) || !isReportedByCallers(evidence) ? evidence : null;
+};
 
 /** Verdicts that mean nothing while telemetry has not come back after a restart. */
 const needsTelemetry = (verdict: Verdict): boolean =>
@@ -99,18 +113,31 @@ const whileLeakIsUnconfirmed = (
   );
 };
 
-const firstObject = (
+/** The version of the object that the guards have evaluated, or the object that the first write creates. */
+const objectOfFirstWrite = (
   action: Action,
   { preview: { actFacts } }: GatheredPlan,
 ): GuardDecision['target'] => {
   if (actFacts.kind === 'unknown') return null;
   const [first] = action.intents(actFacts.value);
-  return first
-    ? { ...first.preconditions, ...(action.creates && { object: action.creates(actFacts.value) }) }
-    : null;
+  if (!first) return null;
+  return {
+    ...first.preconditions,
+    ...(action.creates && { object: action.creates(actFacts.value) }),
+  };
 };
 
-/** Runs plans and drives their records; one per process. */
+/** Starts to load the values that a record does not store itself; `null` if its action needs none. */
+const loadValues = (
+  record: HealingAction,
+  ports: DriverPorts,
+  options: ExecutionOptions,
+  signal: AbortSignal,
+): Promise<Action | null> | null => {
+  if (needsValues(ports.action, record)) return withStoredValues(ports, options, record, signal);
+  return hasMaskedValues(ports.action, record) ? withMaskedValues(ports, record, signal) : null;
+};
+
 export class Executor {
   readonly #ports: ExecutionPorts;
   readonly #options: ExecutionOptions;
@@ -132,6 +159,7 @@ export class Executor {
     return this.#admit(plan, false);
   }
 
+  /** Runs the guards and the dry run on a plan, but records nothing. */
   check(plan: Plan): Promise<Submission> {
     return this.#admit(plan, true);
   }
@@ -156,12 +184,26 @@ export class Executor {
    */
   drive(record: HealingAction, signal: AbortSignal): Promise<DriveEnd> {
     const { uid, namespace } = record.metadata;
-    const present = this.#running.get(uid);
-    if (present !== undefined) return present;
+    const running = this.#running.get(uid);
+    if (running !== undefined) return running;
     const epoch = this.#ports.leadership.epoch(namespace);
     if (epoch === null) return Promise.resolve({ kind: 'stopped', record });
     const action = this.#action(actionIdOf(record), record.spec.rule, isLeakRule(record));
     if (action === undefined) return Promise.resolve({ kind: 'foreign', record });
+    const ports = this.#driverPorts(record, action, epoch);
+    const loading = loadValues(record, ports, this.#options, signal);
+    const driveLoaded = (loaded: Action | null): DriveEnd | Promise<DriveEnd> =>
+      loaded === null
+        ? { kind: 'stopped', record }
+        : driveRecord(record, { ...ports, action: loaded }, signal);
+    const drive = loading === null ? driveRecord(record, ports, signal) : loading.then(driveLoaded);
+    const ended = drive.finally(() => this.#running.delete(uid));
+    this.#running.set(uid, ended);
+    return ended;
+  }
+
+  #driverPorts(record: HealingAction, action: Action, epoch: number): DriverPorts {
+    const { namespace } = record.metadata;
     const { analysis, clock, leadership, podsChanged, approvalsChanged, observer } = this.#ports;
     const cluster = this.#fenced(epoch, namespace);
     const shared = { cluster, analysis, clock, leadership, podsChanged, approvalsChanged };
@@ -169,7 +211,7 @@ export class Executor {
     const place = admissionPlace(this.#options.operatorNamespace, installation);
     const changes = () => this.#ports.changes?.in(namespace, 0) ?? [];
     const triggerEvidence = () => this.#triggerEvidence(record);
-    const ports: DriverPorts = {
+    return {
       ...shared,
       observer,
       epoch,
@@ -187,27 +229,11 @@ export class Executor {
         readApprovalDecision(this.#ports, requestOf('healingaction', open), place),
       decide: async (open, admission) => {
         const { gathered, ...decision } = await this.#decideAgain(open, action);
-        return admission === undefined || decision.verdict.kind !== 'Pass'
-          ? decision
-          : {
-              ...decision,
-              ...(await this.#admitApproved(gathered, action, () => cluster.send(admission))),
-            };
+        if (admission === undefined || decision.verdict.kind !== 'Pass') return decision;
+        const admitted = await this.#admitApproved(gathered, action, () => cluster.send(admission));
+        return { ...decision, ...admitted };
       },
     };
-    const loading = needsValues(action, record)
-      ? withStoredValues(ports, this.#options, record, signal)
-      : hasMaskedValues(action, record) && withMaskedValues(ports, record, signal);
-    const drive = loading
-      ? loading.then((loaded) =>
-          loaded === null
-            ? ({ kind: 'stopped', record } as const)
-            : driveRecord(record, { ...ports, action: loaded }, signal),
-        )
-      : driveRecord(record, ports, signal);
-    const ended = drive.finally(() => this.#running.delete(uid));
-    this.#running.set(uid, ended);
-    return ended;
   }
 
   /**
@@ -242,16 +268,19 @@ export class Executor {
     return recoverPod(ports, { facts, actions: this.#actions, isLast: false });
   }
 
+  /** Looks up an action. For a rule it returns the variant with a rule's guards and verification. */
   #action(id: string, rule: Plan['rule'], isForLeak: boolean): Action | undefined {
     const action = this.#actions.find((each) => each.id === id);
-    if (rule && isForLeak) return takenForLeak(action, (of) => this.#ports.evidenceOf?.(of) ?? []);
-    return rule ? takenByRule(action) : action;
+    if (!rule) return action;
+    if (!isForLeak) return takenByRule(action);
+    return takenForLeak(action, (trigger) => this.#ports.evidenceOf?.(trigger) ?? []);
   }
 
   #triggerEvidence(record: HealingAction): Evidence | null {
-    const all = this.#ports.evidenceOf?.(triggerOf(record));
-    const own = all?.find((each) => subjectKey(each) === symptomUidOf(record));
-    return own ? asFollowedBy(record, own) : null;
+    const evidence = this.#ports
+      .evidenceOf?.(triggerOf(record))
+      ?.find((each) => subjectKey(each) === symptomUidOf(record));
+    return evidence ? asFollowedBy(record, evidence) : null;
   }
 
   #fenced(epoch: number, namespace: string | undefined): ClusterPort {
@@ -302,36 +331,44 @@ export class Executor {
     record: HealingAction,
     action: Action,
   ): Promise<GuardDecision & { readonly gathered: GatheredPlan }> {
-    const [parts, ifFiring] = [otherPartsOf(record), firingFor(record)];
-    const [own = null, ...others] = await Promise.all(
+    // A part is another pod of a call cycle, or another workload of a revert.
+    const parts = otherPartsOf(record);
+    const [evidence = null, ...evidenceOfParts] = await Promise.all(
       // The trigger of a rule fires only for the first workload of a deploy.
       [record, ...parts].map((each) => this.#newestEvidence(record.spec.rule ? record : each)),
     );
-    const together = parts.map((part, at) => planOfRecord(part, ifFiring(others[at])));
+    const together = parts.map((part, index) =>
+      planOfRecord(part, ifFiring(record, evidenceOfParts[index])),
+    );
     const plan = {
-      ...planOfRecord(record, ifFiring(own)),
+      ...planOfRecord(record, ifFiring(record, evidence)),
       ...(record.spec.together !== undefined && { together }),
     };
-    // A call cycle needs firing evidence about each of its sides.
-    const [newest = null] = [...[own, ...others].filter((each) => ifFiring(each) === null), own];
+    // A call cycle needs firing evidence about each of its pods, so the first that does not fire decides.
+    const notFiring = [evidence, ...evidenceOfParts].filter(
+      (each) => ifFiring(record, each) === null,
+    );
+    const newest = notFiring.length > 0 ? (notFiring[0] ?? null) : evidence;
     const params = record.spec.action[action.id];
     const request = { plan, recordName: record.metadata.name, action, params };
     const gathered = await gather(request, this.#ports, this.#options);
     const { evaluate, facts } = changeOf(this.#ports, action, gathered.facts);
     const refusal = evaluate(facts, record.status?.trial && NEXT_POD_GUARDS);
-    const ofGuards = refusal === null ? PASS : verdictOf(refusal);
-    const decided = { target: firstObject(action, gathered), gathered };
-    const isFinal = ofGuards.kind === 'Refuse' && !needsTelemetry(ofGuards);
-    const isConfirmed = ifFiring(newest) !== null || (isTrial(record) && isTargetDown(facts));
+    const guardVerdict = refusal === null ? PASS : verdictOf(refusal);
+    const decided = { target: objectOfFirstWrite(action, gathered), gathered };
+    const isFinal = guardVerdict.kind === 'Refuse' && !needsTelemetry(guardVerdict);
+    const isConfirmed =
+      ifFiring(record, newest) !== null || (isTrial(record) && isTargetDown(facts));
     if (isConfirmed || isFinal || needsNoTelemetry(record))
-      return { ...decided, verdict: ofGuards, decideByMs: decideByMs(record, newest) };
+      return { ...decided, verdict: guardVerdict, decideByMs: decideByMs(record, newest) };
     const verdict =
       isAwaitingApproval(record) && isLeakPlan(plan)
         ? whileLeakIsUnconfirmed(record, gathered.facts, newest)
-        : this.#withoutFiring(record, ofGuards, newest);
+        : this.#withoutFiring(record, guardVerdict, newest);
     return { ...decided, verdict };
   }
 
+  /** Refuses if the signal has certainly cleared. Otherwise the verdict is Unknown, so that the record waits. */
   #withoutFiring(record: HealingAction, verdict: Verdict, newest: Evidence | null): Verdict {
     // A later leader may see the signal as cleared only because it has too little data yet.
     const hasSeenFiring =

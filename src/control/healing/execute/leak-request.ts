@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the newest evidence means for a request about a leak, which may wait through many runs of its container. */
+/**
+ * An approval request about a memory leak may wait through many runs of its container. This file reads from the
+ * newest evidence whether the request is still needed, and by when it has to be decided.
+ */
 import { LEAK_CLASSES } from '../../../analysis/leaks/assess.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type Evidence, hasCleared } from '../../../base/domain/evidence/evidence.ts';
@@ -17,27 +20,30 @@ const MEASURABLE_SHARE = 0.05;
  */
 export const isLeakOver = (
   { spec: { cause } }: HealingAction,
-  now: Evidence,
+  newest: Evidence,
   startedAtMs: UnixMs | null,
 ): boolean => {
-  const isLeakClass = (LEAK_CLASSES as ReadonlySet<string>).has(now.classification);
-  if (startedAtMs === null || isLeakClass || !hasCleared(now)) return false;
+  const isLeakClass = (LEAK_CLASSES as ReadonlySet<string>).has(newest.classification);
+  if (startedAtMs === null || isLeakClass || !hasCleared(newest)) return false;
   const { floorBytes = 0, limitBytes = 0, slopeBytesPerSecond = 0 } = measuresOf(cause.measures);
   const leakedSince = (ms: UnixMs): number =>
-    (slopeBytesPerSecond * (now.newestSampleMs - ms)) / 1e3;
+    (slopeBytesPerSecond * (newest.newestSampleMs - ms)) / 1e3;
   const observedAtMs = Date.parse(cause.observedAt);
-  // A later run shows the end of the leak by living longer than that would have let it.
+  // A later run shows that the leak is over if the recorded trend would have killed it by now.
   if (startedAtMs > observedAtMs) return leakedSince(startedAtMs) > limitBytes;
-  const expected = leakedSince(observedAtMs);
-  const grown = (now.measures['floorBytes'] ?? Number.NaN) - floorBytes;
-  return grown < expected / 2 && expected - grown > MEASURABLE_SHARE * limitBytes;
+  const expectedBytes = leakedSince(observedAtMs);
+  const grownBytes = (newest.measures['floorBytes'] ?? Number.NaN) - floorBytes;
+  return (
+    grownBytes < expectedBytes / 2 && expectedBytes - grownBytes > MEASURABLE_SHARE * limitBytes
+  );
 };
 
 /** Returns the last moment at which an approval still prevents the next OOM kill; `null` without an estimate. */
-export const decideByMs = (record: HealingAction, now: Evidence | null): UnixMs | null => {
-  if (now?.firing !== true) return null;
-  const { lower80TimeToOomMs = Number.NaN, replacementMs = 0 } = now.measures;
-  const killMs = Math.max(now.newestSampleMs, now.window.toMs) + lower80TimeToOomMs;
+export const decideByMs = (record: HealingAction, newest: Evidence | null): UnixMs | null => {
+  if (newest?.firing !== true) return null;
+  const { lower80TimeToOomMs = Number.NaN, replacementMs = 0 } = newest.measures;
+  const killMs = Math.max(newest.newestSampleMs, newest.window.toMs) + lower80TimeToOomMs;
   if (!Number.isFinite(killMs)) return null;
-  return killMs - (isStopgapRecord(record) ? now.sampleIntervalMs : replacementMs);
+  const actionMs = isStopgapRecord(record) ? newest.sampleIntervalMs : replacementMs;
+  return killMs - actionMs;
 };

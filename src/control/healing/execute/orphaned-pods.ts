@@ -24,13 +24,13 @@ export class OrphanedPods {
   /** Lists one task for each orphaned pod. */
   tasks(): readonly Task[] {
     const { state } = this.#ports;
-    const known = new Set(
+    const inUse = new Set(
       state
         .actions()
         .filter((record) => isOpen(record) && !isAwaitingApproval(record))
         .map(({ spec, status }) => status?.trial?.current.uid ?? spec.target.uid),
     );
-    const orphans = state.releasedPods().filter(({ facts }) => !known.has(facts.uid));
+    const orphans = state.releasedPods().filter(({ facts }) => !inUse.has(facts.uid));
     this.#retain(orphans);
     return orphans.map((pod) => ({
       namespace: pod.facts.namespace,
@@ -45,10 +45,10 @@ export class OrphanedPods {
     const dueAtMs = this.#dueAtMs.get(uid) ?? nowMs + GRACE_MS;
     this.#dueAtMs.set(uid, nowMs < dueAtMs ? dueAtMs : nowMs + GRACE_MS);
     if (nowMs < dueAtMs) return;
-    const done = await execution.recover(pod);
+    const verb = await execution.recover(pod);
     log.warn('a pod is detached from its ReplicaSet and has no open HealingAction', {
       entity: `${namespace}/${name}`,
-      reason: done ?? 'waiting',
+      reason: verb ?? 'waiting',
     });
   }
 

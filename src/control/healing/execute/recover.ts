@@ -6,34 +6,33 @@ import type { Action } from './action.ts';
 
 const NO_OWNER = { apiVersion: '', kind: '', name: '', uid: '' };
 
+interface Recovery {
+  readonly facts: PodFacts;
+  readonly actions: readonly Action[];
+  /** There is no later attempt, so undo now instead of waiting. */
+  readonly isLast: boolean;
+}
+
 /**
- * Cleans up a pod that an action marked and that has no record. Returns the verb of the write, or `null` if
- * nothing was done yet.
- * @param isLast there is no later attempt, so undo now instead of waiting
+ * Cleans up a pod that an action has labelled or detached, and whose HealingAction no longer exists. Returns the verb
+ * of the write, or `null` if nothing was done yet.
  */
 export const recoverPod = async (
   { cluster, clock }: ReadPorts,
-  {
-    facts,
-    actions,
-    isLast,
-  }: {
-    readonly facts: PodFacts;
-    readonly actions: readonly Action[];
-    readonly isLast: boolean;
-  },
+  { facts, actions, isLast }: Recovery,
 ): Promise<string | null> => {
   const { namespace, name, uid, controller } = facts;
   const workload = { ...(controller ?? NO_OWNER), namespace };
-  const seen = await observeWorkload({ cluster, clock }, workload);
-  if (seen.kind === 'unknown') return null;
-  const pod = seen.value.pods.find((each) => each.facts.uid === uid)?.facts ?? facts;
+  const observed = await observeWorkload({ cluster, clock }, workload);
+  if (observed.kind === 'unknown') return null;
+  const pod = observed.value.pods.find((each) => each.facts.uid === uid)?.facts ?? facts;
   for (const action of actions) {
-    const intent = action.recover?.(pod, seen.value, { nowMs: clock.wallMs(), isLast });
+    const intent = action.recover?.(pod, observed.value, { nowMs: clock.wallMs(), isLast });
     if (!intent) continue;
     const { preconditions } = intent;
-    const of = { namespace, name, workload };
-    const reply = await cluster.send(action.request(intent, of, { preconditions, dryRun: false }));
+    const target = { namespace, name, workload };
+    const request = action.request(intent, target, { preconditions, dryRun: false });
+    const reply = await cluster.send(request);
     if (reply.kind === 'ok') return intent.verb;
   }
   return null;

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The entry to the stage `execute`. The controllers call `Submissions.submit` with the best plan and its alternatives.
+ * If the executor accepts a plan, its HealingAction is started. If it refuses, the next plan may be tried. When none
+ * is left, the most useful refusal is stored for the Incident and emitted as an Event.
+ */
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
@@ -44,27 +49,35 @@ const ABOUT_ONE_STEP: ReadonlySet<string> = new Set([
   'Recurrence',
 ]);
 
-/** A revert and a rollback are two ways back, and either may exist without the other. */
-const givesWay = (plan: Plan, reason: string, next: Plan): boolean => {
-  if (plan.rule || (next.rule && reason !== 'FactMissing')) return true;
+/** Returns whether the next plan is tried after `plan` was refused for `reason`. */
+const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
+  if (plan.rule) return true;
+  if (next.rule && reason !== 'FactMissing') return true;
   if (next.revert?.refusal) return reason === 'NoWayBack';
-  // What a revert waits for, such as another request for the same deploy, a rollback must wait for too.
+  // A rollback may be possible where a revert is not. But if the revert has to wait, as for another request about
+  // the same deploy, so does the rollback.
   if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';
-  // What follows a trial that is not possible is another remedy, with guards of its own.
+  // After a refused trial, another trial or an undo is a different remedy, with guards of its own.
   if (plan.trial && (next.trial || isUndo(next.step.action))) return reason !== 'FactMissing';
-  const hasYielded = next.step.index < plan.step.index;
-  return (
-    plan.isOnlyAutomatic === true ||
-    ABOUT_ONE_STEP.has(reason) ||
-    (((next.revert ?? next.trial) !== undefined || hasYielded) && reason === 'NoWayBack')
-  );
+  if (plan.isOnlyAutomatic === true || ABOUT_ONE_STEP.has(reason)) return true;
+  if (reason !== 'NoWayBack') return false;
+  const isEarlierStep = next.step.index < plan.step.index;
+  return next.revert !== undefined || next.trial !== undefined || isEarlierStep;
 };
 
 type NotRecorded =
   | Exclude<Submission, { kind: 'recorded' }>
   | { readonly kind: 'inDoubt'; readonly message: string };
 
-/** The reason of a refusal by one of the action's own preconditions. `FactMissing` then means that its sources in Git are being read. */
+interface RefusedPlan {
+  readonly plan: Plan;
+  readonly submission: NotRecorded;
+}
+
+/**
+ * Returns the reason of a refusal if it came from one of the action's own preconditions. `FactMissing` then means
+ * that the sources in Git are still being read.
+ */
 const objectionOf = (submission: Submission | NotRecorded): BlockReason | undefined => {
   if (submission.kind !== 'refused' || submission.facts.objection.kind === 'unknown')
     return undefined;
@@ -72,15 +85,15 @@ const objectionOf = (submission: Submission | NotRecorded): BlockReason | undefi
   return reason === refusalOf(submission).reason ? reason : undefined;
 };
 
-/** The refusal of a later rule must not replace the one that leads to a pull request. */
-const hidesGit = ({ rule }: Plan, earlier: NotRecorded): boolean =>
-  rule !== undefined && objectionOf(earlier) === 'OwnedByGit';
-
-/** Only the owners of two workloads that need different settings can settle that, and each new pod adds to the harm. */
-const escalating = <T extends Refusal>({ live, revert }: Plan, refusal: T): T =>
-  live && revert?.dependents?.length && refusal.reason === 'NoWayBack' && refusal.remedy
-    ? { ...refusal, remedy: { ...refusal.remedy, isRequired: true } }
-    : refusal;
+/**
+ * Makes the manual step of a refused revert required, which escalates the Incident, if other workloads need the new
+ * settings. Only their owners can resolve that conflict, and each new pod adds to the harm.
+ */
+const withRequiredRemedy = <T extends Refusal>({ live, revert }: Plan, refusal: T): T => {
+  const hasConflict = live && revert?.dependents?.length && refusal.reason === 'NoWayBack';
+  if (!hasConflict || !refusal.remedy) return refusal;
+  return { ...refusal, remedy: { ...refusal.remedy, isRequired: true } };
+};
 
 interface SubmissionParts {
   readonly refusals: Refusals;
@@ -114,7 +127,7 @@ export class Submissions {
     policy: HealingPolicy,
     [plan, ...later]: readonly [Plan, ...Plan[]],
     signal: AbortSignal,
-    before?: { readonly plan: Plan; readonly submission: NotRecorded },
+    earlier?: RefusedPlan,
   ): Promise<boolean> {
     const { execution, tracer, clock, log } = this.#ports;
     const { namespace, name } = plan.target.pod;
@@ -136,14 +149,18 @@ export class Submissions {
       'homeostat.container': plan.diagnosis.subject.container,
     });
     const startedAtMs = clock.monoMs();
-    const held = this.#parts.runner.heldFor(namespace);
+    const holdReason = this.#parts.runner.heldFor(namespace);
     const submission =
-      held === undefined
+      holdReason === undefined
         ? await span.run(() => execution.submit(plan))
-        : ({ kind: 'inDoubt', message: held } as const);
-    const keys = { incident: plan.incident, entity: `${namespace}/${name}`, traceId: span.traceId };
+        : ({ kind: 'inDoubt', message: holdReason } as const);
+    const logFields = {
+      incident: plan.incident,
+      entity: `${namespace}/${name}`,
+      traceId: span.traceId,
+    };
     log.info('the guards evaluated a plan', {
-      ...keys,
+      ...logFields,
       reason: submission.kind,
       durationMs: Math.round(clock.monoMs() - startedAtMs),
     });
@@ -158,24 +175,28 @@ export class Submissions {
     const { reason } = refusalOf(submission);
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
     const [next, ...rest] = afterRefusal(plan, reason, later);
-    // Why the whole deploy cannot be undone says more than why a part of it must not be.
-    const isForGit =
-      reason === 'NotConfident'
-        ? before && objectionOf(before.submission) === 'OwnedByGit'
-        : reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident);
     const shown =
-      before &&
-      ((before.plan.revert && (reason === 'NoWayBack' || isForGit)) ||
-        hidesGit(plan, before.submission))
-        ? before
-        : { plan, submission };
+      earlier && this.#isMoreUseful(earlier, plan, reason) ? earlier : { plan, submission };
     const awaitsSources = isUndo(plan.step.action) && objectionOf(submission) === 'FactMissing';
-    if (next !== undefined && !awaitsSources && givesWay(plan, reason, next))
+    if (next !== undefined && !awaitsSources && shouldTryNext(plan, reason, next))
       return this.#submit(policy, [next, ...rest], signal, shown);
-    this.#notActed(policy, shown.plan, shown.submission);
+    this.#reportRefusal(policy, shown.plan, shown.submission);
     return false;
   }
 
+  /** Returns whether an earlier refusal is reported in place of the refusal of `plan` for `reason`. */
+  #isMoreUseful(earlier: RefusedPlan, plan: Plan, reason: string): boolean {
+    const isLeftToGit = objectionOf(earlier.submission) === 'OwnedByGit';
+    // The refusal of a later rule must not hide the one that leads to a pull request.
+    if (plan.rule !== undefined && isLeftToGit) return true;
+    if (!earlier.plan.revert) return false;
+    // Why the whole deploy cannot be reverted says more than why a part of it cannot be rolled back.
+    if (reason === 'NoWayBack') return true;
+    if (reason === 'NotConfident') return isLeftToGit;
+    return reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident) !== undefined;
+  }
+
+  /** Remembers whether a revert is planned for the Incident, which decides the commits that are looked up in Git. */
   #noteRevert(policy: HealingPolicy, plan: Plan, submission: Submission | NotRecorded): void {
     const reason = objectionOf(submission);
     const isLeftToGit = reason === 'OwnedByGit';
@@ -184,10 +205,14 @@ export class Submissions {
     if (!restoresObjects(plan.step.action)) {
       // A rollback needs the commits of its own release.
       if (goesAhead) reverts.delete(plan.incident);
-    } else if (goesAhead || isLeftToGit)
+    } else if (goesAhead || isLeftToGit) {
       reverts.set(plan.incident, plannedRevert(plan, policyParamsOf(plan, policy), isLeftToGit));
-    else if (reason === 'NoWayBack') reverts.set(plan.incident, undefined);
-    else reverts.delete(plan.incident);
+    } else if (reason === 'NoWayBack') {
+      // An entry without a value says that no revert will follow.
+      reverts.set(plan.incident, undefined);
+    } else {
+      reverts.delete(plan.incident);
+    }
   }
 
   /** Warns early, once for each chain of replacements, that restarts only gain time and do not fix the cause. */
@@ -203,14 +228,14 @@ export class Submissions {
     });
   }
 
-  #notActed(policy: HealingPolicy, plan: Plan, submission: NotRecorded): void {
+  #reportRefusal(policy: HealingPolicy, plan: Plan, submission: NotRecorded): void {
     const { clock, observer, log } = this.#ports;
     const { wait, ...refusal } = refusalOf(submission);
     observer?.decided?.(submission.kind, refusal.reason);
     const isNew = this.#parts.refusals.note(
       refusalKey(plan),
       {
-        ...escalating(plan, refusal),
+        ...withRequiredRemedy(plan, refusal),
         step: plan.step,
         policyGeneration: policy.metadata.generation,
       },

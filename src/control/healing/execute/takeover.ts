@@ -50,16 +50,17 @@ export class Takeover {
   /** Adopts the remaining HealingActions. It waits only for the first success; retries run in the background. */
   async round(): Promise<void> {
     const { shard } = this.#ports;
-    if (shard !== undefined) this.#follow(shard.namespaces());
+    if (shard !== undefined) this.#followShard(shard.namespaces());
     else if (!this.isDone) {
       this.#isFenced = false;
-      const answered = await Promise.all(this.#scopes.map((scope) => this.#adopt(scope)));
-      this.#hasBegun = answered.includes(true);
+      const wasListed = await Promise.all(this.#scopes.map((scope) => this.#adopt(scope)));
+      this.#hasBegun = wasListed.includes(true);
       return;
     }
     const nowMs = this.#ports.clock.monoMs();
+    const due = [...this.#retryAtMs].filter(([, retryAtMs]) => retryAtMs <= nowMs);
     void this.#queue.serve({
-      items: [...this.#retryAtMs].flatMap(([namespace, atMs]) => (nowMs < atMs ? [] : namespace)),
+      items: due.map(([namespace]) => namespace),
       namespaceOf: (namespace) => namespace,
       work: (namespace) => this.#adopt(namespace),
       signal: this.#signal,
@@ -71,8 +72,8 @@ export class Takeover {
     return this.#queue.idle();
   }
 
-  /** Puts each namespace that has come to the shard on hold until it is adopted, also one that left and came back. */
-  #follow(namespaces: ReadonlySet<string>): void {
+  /** Puts each namespace that is new to this shard, or has returned to it, on hold until it is adopted. */
+  #followShard(namespaces: ReadonlySet<string>): void {
     const { leadership, clock } = this.#ports;
     this.#hasBegun = true;
     for (const namespace of [...this.#entered.keys(), ...this.#retryAtMs.keys()]) {
@@ -114,8 +115,10 @@ export class Takeover {
     return this.#resume(scope, { ...adoption, failures: new Map() });
   }
 
+  /** Lifts the holds of a scope, except on the namespaces that failed, and starts the adopted HealingActions. */
   #resume(scope: string | undefined, { records, unreadable, failures }: PartialAdoption): true {
-    for (const namespace of scope === undefined ? [...this.#retryAtMs.keys()] : [scope]) {
+    const namespaces = scope === undefined ? [...this.#retryAtMs.keys()] : [scope];
+    for (const namespace of namespaces) {
       this.#retryAtMs.delete(namespace);
       this.#runner.release(namespace);
       if (this.#entered.has(namespace))

@@ -11,30 +11,30 @@ import { hasOrdinals } from '../../../base/domain/cluster/workload-kinds.ts';
 /** Describes the remaining writes of a rollback; `null` if there are none, or if it has changed nothing. */
 export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unfinished | null => {
   const isUnderWay = status?.phase === 'Executing' || status?.phase === 'Settling';
-  const revert = spec.intents.findIndex(({ verb }) => verb === 'revert' || verb === 'raiseLimit');
-  const done = status?.doneAt?.length ?? 0;
-  const isSent = done > revert || (done === revert && status?.phase === 'Executing');
-  if (!isUnderWay || revert < 0 || (revert > 0 && !isSent)) return null;
+  const templateSeq = spec.intents.findIndex(
+    ({ verb }) => verb === 'revert' || verb === 'raiseLimit',
+  );
+  if (!isUnderWay || templateSeq < 0) return null;
+  const doneCount = status?.doneAt?.length ?? 0;
+  const isTemplateSent =
+    doneCount > templateSeq || (doneCount === templateSeq && status?.phase === 'Executing');
+  if (templateSeq > 0 && !isTemplateSent) return null;
   const { namespace } = metadata;
   const { kind, name } = spec.workload;
-  const left = spec.intents.slice(Math.max(revert + 1, done));
-  const hasConflict = left.some(({ verb }) => verb === 'handBack');
-  const canStall = hasOrdinals(kind);
-  const canPause = left.some(({ verb }) => verb === 'promote');
-  if (!hasConflict && !canStall && !canPause) return null;
-  const consequences = [
-    ...(canStall
-      ? ['it waits indefinitely for any pod of the bad revision that is not Ready']
-      : []),
-    ...(canPause ? ['it waits at each pause of its strategy'] : []),
-    ...(hasConflict
-      ? ['its next server-side apply or Helm 4 upgrade needs --force-conflicts']
-      : []),
-  ];
+  const unsent = spec.intents.slice(Math.max(templateSeq + 1, doneCount));
+  const canPause = unsent.some(({ verb }) => verb === 'promote');
+  const consequences: string[] = [];
+  if (hasOrdinals(kind))
+    consequences.push('it waits indefinitely for any pod of the bad revision that is not Ready');
+  if (canPause) consequences.push('it waits at each pause of its strategy');
+  if (unsent.some(({ verb }) => verb === 'handBack'))
+    consequences.push('its next server-side apply or Helm 4 upgrade needs --force-conflicts');
+  if (consequences.length === 0) return null;
+  const change = spec.raisedLimit ? 'change of the template' : 'rollback';
   return {
-    problem: `the ${spec.raisedLimit ? 'change of the template' : 'rollback'} of ${kind} ${namespace}/${name} (HealingAction ${metadata.name}) is unfinished: ${consequences.join(', and ')}`,
+    problem: `the ${change} of ${kind} ${namespace}/${name} (HealingAction ${metadata.name}) is unfinished: ${consequences.join(', and ')}`,
     commands: [
-      ...left
+      ...unsent
         .filter(({ verb }) => verb === 'evict')
         .map(({ path }) => `kubectl delete pod ${path.split('/').at(-2)} -n ${namespace}`),
       canPause

@@ -10,13 +10,13 @@ import {
 import { GROUP_ACTIONS } from '../../../api/quorum.ts';
 import { actions } from '../actions/index.ts';
 
-/** Finds a step without an action that this version has. Policies are parsed leniently, since a later one may have written them. */
+/**
+ * Finds a step whose action this version does not have. Policies are parsed leniently, because they may have been
+ * written for a later version.
+ */
 export const unknownStep = (
   spec: Pick<HealingPolicySpec, 'actions'>,
-): PolicyActionStep | undefined =>
-  spec.actions.find(
-    (step) =>
-      ![...actions, addReplicas, autoscale, ...GROUP_ACTIONS].some(
-        ({ id }) => id === actionOf(step).type,
-      ),
-  );
+): PolicyActionStep | undefined => {
+  const knownActions = [...actions, addReplicas, autoscale, ...GROUP_ACTIONS];
+  return spec.actions.find((step) => !knownActions.some(({ id }) => id === actionOf(step).type));
+};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Collects why an action asks for approval. Pure. */
+/** Collects the reasons why an action needs approval even in mode Auto. */
 import {
   type ApprovalCase,
   because,
@@ -10,29 +10,30 @@ import type { Action, ActionFacts } from './action.ts';
 import { imageDoubt } from './images/known.ts';
 import { actedRecently } from './shared/alone.ts';
 
-const ownClauses = (action: Action, facts: ActionFacts): Clauses => [
+const clausesOfAction = (action: Action, facts: ActionFacts): Clauses => [
   ...(action.whyAsk?.(facts) ?? []),
   because('NewImage', imageDoubt(action, facts)),
 ];
 
 export const approvalCaseFor = (action: Action, facts: ActionFacts): ApprovalCase =>
-  caseOf(ownClauses(action, facts));
+  caseOf(clausesOfAction(action, facts));
 
+/** Names a recent action that ran during this problem, or one of the same type that did not succeed. */
 const earlierFix = (action: Action, facts: ActionFacts): string | undefined => {
-  const earlier = actedRecently(facts).find(
-    (each) =>
-      Number(each.actedAtMs) >= (facts.sinceMs ?? 0) ||
-      (each.action === action.id && each.phase !== 'Succeeded'),
-  );
+  const earlier = actedRecently(facts).find((recent) => {
+    const ranDuringProblem = Number(recent.actedAtMs) >= (facts.sinceMs ?? 0);
+    const didNotHelp = recent.action === action.id && recent.phase !== 'Succeeded';
+    return ranDuringProblem || didNotHelp;
+  });
   return earlier && `HealingAction ${earlier.name} has not ended the problem`;
 };
 
 /**
- * Everything that keeps an action from running alone, in the variant that it has chosen.
- * An action that has no checks for that never does.
+ * Lists every reason that a step must waive for the action to run without approval, in the variant that it has chosen.
+ * An action without `whyNotAlone` always gets the reason `NoContrast`.
  */
 export const clausesForWaiver = (action: Action, chosen: ActionFacts): Clauses => [
-  ...ownClauses(action, chosen),
+  ...clausesOfAction(action, chosen),
   ...(action.whyNotAlone?.(chosen) ?? [because('NoContrast', 'nothing shows that this helps')]),
   because('EarlierFix', earlierFix(action, chosen)),
 ];

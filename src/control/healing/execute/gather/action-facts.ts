@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Builds the input of an action (`ActionFacts`) from the common reads, and reads what only that action needs. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
@@ -64,16 +65,16 @@ interface CommonReads
 
 /** Names the plan's record: the existing one, or the one that would be created now. */
 const recordOf = (
-  { plan, recordName: own }: GatherRequest,
+  { plan, recordName: existingName }: GatherRequest,
   { spec, metadata }: HealingPolicy,
   { records, nowMs }: { readonly records: readonly HealingAction[]; readonly nowMs: number },
 ): ActionFacts['record'] => {
   const key = recordKeyOf(plan);
   const step = spec.actions.find(({ name }) => name === plan.step.name);
   return {
-    name: own ?? recordName(metadata.name, key, attemptFor(records, key).attempt),
+    name: existingName ?? recordName(metadata.name, key, attemptFor(records, key).attempt),
     untilMs: nowMs + durationMs(step?.timeout ?? '0s'),
-    spec: records.find((each) => each.metadata.name === own)?.spec,
+    spec: records.find((each) => each.metadata.name === existingName)?.spec,
   };
 };
 
@@ -105,7 +106,7 @@ const withDependencies = async (
     ...facts,
     dependencies: { ...before, ...more },
   }));
-  // One may name another, as an Application names its parent.
+  // One dependency may name another, as an Application names its parent.
   return places.length === 0 ? next : withDependencies(ports, action, next);
 };
 
@@ -115,9 +116,10 @@ const withJobs = async (
   input: Fact<ActionFacts>,
 ): Promise<Fact<ActionFacts>> => {
   if (input.kind === 'unknown') return input;
-  const matters = action.jobs?.(input.value);
-  if (!matters) return input;
-  const read = await (ports.jobs ?? new JobReader()).read(ports, input.value.workload.ref, matters);
+  const isRelevant = action.jobs?.(input.value);
+  if (!isRelevant) return input;
+  const reader = ports.jobs ?? new JobReader();
+  const read = await reader.read(ports, input.value.workload.ref, isRelevant);
   return bothFacts(input, read, (facts, jobs) => ({ ...facts, jobs }));
 };
 
@@ -140,31 +142,41 @@ export const withOwnReads = async (
   input: Fact<ActionFacts>,
 ): Promise<Fact<ActionFacts>> => {
   if (input.kind === 'unknown' || action?.reads === undefined) return input;
-  const own = await readEach(action.reads(input.value.workload), (place) =>
-    (place.name === undefined ? readList : readObject)(ports, place),
+  const objects = await readEach(action.reads(input.value.workload), (place) =>
+    place.name === undefined ? readList(ports, place) : readObject(ports, place),
   );
-  const all = bothFacts(input, own, (facts, read) => ({ ...facts, read }));
-  const withObjects = await withJobs(ports, action, await withDependencies(ports, action, all));
-  return withMigrationLogs(ports, action, withObjects);
+  let facts: Fact<ActionFacts> = bothFacts(input, objects, (value, read) => ({ ...value, read }));
+  facts = await withDependencies(ports, action, facts);
+  facts = await withJobs(ports, action, facts);
+  return withMigrationLogs(ports, action, facts);
 };
 
-const releaseOf = ({ target }: Plan, found: GatheredFacts['cause']): ActionFacts['release'] => {
-  const cause = found.kind === 'known' ? found.value : undefined;
+const releaseOf = ({ target }: Plan, causeFact: GatheredFacts['cause']): ActionFacts['release'] => {
+  const cause = causeFact.kind === 'known' ? causeFact.value : undefined;
   return cause?.party.workload?.uid === target.workload.uid ? cause.release : undefined;
 };
 
-const diagnosedIn = ({ target }: Plan, found: GatheredFacts['cause']): ActionFacts['diagnosed'] => {
-  if (found.kind === 'unknown' || found.value === null) return undefined;
-  const { kind, party, errors } = found.value;
+const diagnosedIn = (
+  { target }: Plan,
+  causeFact: GatheredFacts['cause'],
+): ActionFacts['diagnosed'] => {
+  if (causeFact.kind === 'unknown' || causeFact.value === null) return undefined;
+  const { kind, party, errors } = causeFact.value;
   return {
     kind,
     errors: party.workload?.uid === target.workload.uid ? errors.own : errors.withCallers,
   };
 };
 
-/** An unanswered request must not keep its pod from a restart that has become possible without it. */
+/** A restart is urgent once the time to the OOM kill is below this share of the horizon. */
+const URGENT_SHARE = 0.75;
+
+/**
+ * Returns whether the plan still needs its exception from the cooldowns. An unanswered request for one must not keep
+ * the pod from an urgent restart that has become possible without it.
+ */
 const needsException = (
-  { plan, recordName: own }: GatherRequest,
+  { plan, recordName: existingName }: GatherRequest,
   { spec }: HealingPolicy,
   records: readonly HealingAction[],
   nowMs: number,
@@ -174,23 +186,23 @@ const needsException = (
     firing,
     measures: { lower80TimeToOomMs = Infinity, horizonMs = 0 },
   } = plan.diagnosis.evidence;
-  const isUrgent = own !== null && firing && lower80TimeToOomMs < 0.75 * horizonMs;
+  const isUrgent = existingName !== null && firing && lower80TimeToOomMs < URGENT_SHARE * horizonMs;
   return !isUrgent || allowedAtMs(plan, spec.safety, records.map(summarise), nowMs) > nowMs;
 };
 
 /** Combines the reads into the action's input, which is unknown if a required read is. */
 export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fact<ActionFacts> => {
   const { policy, target, workload, peers, records, surroundings, cause, nowMs } = read;
-  const about = `what ${request.plan.step.action} would do`;
+  const { plan } = request;
+  const about = `what ${plan.step.action} would do`;
   if (request.action === undefined) return unknown(`${about}: there is no such action`);
+  if (target.kind === 'unknown') return target;
+  if (workload.kind === 'unknown') return workload;
+  if (peers.kind === 'unknown') return peers;
+  if (policy.kind === 'unknown') return policy;
+  if (records.kind === 'unknown') return records;
   // Without the diagnosis a rollback would ask for approval, though its evidence may be conclusive.
-  const ofRollback = [read.cause].filter(() => isUndo(request.plan.step.action));
-  for (const fact of [target, workload, peers, policy, records, ...ofRollback]) {
-    if (fact.kind === 'unknown') return fact;
-  }
-  if (target.kind === 'unknown' || workload.kind === 'unknown') return unknown(about);
-  if (peers.kind === 'unknown' || policy.kind === 'unknown') return unknown(about);
-  if (records.kind === 'unknown') return unknown(about);
+  if (cause.kind === 'unknown' && isUndo(plan.step.action)) return cause;
   if (target.value === null || workload.value === null) {
     return unknown(`${about}: the target or its workload is gone`);
   }
@@ -203,7 +215,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       nowMs,
       surroundings,
       params: params.value,
-      policyParams: policyParamsOf(request.plan, policy.value),
+      policyParams: policyParamsOf(plan, policy.value),
       minHealthy: policy.value.spec.safety.minHealthy,
       isNamedTarget: policy.value.spec.targets.some(
         ({ kind, resourceName }) => kind === ref.kind && resourceName === ref.name,
@@ -212,18 +224,18 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       workload: workload.value,
       peers: peers.value,
       rawTarget: read.rawTarget,
-      container: request.plan.target.container,
-      sinceMs: beganAtMs(request.plan.diagnosis.evidence),
-      evidence: request.plan.diagnosis.evidence,
-      release: releaseOf(request.plan, read.cause),
-      diagnosed: diagnosedIn(request.plan, cause),
+      container: plan.target.container,
+      sinceMs: beganAtMs(plan.diagnosis.evidence),
+      evidence: plan.diagnosis.evidence,
+      release: releaseOf(plan, cause),
+      diagnosed: diagnosedIn(plan, cause),
       isUnconfirmed: cause.kind === 'known' && !cause.value?.isConfirmed,
-      trial: request.plan.trial,
-      rule: request.plan.rule,
+      trial: plan.trial,
+      rule: plan.rule,
       skipsCooldown: needsException(request, policy.value, records.value, nowMs),
-      asksByDefault: asksByDefault(policy.value, request.plan.step),
-      waive: policy.value.spec.actions.find(({ name }) => name === request.plan.step.name)?.waive,
-      needsApproval: request.plan.needsApproval === true,
+      asksByDefault: asksByDefault(policy.value, plan.step),
+      waive: policy.value.spec.actions.find(({ name }) => name === plan.step.name)?.waive,
+      needsApproval: plan.needsApproval === true,
       history: records.value
         .filter((each) => each.spec.workload.uid === ref.uid || alsoRestores(each, ref.uid))
         .map(summarise),

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Adds to the facts of a plan why it needs approval in every mode, unless its step waives all of that. */
+/**
+ * Works out why a plan needs approval even in mode Auto. A step of the policy can waive some reasons. The action runs
+ * without approval only if the step waives every reason, and the admission policy has checked who set the waiver.
+ */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import {
   type ApprovalCase,
@@ -23,14 +26,14 @@ import type { GatherRequest } from './action-facts.ts';
 
 /** The next remedy is offered early, but may be automatic only once the verification of the first has ended. */
 const whyAskedEarly = (
-  { plan, recordName: own }: GatherRequest,
+  { plan, recordName }: GatherRequest,
   records: Fact<readonly HealingAction[]>,
 ): string | null => {
   if (!plan.needsApproval || !plan.diagnosis.evidence.symptom || records.kind === 'unknown')
     return null;
   const first = records.value.find(
     ({ metadata, spec, status }) =>
-      metadata.name !== own &&
+      metadata.name !== recordName &&
       spec.incidentRef.name === plan.incident &&
       !spec.trial &&
       status?.phase === 'Verifying',
@@ -40,35 +43,38 @@ const whyAskedEarly = (
     : null;
 };
 
-/** A request is withdrawn only for the contrast that it lacked. With any other reason, its next plan would ask again. */
+/**
+ * Returns whether a plan that needs approval still does, although its reasons are waived now. A request is withdrawn
+ * only if it was made for `NoContrast` and waived reasons. With any other reason, the next plan would ask again.
+ */
 const staysRequest = ({ plan }: GatherRequest, { record, waive = [] }: ActionFacts): boolean => {
   const reasons = record.spec?.approvalCase?.reasons ?? [];
   const others = reasons.filter((each) => each !== 'NoContrast');
-  const isOvertaken = others.length < reasons.length && isWaived(others, waive);
-  return plan.needsApproval === true && !isOvertaken;
+  const askedOnlyForContrast = others.length < reasons.length && isWaived(others, waive);
+  return plan.needsApproval === true && !askedOnlyForContrast;
 };
 
-/** Nobody is asked just before the action can run alone. */
-const waitFor = (
+/** Holds the plan back instead of asking, if evidence that is due within minutes may remove its only unwaived reason. */
+const waitForEvidence = (
   clauses: Clauses,
   { waive = [], needsApproval }: ActionFacts,
 ): Objection | null => {
   const [first, ...others] = present(clauses).filter(
     ({ reason }) => reason && !isWaived([reason], waive),
   );
-  return first?.isDue && others.length === 0 && !needsApproval
-    ? { reason: 'NotCorroborated', message: `the evidence is not complete yet: ${first.text}` }
-    : null;
+  if (!first?.isDue || others.length > 0 || needsApproval) return null;
+  return { reason: 'NotCorroborated', message: `the evidence is not complete yet: ${first.text}` };
 };
 
 type Approval = Pick<GatheredFacts, 'approvalReason' | 'approvalCase'> & {
+  /** Set if the plan waits for more evidence instead of asking. */
   readonly wait?: Objection | null;
 };
 
 interface ApprovalInput {
   readonly records: Fact<readonly HealingAction[]>;
   readonly input: Fact<ActionFacts>;
-  /** The same with the variant that the action has chosen. */
+  /** `input` with the variant that the action has chosen. */
   readonly chosen: Fact<ActionFacts>;
   /** Returns why it is not known who may set a waiver; `null`: the admission policy checks that. */
   whyUnchecked(): Promise<string | null>;
@@ -79,33 +85,37 @@ export const gatherApproval = async (
   { records, input, chosen, whyUnchecked }: ApprovalInput,
 ): Promise<Approval> => {
   const { plan, action } = request;
-  const otherwise = [
+  // These reasons do not depend on the action.
+  const planClauses = present([
     because('UntrustedSignal', plan.diagnosis.evidence.symptom?.isAdvisory && ADVISORY_TEXT),
     because('EarlierFix', whyAskedEarly(request, records)),
-  ].filter((each) => each !== null);
-  if (action?.whyAsk === undefined && otherwise.length === 0) return {};
+  ]);
+  if (action?.whyAsk === undefined && planClauses.length === 0) return {};
   if (input.kind === 'unknown') return { approvalReason: input };
-  const asking = (found: ApprovalCase) => ({
-    approvalReason: mapFact(input, () => reasonText(found)),
-    ...(found.reasons.length > 0 && { approvalCase: found }),
+  const asking = (approvalCase: ApprovalCase) => ({
+    approvalReason: mapFact(input, () => reasonText(approvalCase)),
+    ...(approvalCase.reasons.length > 0 && { approvalCase }),
   });
-  const own = action && approvalCaseFor(action, input.value);
-  if (!action || !own?.reasons.length) return asking(caseOf(otherwise.slice(0, 1)));
-  if (!own.reasons.some(isWaivable) || chosen.kind === 'unknown') return asking(own);
+  const actionCase = action && approvalCaseFor(action, input.value);
+  if (!action || !actionCase?.reasons.length) return asking(caseOf(planClauses.slice(0, 1)));
+  if (!actionCase.reasons.some(isWaivable) || chosen.kind === 'unknown') return asking(actionCase);
+
   const { waive = [] } = input.value;
-  // Without a waiver the further reasons change nothing, so they are only named.
-  const adding = (found: ApprovalCase, more: Clauses) =>
-    withReasons(found, more, { isWorded: own.reasons.some((each) => waive.includes(each)) });
-  const more = [
+  // Without a waiver the further reasons change nothing, so they are listed by name and get no text.
+  const isWorded = actionCase.reasons.some((reason) => waive.includes(reason));
+  const furtherClauses = [
     ...clausesForWaiver(action, chosen.value),
-    ...otherwise,
+    ...planClauses,
     plan.askedFor && named(plan.askedFor),
   ];
-  const all = adding(own, more);
-  if (!isWaived(all.reasons, waive) || staysRequest(request, input.value))
-    return { ...asking(all), wait: waitFor([...own.reasons.map(named), ...more], input.value) };
+  const fullCase = withReasons(actionCase, furtherClauses, { isWorded });
+  if (!isWaived(fullCase.reasons, waive) || staysRequest(request, input.value)) {
+    const clauses = [...actionCase.reasons.map(named), ...furtherClauses];
+    return { ...asking(fullCase), wait: waitForEvidence(clauses, input.value) };
+  }
+
   const unchecked = plan.live ? await whyUnchecked() : null;
-  return unchecked === null
-    ? { approvalReason: mapFact(input, () => null), approvalCase: all }
-    : asking(adding(all, [because('WaiverUnchecked', unchecked)]));
+  if (unchecked === null)
+    return { approvalReason: mapFact(input, () => null), approvalCase: fullCase };
+  return asking(withReasons(fullCase, [because('WaiverUnchecked', unchecked)], { isWorded }));
 };

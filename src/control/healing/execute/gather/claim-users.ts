@@ -2,30 +2,38 @@
 /** Reads who else uses the volume claims on which an action would start pods. */
 import type { Fact } from '../../../../base/domain/actions/fact.ts';
 import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
-import { claimsOfPod, includesClaim } from '../../../../kubernetes/objects/claims.ts';
+import {
+  type ClaimUse,
+  claimsOfPod,
+  includesClaim,
+} from '../../../../kubernetes/objects/claims.ts';
 import { endOfJob } from '../../../../kubernetes/objects/job-facts.ts';
 import { controllerOf, runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { bothFacts, type ReadPorts, readList } from '../../../gather/reads.ts';
 import type { Action, ActionFacts } from '../action.ts';
 
-const ofJob = (job: unknown) => ({
+const jobAsUser = (job: unknown) => ({
   ...endOfJob(job),
   user: `Job ${textAt(job, 'metadata', 'name')}`,
   isTask: true,
   claims: claimsOfPod(at(job, 'spec', 'template')),
 });
 
-const ofPod = (pod: unknown) => {
+/** Leaves out pods that have ended, and long-running pods that have a controller. */
+const podAsUser = (pod: unknown) => {
   const owner = controllerOf(pod);
   const isTask = owner?.kind === JOBS.kind || runsToCompletion(pod);
-  if (['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase')) || (owner && !isTask))
-    return [];
+  const hasEnded = ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase'));
+  if (hasEnded || (owner && !isTask)) return [];
   const user = owner ? `${owner.kind} ${owner.name}` : `pod ${textAt(pod, 'metadata', 'name')}`;
   return { user, isTask, endMs: Infinity, isStopped: false, claims: claimsOfPod(pod) };
 };
 
-/** A Job has no pod between two attempts, and a pod may outlive its Job, so both are read. Jobs only with the permission. */
+/**
+ * Reads both Jobs and pods, because a Job has no pod between two attempts, and a pod may outlive its Job. Without the
+ * permission to list Jobs, only pods count.
+ */
 export const withClaimUsers = async (
   ports: ReadPorts,
   action: Action | undefined,
@@ -39,13 +47,12 @@ export const withClaimUsers = async (
     readList(ports, { ...place, group: 'batch', resource: 'jobs', isWhole: true }, true),
     readList(ports, { ...place, group: '', resource: 'pods' }),
   ]);
+  // Two users that only read a claim do not conflict.
+  const conflicts = ({ name, writes }: ClaimUse): boolean =>
+    wanted.some((claim) => includesClaim(claim, name) && (writes || claim.writes));
   const users = bothFacts(...lists, (jobs, pods) =>
-    [...jobs.map(ofJob), ...pods.flatMap(ofPod)].flatMap(({ claims, ...user }) =>
-      claims
-        .filter(({ name, writes }) =>
-          wanted.some((own) => includesClaim(own, name) && (writes || own.writes)),
-        )
-        .map(({ name, writes }) => ({ ...user, claim: name, writes })),
+    [...jobs.map(jobAsUser), ...pods.flatMap(podAsUser)].flatMap(({ claims, ...user }) =>
+      claims.filter(conflicts).map(({ name, writes }) => ({ ...user, claim: name, writes })),
     ),
   );
   return bothFacts(input, users, (facts, claimUsers) => ({ ...facts, claimUsers }));

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Telemetry comes from the workload itself, so a memory leak is confirmed by a second source before a pod is
+ * restarted. This file reads both series for the guard `corroborated`, which compares them.
+ */
 
 import { type Fact, known, unknown } from '../../../../base/domain/actions/fact.ts';
 import type {
@@ -30,7 +34,7 @@ const lastOomKill = (
     : null;
 };
 
-/** Returns what an earlier process read before `toMs`. Without it the series is only shorter. */
+/** Returns the points before `toMs` that an earlier process saved. If the query fails, the series is only shorter. */
 const restoredPoints = async (
   { target: { pod, container }, diagnosis: { evidence } }: Plan,
   toMs: UnixMs,
@@ -68,9 +72,10 @@ export const gatherCorroboration = async (
     container,
     range,
   );
-  const newest = samples.at(-1)?.timeMs ?? 0;
+  const newestMs = samples.at(-1)?.timeMs ?? 0;
   const restored = await restoredPoints(plan, samples[0]?.timeMs ?? 0, ports);
-  const spanMs = newest - ((restored[0] ?? samples[0])?.timeMs ?? newest);
+  const oldest = restored[0] ?? samples[0];
+  const spanMs = newestMs - (oldest?.timeMs ?? newestMs);
   const windowMs = evidence.window.toMs - evidence.window.fromMs;
   const isTooShort = samples.length < MIN_POINTS || spanMs < requiredSpanMs(evidence);
   if (isTooShort && oomKilledAtMs === null) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** For a rollback or a revert: collects from the change log what else may belong to the deploy that it undoes. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy, isActingMode } from '../../../../api/healing-policy.ts';
@@ -22,23 +23,24 @@ interface Reads {
   readonly revertSecret: string | undefined;
 }
 
-const canRevert = ({ policy, revertSecret }: Reads): boolean =>
-  Boolean(revertSecret) &&
-  policy.kind === 'known' &&
-  policy.value.spec.actions
+/** Returns whether reverts are enabled, and the policy has a revert step that may act and is not a rule. */
+const canRevert = ({ policy, revertSecret }: Reads): boolean => {
+  if (!revertSecret || policy.kind === 'unknown') return false;
+  return policy.value.spec.actions
     .filter(({ triggers }) => !triggers)
     .map(actionOf)
     .some(
       ({ type }) => restoresObjects(type) && isActingMode(stepMode('Auto', policy.value, type)),
     );
+};
 
-/** A revert takes no CronJob back, and so is refused if one may need the new settings. */
+/** A revert cannot restore a CronJob, so it is refused if a CronJob may need the new settings. */
 const mustSettingsStay = (
   { changes, clock }: ExecutionPorts,
-  ofDeploy: readonly ObservedChange[],
+  deployChanges: readonly ObservedChange[],
 ): boolean =>
   changes !== undefined &&
-  dependentsOf(sharedEdits(ofDeploy), [], { changes, nowMs: clock.wallMs() }).some(
+  dependentsOf(sharedEdits(deployChanges), [], { changes, nowMs: clock.wallMs() }).some(
     ({ workload }) => !isHealable(workload.kind),
   );
 
@@ -52,14 +54,14 @@ export const deployFacts = (
   const releasedMs = changes.findLast(
     ({ kind, operation }) => kind === 'Template' && operation !== 'Created',
   )?.atMs;
-  const ofDeploy = changes.filter(
+  const deployChanges = changes.filter(
     ({ atMs }) => Math.abs(atMs - (releasedMs ?? 0)) <= DEPLOY_MS.slow,
   );
   const onsetMs = beganAtMs(diagnosis.evidence);
   const findings = ports.findingsOf?.(workload.namespace, incident);
   return {
     changes,
-    canRevert: canRevert(reads) && !mustSettingsStay(ports, ofDeploy),
+    canRevert: canRevert(reads) && !mustSettingsStay(ports, deployChanges),
     raises: raisesOn(workload.uid, reads.records.kind === 'known' ? reads.records.value : []),
     jobs: ports.changes.jobs.in(workload.namespace),
     migration: findings?.deploy?.migration,

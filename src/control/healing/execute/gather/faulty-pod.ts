@@ -7,7 +7,7 @@ import { isLiving } from '../../../gather/population.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 
-/** Finds the one replica that an open Incident names as its cause, or else that the newest telemetry confirms. */
+/** Finds the replica that an open Incident names as its cause. Failing that, the one that the newest diagnosis confirms. */
 export const faultyPodOf = (
   { diagnosesIn }: Pick<ExecutionPorts, 'diagnosesIn'>,
   { workload: { ref }, peers }: Pick<ActionFacts, 'workload' | 'peers'>,

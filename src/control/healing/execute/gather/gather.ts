@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Reads everything that a decision needs into one snapshot of facts. Nothing is evaluated here: a failed read
- * becomes an unknown fact, on which the guards refuse.
+ * Reads everything that a decision needs into one snapshot of facts. The executor calls `gather` before it records a
+ * plan, and again before the first write. No guard runs here: a failed read becomes an unknown fact, on which the
+ * guards refuse.
+ *
+ * `readAll` reads what every action needs. `gatherOne` adds what only the plan's action reads, lets the action choose
+ * a variant (preview.ts), and works out whether it needs approval (approval.ts).
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -65,7 +69,7 @@ export interface GatheredPlan {
   /** The action's input before it chose a variant: the reads and the policy's parameters. */
   readonly input: Fact<ActionFacts>;
   readonly preview: ActionPreview;
-  /** The same for each plan of `plan.together`. */
+  /** One snapshot for each plan of `plan.together`. */
   readonly together: readonly GatheredPlan[];
 }
 
@@ -78,17 +82,17 @@ const gatherTarget = async (
     return readBatchWorkload(ports, plan.target.workload);
   const { namespace, name } = plan.target.pod;
   const place = { group: '', version: 'v1', resource: 'pods', namespace, name };
-  const raw =
-    plan.target.pod.uid === plan.target.workload.uid
-      ? known(null, ports.clock.wallMs(), 'the plan')
-      : await readObject(ports, place);
+  const isWorkloadItself = plan.target.pod.uid === plan.target.workload.uid;
+  const raw = isWorkloadItself
+    ? known(null, ports.clock.wallMs(), 'the plan')
+    : await readObject(ports, place);
   if (raw.kind === 'unknown') {
     return { target: raw, workload: unknown(`the owner of ${namespace}/${name}: ${raw.missing}`) };
   }
   if (raw.value === null) {
     const workload = await readWorkload(ports, plan.target.workload);
     if (!restoresObjects(plan.step.action)) return { target: { ...raw, value: null }, workload };
-    // It is about no pod in particular, and its request must outlast a rollout.
+    // A revert is about no pod in particular, and its request must outlast a rollout. So any pod will do.
     const owned = await gatherOwned(ports, plan, workload);
     if (owned.kind === 'known' && owned.value.length === 0)
       return { target: await readTemplatePod(ports, plan.target.workload), workload };
@@ -103,7 +107,7 @@ const gatherTarget = async (
     const workload = await readInferredWorkload(ports, plan.target.workload);
     return { target: { ...raw, value: pod.facts }, workload, rawTarget: raw.value };
   }
-  // The pod of a revert is a caller's if its workload has none.
+  // If the workload of a revert has no pods, the target is a caller's pod, whose owner is another workload.
   const workload = await (restoresObjects(plan.step.action)
     ? readWorkload(ports, plan.target.workload)
     : walkOwners(ports, pod));
@@ -139,14 +143,17 @@ const gatherSelected = async (
   if (others.length === 0 || owned.kind === 'unknown') return owned;
   const neighbours = (await ports.neighbours?.(namespace)) ?? null;
   if (neighbours === null) return mapFact(await readPods(ports, namespace), ({ pods }) => pods);
-  const around = others.flatMap((workloadUid) =>
+  const cachedPods = others.flatMap((workloadUid) =>
     neighbours.podsOf(workloadUid).map((pod) => ({ ...pod, workloadUid })),
   );
-  const seen = known(around, neighbours.observedAtMs, `watch pods in ${namespace}`);
-  return bothFacts(owned, seen, (own, all) => [...own, ...all]);
+  const cached = known(cachedPods, neighbours.observedAtMs, `watch pods in ${namespace}`);
+  return bothFacts(owned, cached, (targetPods, otherPods) => [...targetPods, ...otherPods]);
 };
 
-/** A bad release or a deadlock takes down its own pods and those of its callers. That is no storm to wait out. */
+/**
+ * Returns whether the plan is expected to fix a workload, which then does not count towards a storm. A bad release or
+ * a deadlock takes down its own pods and those of its callers, and waiting would not end that.
+ */
 const isFixedByPlan = (
   { failingIn }: ExecutionPorts,
   { step, target, diagnosis, trial, rule, incident, together = [] }: Plan,
@@ -184,14 +191,16 @@ const gatherPopulation = async (
 ): Promise<GatheredFacts['population']> => {
   const { selected, records, owned } = reads;
   if (selected.kind === 'unknown') return selected;
-  const reading = { selected: selected.value, owned };
-  const pods = await gatherSelected(ports, plan.target.workload, reading);
-  const disturbed = bothFacts(selected, records, (all, known) => ({ all, known }));
-  return bothFacts(pods, disturbed, (each, { all, known: recorded }) =>
+  const pods = await gatherSelected(ports, plan.target.workload, {
+    selected: selected.value,
+    owned,
+  });
+  const inScope = bothFacts(selected, records, (workloads, actions) => ({ workloads, actions }));
+  return bothFacts(pods, inScope, (allPods, { workloads, actions }) =>
     population(
-      all.filter((one) => !isFixedByPlan(ports, plan, reads.cause, one)),
-      each,
-      recorded,
+      workloads.filter((workload) => !isFixedByPlan(ports, plan, reads.cause, workload)),
+      allPods,
+      actions,
       ports.clock.wallMs(),
     ),
   );
@@ -209,7 +218,7 @@ const gatherPolicies = async (
   );
 
 /** Lists other policies that target the workload and may act on it. */
-const gatherRivals = async (
+const gatherConflictingPolicies = async (
   policiesRead: Promise<Fact<readonly HealingPolicy[]>>,
   plan: Plan,
   workload: Fact<WorkloadFacts | null>,
@@ -224,8 +233,8 @@ const gatherRivals = async (
   });
 
 /**
- * The walk from the pod nearly always ends at the plan's workload. Reading that and its pods meanwhile halves the round
- * trips; the walk still decides which replies are used.
+ * Starts to read the plan's workload and its pods, and returns ports that reuse those replies. The walk up the owners
+ * of the pod nearly always ends there, so this halves the round trips. The walk still decides which replies are used.
  */
 const startOwnerReads = (ports: ExecutionPorts, plan: Plan): ExecutionPorts => {
   const shared = sharingReads(ports);
@@ -238,7 +247,7 @@ const startOwnerReads = (ports: ExecutionPorts, plan: Plan): ExecutionPorts => {
   return shared;
 };
 
-/** Has the cause of the plan's problem decided again, on the newest telemetry. */
+/** Diagnoses the plan's problem again, on the newest telemetry. */
 const gatherCause = async (
   { analysis, clock, causeOf = causeFor }: Pick<ExecutionPorts, 'analysis' | 'clock' | 'causeOf'>,
   plan: Plan,
@@ -262,18 +271,22 @@ const gatherLivelocks = async (
       kind: 'livelocks',
       namespace: workload.namespace,
     });
-    const own = livelocks.filter(({ workloadUid }) => workloadUid === workload.uid);
-    return known(own, clock.wallMs(), 'the analysis');
+    const inWorkload = livelocks.filter(({ workloadUid }) => workloadUid === workload.uid);
+    return known(inWorkload, clock.wallMs(), 'the analysis');
   } catch (error) {
     return unknown(`the livelocks: ${error instanceof Error ? error.message : 'lost'}`);
   }
 };
 
-const gatherTrigger = ({ evidenceOf, clock }: ExecutionPorts, { rule, diagnosis }: Plan) =>
-  rule &&
-  evidenceOf && {
-    triggerEvidence: known(evidenceOf(diagnosis.evidence.trigger), clock.wallMs(), 'the triggers'),
-  };
+/** The guards of a rule also need to know in which other workloads its trigger fires. */
+const gatherTrigger = (
+  { evidenceOf, clock }: ExecutionPorts,
+  { rule, diagnosis }: Plan,
+): Pick<GatheredFacts, 'triggerEvidence'> => {
+  if (!rule || !evidenceOf) return {};
+  const evidence = evidenceOf(diagnosis.evidence.trigger);
+  return { triggerEvidence: known(evidence, clock.wallMs(), 'the triggers') };
+};
 
 /** Runs independent reads concurrently. */
 const readAll = async (
@@ -305,7 +318,7 @@ const readAll = async (
     namespaceFacts,
     { target, workload, rawTarget },
     owned,
-    counted,
+    replicaCounts,
     records,
     rivals,
     surroundings,
@@ -326,7 +339,7 @@ const readAll = async (
         }),
     ),
     recordsRead,
-    targetRead.then((read) => gatherRivals(policiesRead, plan, read.workload)),
+    targetRead.then((read) => gatherConflictingPolicies(policiesRead, plan, read.workload)),
     targetRead.then((read) =>
       read.target.kind === 'known' && read.target.value !== null
         ? gatherSurroundings(ports, read.target.value)
@@ -349,7 +362,7 @@ const readAll = async (
     records,
     surroundings,
     namespace: namespaceFacts,
-    population: counted,
+    population: replicaCounts,
     rivals,
     invariantInputs,
     operatorAnnotations,
@@ -360,6 +373,7 @@ const readAll = async (
   };
 };
 
+/** @param others the gatherings of the plans in `plan.together`, which run at the same time */
 const gatherOne = async (
   request: GatherRequest,
   others: readonly Promise<GatheredPlan>[],
@@ -367,14 +381,14 @@ const gatherOne = async (
   options: ExecutionOptions,
 ): Promise<GatheredPlan> => {
   const { plan, recordName, action } = request;
-  const [{ rawTarget, surroundings, records, ...read }, ofRevert] = await Promise.all([
+  const [{ rawTarget, surroundings, records, ...read }, revertFacts] = await Promise.all([
     readAll(request, ports, options),
     action?.withValues && readRevertFacts(ports, options, request),
   ]);
   const together = await Promise.all(others);
   const nowMs = ports.clock.wallMs();
   const common = gatherActionFacts(request, { ...read, rawTarget, surroundings, records, nowMs });
-  const more = {
+  const context = {
     argocd: options.argocd,
     // The group that the guard `quorum` sees. Without that fact, the guard does not pass.
     isQuorumGroup:
@@ -388,25 +402,22 @@ const gatherOne = async (
     isPrometheusTrusted: options.isPrometheusTrusted,
     together: together.flatMap(({ input }) => (input.kind === 'known' ? [input.value.target] : [])),
   };
-  const own = await withOwnReads(
-    ports,
-    action,
-    mapFact(
-      ofRevert ? bothFacts(common, ofRevert, (facts, revert) => ({ ...facts, revert })) : common,
-      (facts) => ({
-        ...facts,
-        cpu: facts.target.containers.flatMap(
-          ({ name }) => ports.metrics.cpu?.(facts.target.uid, name) ?? [],
-        ),
-        oomKills: oomKillsOf(facts, ports.metrics),
-        faultyPod: faultyPodOf(ports, facts, read.cause),
-        configMapReads: ports.changes?.configMapReads(facts.workload.ref),
-        ...more,
-        changes: changesAround(ports.changes, facts),
-      }),
+  const withRevert = revertFacts
+    ? bothFacts(common, revertFacts, (facts, revert) => ({ ...facts, revert }))
+    : common;
+  const withContext = mapFact(withRevert, (facts) => ({
+    ...facts,
+    cpu: facts.target.containers.flatMap(
+      ({ name }) => ports.metrics.cpu?.(facts.target.uid, name) ?? [],
     ),
-  );
-  const input = withOtherWorkloads(await withClaimUsers(ports, action, own), together);
+    oomKills: oomKillsOf(facts, ports.metrics),
+    faultyPod: faultyPodOf(ports, facts, read.cause),
+    configMapReads: ports.changes?.configMapReads(facts.workload.ref),
+    ...context,
+    changes: changesAround(ports.changes, facts),
+  }));
+  const withReads = await withOwnReads(ports, action, withContext);
+  const input = withOtherWorkloads(await withClaimUsers(ports, action, withReads), together);
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
@@ -438,7 +449,7 @@ const gatherOne = async (
         ?.check,
     platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
-    objection: mapFact(preview.objection, (own) => own ?? wait),
+    objection: mapFact(preview.objection, (objection) => objection ?? wait),
     ...approval,
     ...(plan.together !== undefined && { together: together.map((each) => each.facts) }),
   };
@@ -457,10 +468,12 @@ export const gather = async (
   const { plan, recordName, action } = request;
   const { together: others = [], ...first } = plan;
   // The workloads of a revert need the same objects.
-  const reading = action?.withValues && others.length > 0 ? sharingReads(ports) : ports;
+  const readPorts = action?.withValues && others.length > 0 ? sharingReads(ports) : ports;
   const together = others.map((other) => {
-    const own = { ...other, together: [first, ...others.filter((each) => each !== other)] };
-    return gatherOne({ plan: own, recordName, action }, [], reading, options);
+    // Each plan lists all the others in its own `together`.
+    const rest = [first, ...others.filter((each) => each !== other)];
+    const otherPlan = { ...other, together: rest };
+    return gatherOne({ plan: otherPlan, recordName, action }, [], readPorts, options);
   });
-  return gatherOne(request, together, reading, options);
+  return gatherOne(request, together, readPorts, options);
 };

@@ -15,8 +15,9 @@ export interface ActionPreview extends Pick<GatheredFacts, 'predicted' | 'object
 }
 
 const objectionOf = ({ preconditions }: Action, facts: ActionFacts): Objection | null => {
-  // They are checked once, with the facts of all workloads of a revert.
-  if (facts.revert?.workloads?.includes(keyOf(facts.workload.ref), 1)) return null;
+  // The preconditions of a revert are checked once, for its first workload, with the facts of all its workloads.
+  const furtherWorkloads = facts.revert?.workloads?.slice(1);
+  if (furtherWorkloads?.includes(keyOf(facts.workload.ref))) return null;
   for (const { reason, objection, manualStep } of preconditions) {
     const message = objection(facts);
     if (message === null) continue;
@@ -32,17 +33,18 @@ export const previewAction = (
   actFacts: Fact<ActionFacts>,
   fallbackReason: string | null = null,
 ): ActionPreview => {
-  const ofAction = <T>(compute: (known: Action, facts: ActionFacts) => T): Fact<T> =>
-    mapFact(actFacts, (value) => compute(action as Action, value));
+  // The facts are known only if this version has the action.
+  const knownAction = action as Action;
   return {
     actFacts,
     fallbackReason,
-    predicted: ofAction((each, value) => each.predict(value)),
-    objection: ofAction(objectionOf),
+    predicted: mapFact(actFacts, (facts) => knownAction.predict(facts)),
+    objection: mapFact(actFacts, (facts) => objectionOf(knownAction, facts)),
   };
 };
 
-const isVariant = (found: ActionVariant | Objection): found is ActionVariant => 'params' in found;
+const isVariant = (choice: ActionVariant | Objection): choice is ActionVariant =>
+  'params' in choice;
 
 /** Lets the action choose a variant, and previews it. */
 export const resolveAndPreview = (
@@ -52,11 +54,11 @@ export const resolveAndPreview = (
 ): ActionPreview => {
   if (input.kind === 'unknown' || action?.resolve === undefined)
     return previewAction(action, input);
-  const found = action.resolve(input.value, denied);
-  if (!isVariant(found)) {
-    return { ...previewAction(action, input), objection: { ...input, value: found } };
+  const choice = action.resolve(input.value, denied);
+  if (!isVariant(choice)) {
+    return { ...previewAction(action, input), objection: { ...input, value: choice } };
   }
-  const isFallback = found.fallbackReason !== null;
-  const actFacts = { ...input, value: { ...input.value, params: found.params, isFallback } };
-  return previewAction(action, actFacts, found.fallbackReason);
+  const isFallback = choice.fallbackReason !== null;
+  const actFacts = { ...input, value: { ...input.value, params: choice.params, isFallback } };
+  return previewAction(action, actFacts, choice.fallbackReason);
 };

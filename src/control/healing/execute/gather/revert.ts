@@ -25,82 +25,83 @@ import type { ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 import type { GatherRequest } from './action-facts.ts';
 
-/** An edit that the change log has not seen may be a fix. */
-const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unknown): boolean =>
-  mayBePruned || snapshot === (live ? snapshotOf(placeOf(object).resource, live) : undefined);
+/** Returns whether the live object is as the change log last saw it. An edit that the log has not seen may be a fix. */
+const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unknown): boolean => {
+  if (mayBePruned) return true;
+  const liveSnapshot = live ? snapshotOf(placeOf(object).resource, live) : undefined;
+  return snapshot === liveSnapshot;
+};
 
 const isAutoscaled = (
   { object, replicas }: ChangedObject,
   autoscalers: readonly unknown[],
 ): boolean => replicas !== undefined && autoscalerOf(object, autoscalers) !== undefined;
 
-/** Leaves out what is already as it was, and the replicas of an autoscaler. */
+/** Returns the edit that restores an object, if it needs one. Replicas that an autoscaler sets are left alone. */
 const editsFor = (
   changed: ChangedObject,
   live: unknown,
   autoscalers: readonly unknown[],
 ): readonly ObjectEdit[] => {
   if (changed.mayBePruned && live !== null) return [];
-  const edit = editOf(
-    {
-      ...changed,
-      kinds: changed.kinds.filter(
-        (kind) => kind !== 'Replicas' || !isAutoscaled(changed, autoscalers),
-      ),
-    },
-    live,
+  const kinds = changed.kinds.filter(
+    (kind) => kind !== 'Replicas' || !isAutoscaled(changed, autoscalers),
   );
+  const edit = editOf({ ...changed, kinds }, live);
   return isDeleted(edit) || edit.fields.length > 0 ? [edit] : [];
 };
 
+/** Computes the edits of a proposed revert. `live` has the current state of each of its objects, in the same order. */
 const reversalOf = async (
   ports: ReadPorts,
   { objects, ...texts }: RevertProposal,
   live: readonly unknown[],
 ): Promise<Fact<Reversal>> => {
-  if (!objects.every((each, at) => isAsLogged(each, live[at])))
+  if (!objects.every((changed, index) => isAsLogged(changed, live[index])))
     return unknown('the changed objects: they have just changed again');
   const scaled = objects.find(({ replicas }) => replicas !== undefined);
   const autoscalers = scaled
     ? await readList(ports, { ...SCALERS[0].place, namespace: scaled.object.namespace })
     : known([], 0, 'the plan');
-  return mapFact(autoscalers, (all) => ({
+  return mapFact(autoscalers, (allAutoscalers) => ({
     ...texts,
     doubts: [
       ...texts.doubts,
       ...objects
-        .filter((each) => isAutoscaled(each, all))
+        .filter((each) => isAutoscaled(each, allAutoscalers))
         .map(({ object }) => ({
           reason: 'PartialUndo' as const,
           text: `the replicas of ${object.name} are left to its autoscaler`,
         })),
     ],
-    edits: objects.flatMap((each, at) => editsFor(each, live[at], all)),
+    edits: objects.flatMap((changed, index) => editsFor(changed, live[index], allAutoscalers)),
   }));
 };
 
-/** Adds the facts of its further workloads. One that is gone is left out, which ends the request. */
+/** Adds the facts of a revert's further workloads. A workload that is gone is left out, which ends the request. */
 export const withOtherWorkloads = (
   input: Fact<ActionFacts>,
   others: readonly {
     readonly input: Fact<ActionFacts>;
     readonly facts: Pick<GatheredFacts, 'workload'>;
   }[],
-): Fact<ActionFacts> =>
-  (input.kind === 'known' && input.value.revert ? others : [])
-    .filter(({ facts: { workload } }) => workload.kind === 'unknown' || workload.value !== null)
-    .reduce(
-      (all, other) =>
-        bothFacts(all, other.input, (own, next) => ({
-          ...own,
-          others: [...(own.others ?? []), next],
-        })),
-      input,
-    );
+): Fact<ActionFacts> => {
+  if (input.kind === 'unknown' || !input.value.revert) return input;
+  let combined: Fact<ActionFacts> = input;
+  for (const other of others) {
+    const { workload } = other.facts;
+    if (workload.kind === 'known' && workload.value === null) continue;
+    combined = bothFacts(combined, other.input, (facts, next) => ({
+      ...facts,
+      others: [...(facts.others ?? []), next],
+    }));
+  }
+  return combined;
+};
 
 type Ports = ReadPorts & Pick<ExecutionPorts, 'changes'>;
 
-/** Another workload may be deployed while the request waits. */
+/** Finds other workloads that depend on the changed values now. One may have been deployed while the request waited. */
 const dependentsNow = (
   { changes, clock }: Ports,
   { edits, workloads = [], failing = [] }: Reversal,
@@ -108,8 +109,9 @@ const dependentsNow = (
   const shared = edits
     .filter((each) => isShared(each.object) && !isDeleted(each))
     .map(({ object, atMs, fields }) => {
-      const ofPorts = fields.find(({ path }) => path.join('.') === 'spec.ports');
-      const portsOf = (side: Side) => listAt(ofPorts, side).map((each) => String(at(each, 'port')));
+      const portsField = fields.find(({ path }) => path.join('.') === 'spec.ports');
+      const portsOf = (side: Side) =>
+        listAt(portsField, side).map((each) => String(at(each, 'port')));
       return {
         object,
         atMs,
@@ -122,6 +124,7 @@ const dependentsNow = (
     : [];
 };
 
+/** Returns `undefined` if the revert has neither stored values nor a proposal. */
 export const readRevertFacts = async (
   ports: Ports,
   options: StoreOptions,
@@ -130,6 +133,7 @@ export const readRevertFacts = async (
   const { namespace } = plan.target.workload;
   const store = await ValueStore.require(ports, options);
   if (store.kind === 'unknown') return store;
+  // A plan may take an earlier revert back. Its values then come from that revert's entry in the Secret.
   const stored = plan.revert?.takesBack
     ? takenBack(plan.revert, store.value.get({ namespace, name: plan.revert.takesBack.name }))
     : store.value.get({ namespace, name: recordName ?? '' });
@@ -144,27 +148,29 @@ export const readRevertFacts = async (
     if (read.kind === 'unknown') return read;
     values.push(read.value);
   }
-  const [incident, ...read] = values;
-  const found = stored
+  const [incident, ...liveObjects] = values;
+  const reversalFact = stored
     ? known(stored, 0, 'the Secret')
-    : await reversalOf(ports, plan.revert as RevertProposal, read);
-  if (found.kind === 'unknown') return found;
-  const reversal = found.value;
+    : await reversalOf(ports, plan.revert as RevertProposal, liveObjects);
+  if (reversalFact.kind === 'unknown') return reversalFact;
+  const reversal = reversalFact.value;
   const live = reversal.edits.map(
-    (edit) => read[objects.findIndex(({ object }) => object === edit.object)],
+    (edit) => liveObjects[objects.findIndex(({ object }) => object === edit.object)],
   );
-  const [digest, { key }] = [store.value.digest(reversal), store.value];
-  const own = problemsIn(incident);
-  const others =
-    incident && own.length === 0
+  const digest = store.value.digest(reversal);
+  const { key } = store.value;
+  const problems = problemsIn(incident);
+  // If the Incident lists no problems, they may have moved to another Incident.
+  const otherIncidents =
+    incident && problems.length === 0
       ? await readList(ports, { ...INCIDENTS, namespace })
       : known([], store.observedAtMs, 'the Incident');
-  return mapFact(others, (all) => ({
+  return mapFact(otherIncidents, (incidents) => ({
     ...reversal,
     dependents: [...(reversal.dependents ?? []), ...dependentsNow(ports, reversal)],
     live,
     digest,
     key,
-    problems: [...own, ...movedProblems(all, plan.target.workload.uid, incident)],
+    problems: [...problems, ...movedProblems(incidents, plan.target.workload.uid, incident)],
   }));
 };

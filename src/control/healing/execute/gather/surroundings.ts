@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Reads the objects around a pod: the Services, NetworkPolicies and PodDisruptionBudgets of its namespace, and its claims. */
 import { type Fact, known } from '../../../../base/domain/actions/fact.ts';
 import type { PodFacts, PodSurroundings } from '../../../../base/domain/actions/healing.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -21,7 +22,6 @@ const COLLECTIONS = [
   },
 ] as const;
 
-/** Reads what selects pods in the namespace of a pod, and the pod's volume claims. */
 export const gatherSurroundings = async (
   ports: ReadPorts,
   { namespace, claims }: PodFacts,
@@ -42,13 +42,13 @@ export const gatherSurroundings = async (
     const list = lists[index];
     return list?.kind === 'known' ? list.value.map(read).filter((each) => each !== null) : [];
   });
-  const modes = claims.map((name, index) => {
+  const accessModes = claims.map((name, index) => {
     const volume = volumes[index];
     const object = volume?.kind === 'known' ? volume.value : null;
     return [name, listAt(object, 'spec', 'accessModes').map(String)] as const;
   });
   return known(
-    { selecting, claims: Object.fromEntries(modes) },
+    { selecting, claims: Object.fromEntries(accessModes) },
     ports.clock.wallMs(),
     `the objects that select pods in ${namespace}`,
   );

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Before an action replaces pods: which images are known to work, and what earlier actions found under their tags. Pure. */
+/**
+ * A new pod may pull another image than the old one ran, because a tag can move. Before an action replaces pods, this
+ * file works out which image digests are known to work, and what earlier actions found out about new ones.
+ * proof.ts then checks each new pod against those digests.
+ */
 import { MAX_IMAGES, type RecordedImages } from '../../../../api/new-image.ts';
 import {
   type ActionSummary,
@@ -19,8 +23,8 @@ const RETRY_MS = 15 * 60_000;
 const runsAny = (pod: PodFacts, digests: readonly string[]): boolean =>
   runningImages(pod).some(({ digest }) => digests.includes(digest));
 
-/** The ended or verifying actions whose new pods were made from the target's template, oldest first. */
-const findings = ({ history, target, record }: ActionFacts) =>
+/** Lists the new images that earlier actions met under the target's template, oldest first. Unsettled actions are left out. */
+const imageFindings = ({ history, target, record }: ActionFacts) =>
   history
     .filter(
       ({ name, phase }) => name !== record.name && phase !== 'Settling' && phase !== 'Executing',
@@ -30,16 +34,21 @@ const findings = ({ history, target, record }: ActionFacts) =>
     )
     .sort((a, b) => (a.action.actedAtMs ?? 0) - (b.action.actedAtMs ?? 0));
 
-/** A pod that is not Ready, or has that image already, has nothing to lose. */
+/** Returns the latest new image if it has not passed, and the target's replacement may get it. */
 const openFinding = (facts: ActionFacts) => {
-  const [last, { target }] = [findings(facts).at(-1), facts];
-  if (last === undefined || last.verdict === 'Passed' || !target.ready) return undefined;
-  // A pod that was created later shows that the tag has moved again.
-  const isOutdated = (pod: PodFacts): boolean =>
-    serves(pod) &&
-    pod.createdAtMs > (last.action.finishedAtMs ?? Infinity) &&
-    pod.images === target.images;
-  return runsAny(target, last.digests) || facts.peers.some(isOutdated) ? undefined : last;
+  const { target, peers } = facts;
+  const last = imageFindings(facts).at(-1);
+  if (last === undefined || last.verdict === 'Passed') return undefined;
+  // A pod that is not Ready, or has that image already, has nothing to lose.
+  if (!target.ready || runsAny(target, last.digests)) return undefined;
+  // A later pod that works with the target's images shows that the tag has moved again.
+  const hasTagMovedAgain = peers.some(
+    (pod) =>
+      serves(pod) &&
+      pod.createdAtMs > (last.action.finishedAtMs ?? Infinity) &&
+      pod.images === target.images,
+  );
+  return hasTagMovedAgain ? undefined : last;
 };
 
 const hasNotStarted = ({ reason }: Pick<ActionSummary, 'reason'>): boolean =>
@@ -54,16 +63,17 @@ export const noFailedImage: Precondition = {
     if (last === undefined) return null;
     const { verdict, action, digests, message } = last;
     const isUnready = verdict === 'Pending' && hasNotStarted(action);
-    const isCurrent =
-      facts.nowMs - (action.finishedAtMs ?? facts.nowMs) < RETRY_MS ||
-      facts.peers.some((pod) => runsAny(pod, digests) && !(isUnready && pod.ready));
-    return (verdict === 'Failed' || isUnready) && isCurrent
-      ? `${message}${isUnready ? ', and did not become Ready' : ''}. Any new pod or restarted container may pull that image: pin a working digest in the pod template`
-      : null;
+    if (verdict !== 'Failed' && !isUnready) return null;
+    const isRecent = facts.nowMs - (action.finishedAtMs ?? facts.nowMs) < RETRY_MS;
+    // A pod that was only slow to start, and is Ready now, no longer speaks against its image.
+    const stillFails = (pod: PodFacts): boolean =>
+      runsAny(pod, digests) && !(isUnready && pod.ready);
+    if (!isRecent && !facts.peers.some(stillFails)) return null;
+    return `${message}${isUnready ? ', and did not become Ready' : ''}. Any new pod or restarted container may pull that image: pin a working digest in the pod template`;
   },
 };
 
-/** A tag without a version is meant to move. */
+/** Finds an image that is always pulled and whose tag has no digit. Such a tag, like `latest`, is meant to move. */
 const floatingImage = ({ rawTarget }: ActionFacts): string | undefined =>
   ['containers', 'initContainers']
     .flatMap((field) => listAt(rawTarget, 'spec', field))
@@ -71,11 +81,13 @@ const floatingImage = ({ rawTarget }: ActionFacts): string | undefined =>
     .map((each) => textAt(each, 'image').split('/').at(-1) ?? '')
     .find((image) => !/:.*\d/.test(image));
 
+/** Says why the new pods may get an image that is not known to work, which is a reason to ask for approval. */
 export const imageDoubt = ({ replaces }: Action, facts: ActionFacts): string | undefined => {
-  const how = replaces?.(facts);
-  const last = how && openFinding(facts);
+  const method = replaces?.(facts);
+  if (!method) return undefined;
+  const last = openFinding(facts);
   if (last) return `${last.message}; a further pod may get that image too, so check that it works`;
-  const image = how === 'ByRollout' ? floatingImage(facts) : undefined;
+  const image = method === 'ByRollout' ? floatingImage(facts) : undefined;
   return image && `all new pods pull ${image} again, which may be another build by now`;
 };
 
@@ -83,43 +95,43 @@ const pulledAtMs = ({ containers, createdAtMs }: PodFacts): number =>
   Math.max(createdAtMs, ...containers.map(({ startedAtMs }) => startedAtMs ?? 0));
 
 /**
- * Some runtimes report one digest for each architecture, so the pods that have run as long as the target count too.
- * A younger one may have pulled the moved tag itself.
+ * Builds `spec.images` of a HealingAction: the digests that a new pod may have without a proof. Some runtimes report
+ * one digest for each architecture, so the pods that have run as long as the target count too. A younger pod does not,
+ * because it may have pulled the moved tag itself.
  */
 export const knownImages = (
   { replaces }: Action,
   facts: ActionFacts,
 ): { images?: RecordedImages } => {
   const { target, peers } = facts;
-  const [how, own] = [replaces?.(facts), runningImages(target)];
-  if (!how || own.length === 0) return {};
+  const method = replaces?.(facts);
+  const targetImages = runningImages(target);
+  if (!method || targetImages.length === 0) return {};
   const verdicts = new Map(
-    findings(facts).flatMap(({ digests, verdict }) =>
+    imageFindings(facts).flatMap(({ digests, verdict }) =>
       digests.map((each) => [each, verdict] as const),
     ),
   );
   const passed = [...verdicts.keys()].filter((each) => verdicts.get(each) === 'Passed');
-  // An action on all pods must not take its measure from a young one.
-  const sinceMs = (facts.rule ? peers.filter(serves) : []).reduce(
-    (ms, pod) => Math.min(ms, pulledAtMs(pod)),
-    pulledAtMs(target),
-  );
+  // A rule acts on all pods, and its target may be a young one. So the oldest serving pod sets the time.
+  const referencePods = facts.rule ? [target, ...peers.filter(serves)] : [target];
+  const sinceMs = Math.min(...referencePods.map(pulledAtMs));
   const running = [target, ...peers.filter(serves)]
     .filter((pod) => pulledAtMs(pod) <= sinceMs + SAME_ROLLOUT_MS)
     .flatMap(runningImages)
     .filter(({ digest }) => !verdicts.has(digest));
-  const containers = own.slice(0, MAX_IMAGES).map(({ container: name, image }) => {
+  const containers = targetImages.slice(0, MAX_IMAGES).map(({ container: name, image }) => {
     const digests = running.flatMap(({ container, digest }) => (container === name ? digest : []));
     return { name, image, digests: [...new Set([...digests, ...passed])].slice(0, MAX_IMAGES) };
   });
-  // The approver has been told that no requests vouch for the image.
+  // The approval request has said that no requests prove the image, so readiness is enough.
   const isAccepted = openFinding(facts)?.verdict === 'Unproven';
   const hasClients = facts.surroundings.kind === 'unknown' || isServer(facts);
   const proof = hasClients && !isAccepted ? 'Requests' : 'Readiness';
   return {
     images: {
       revision: target.templateHash,
-      proof: how === 'ByRollout' ? 'None' : proof,
+      proof: method === 'ByRollout' ? 'None' : proof,
       containers,
     },
   };

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A restart is no release: a new pod with another image digest has to work before a further pod goes. The verdict is
- * recorded before anything follows from it, so a new leader and later actions know it. Pure.
+ * A restart must not roll out a new image by accident. If a new pod has another image digest than the old ones, it has
+ * to prove that it works before a further pod is replaced. The protocol calls `proveImage` after each observation.
+ * The verdict is recorded before anything follows from it, so that a new leader and later actions know it.
  */
 import { MAX_IMAGES, type NewImage, type RecordedImages } from '../../../../api/new-image.ts';
 import { serves } from '../../../../base/domain/actions/healing.ts';
@@ -23,12 +24,13 @@ import { allOf, sumOf } from '../trial/compare-requests.ts';
 
 /** How long a pod is observed: with requests, without any, and at most. */
 const OBSERVED_MS = { serving: 30_000, idle: 60_000, most: 150_000 } as const;
+/** How far before the action the requests are read, as a baseline. */
 const BEFORE_MS = 180_000;
-/** Requests that the new pod must have got, or be expected to. */
+/** The fewest requests that the new pod must have received, or be expected to have. */
 const LEAST_REQUESTS = 10;
-/** It may fail this much more of its own requests than the previous image, and never passes above `most`. */
+/** The new pod's error rate may exceed the baseline by `tolerated`. Above `most` it never passes. */
 const ERRORS = { tolerated: 0.05, most: 0.25 } as const;
-/** Chance reaches this about once in a thousand comparisons. */
+/** The evidence, in nats, that proves a higher error rate. Chance reaches it about once in a thousand comparisons. */
 const PROOF_NATS = 7;
 
 export interface ProofInput extends SettleInput {
@@ -43,72 +45,87 @@ export type ProofMove =
   | { readonly kind: 'query'; readonly query: AnalysisQuery<'compared-requests'> }
   | { readonly kind: 'record'; readonly newImage: NewImage };
 
-type Result = readonly [verdict: NewImage['verdict'], why: string];
+interface ProofResult {
+  readonly verdict: NewImage['verdict'];
+  /** A clause that is added to the message. */
+  readonly why?: string;
+}
 
-const share = ({ bad, total }: Outcomes): number => (total > 0 ? bad / total : 0);
+const errorRate = ({ bad, total }: Outcomes): number => (total > 0 ? bad / total : 0);
 
-const isClearlyWorse = (seen: Outcomes, control: Outcomes, among: number): boolean => {
-  if (seen.bad < LEAST_REQUESTS) return false;
+/** @param podCount how many pods the observed requests were spread over */
+const isClearlyWorse = (observed: Outcomes, baseline: Outcomes, podCount: number): boolean => {
+  if (observed.bad < LEAST_REQUESTS) return false;
   // A new leader has no earlier requests to compare with.
-  if (control.total < LEAST_REQUESTS) return among * share(seen) > 0.5;
+  if (baseline.total < LEAST_REQUESTS) return podCount * errorRate(observed) > 0.5;
   return (
     evidenceOfChange(
-      { count: control.total, odd: control.bad },
-      { count: seen.total, odd: seen.bad },
+      { count: baseline.total, odd: baseline.bad },
+      { count: observed.total, odd: observed.bad },
     ) >= PROOF_NATS
   );
 };
 
-const byRequests = (
+/**
+ * Compares the requests since the new pod became Ready with those of the other pods, or of the time before the
+ * action. Returns `null` if there are too few.
+ */
+const resultFromRequests = (
   { pods, record }: ProofInput,
   { steps }: ComparedRequests,
   readyMs: number,
-): Result | null => {
-  const during = steps.filter(({ fromMs }) => fromMs >= readyMs);
-  const before = allOf(steps.filter(({ toMs }) => toMs <= beganAtMs(record)));
-  const [own, others] = [sumOf(during, 'trial'), sumOf(during, 'others')];
-  // A proxy or a caller does not say which pod has served, and a pod that hangs reports nothing.
-  const isMixed = own.total === 0;
-  const seen = isMixed ? allOf(during) : own;
-  const control = isMixed || others.total < LEAST_REQUESTS ? before : others;
-  const among = isMixed ? pods.filter(({ facts }) => serves(facts)).length : 1;
-  const text = `${Math.round(seen.bad)} of ${Math.round(seen.total)} requests ${isMixed ? 'to the workload have failed since' : 'to it failed'}`;
-  if (among * (share(seen) - share(control)) > ERRORS.tolerated) {
-    // A few failures right after its start are no regression.
-    const isClear = allOf(during.slice(-3)).bad > 0 && isClearlyWorse(seen, control, among);
-    return [isClear ? 'Failed' : 'Unproven', text];
+): ProofResult | null => {
+  const sinceReady = steps.filter(({ fromMs }) => fromMs >= readyMs);
+  const beforeAction = allOf(steps.filter(({ toMs }) => toMs <= beganAtMs(record)));
+  const toNewPod = sumOf(sinceReady, 'trial');
+  const toOthers = sumOf(sinceReady, 'others');
+  // A proxy or a caller does not say which pod has served, and a pod that hangs reports nothing. The requests of the
+  // whole workload are used then, and their error rate is scaled up as if the new pod had caused all the errors.
+  const usesWholeWorkload = toNewPod.total === 0;
+  const observed = usesWholeWorkload ? allOf(sinceReady) : toNewPod;
+  const baseline = usesWholeWorkload || toOthers.total < LEAST_REQUESTS ? beforeAction : toOthers;
+  const podCount = usesWholeWorkload ? pods.filter(({ facts }) => serves(facts)).length : 1;
+  const why = `${Math.round(observed.bad)} of ${Math.round(observed.total)} requests ${usesWholeWorkload ? 'to the workload have failed since' : 'to it failed'}`;
+  if (podCount * (errorRate(observed) - errorRate(baseline)) > ERRORS.tolerated) {
+    // A few failures right after the pod's start are no regression.
+    const isStillFailing = allOf(sinceReady.slice(-3)).bad > 0;
+    const hasFailed = isStillFailing && isClearlyWorse(observed, baseline, podCount);
+    return { verdict: hasFailed ? 'Failed' : 'Unproven', why };
   }
-  const isEnough =
-    !(isMixed && others.total > 0) &&
-    seen.total >= among * LEAST_REQUESTS &&
-    (during.at(-1)?.toMs ?? 0) - readyMs >= OBSERVED_MS.serving;
-  if (!isEnough) return null;
-  return [among * share(seen) > ERRORS.most ? 'Unproven' : 'Passed', text];
+  const onlyOthersReport = usesWholeWorkload && toOthers.total > 0;
+  const observedMs = (sinceReady.at(-1)?.toMs ?? 0) - readyMs;
+  const isEnough = observed.total >= podCount * LEAST_REQUESTS && observedMs >= OBSERVED_MS.serving;
+  if (onlyOthersReport || !isEnough) return null;
+  return { verdict: podCount * errorRate(observed) > ERRORS.most ? 'Unproven' : 'Passed', why };
 };
 
-/** `null`: it is too early to tell. */
-const resultOf = (input: ProofInput, pod: ObservedPod, readyMs: number): Result | null => {
+/** Decides from requests where it can, and otherwise from readiness; `null` if the pod must be observed longer. */
+const resultOf = (input: ProofInput, pod: ObservedPod, readyMs: number): ProofResult | null => {
   const { record, requests, nowMs, watchedMs } = input;
-  const result = requests ? byRequests(input, requests, readyMs) : null;
-  if (result !== null && result[0] !== 'Unproven') return result;
-  const observedMs = Math.min(nowMs - readyMs, watchedMs);
+  const fromRequests = requests ? resultFromRequests(input, requests, readyMs) : null;
+  if (fromRequests !== null && fromRequests.verdict !== 'Unproven') return fromRequests;
   const isIdle = requests && allOf(requests.steps).total === 0;
-  const hasLasted = ({ facts, readySinceMs }: ObservedPod): boolean =>
+  const isReadinessEnough = record.spec.images?.proof === 'Readiness';
+  const hasStayedReady = ({ facts, readySinceMs }: ObservedPod): boolean =>
     facts.images === pod.facts.images && nowMs - (readySinceMs ?? nowMs) >= OBSERVED_MS.idle;
-  if (isIdle && record.spec.images?.proof === 'Readiness' && input.pods.some(hasLasted))
-    return ['Passed', 'a pod with it has stayed Ready'];
-  // A probe that flaps would begin the observation again for ever.
-  const isOverdue =
-    nowMs - pod.facts.createdAtMs > durationMs(record.spec.limits.timeout) + OBSERVED_MS.most;
-  if (observedMs < OBSERVED_MS[isIdle ? 'idle' : 'most'])
-    return isOverdue && watchedMs > OBSERVED_MS.most ? ['Unproven', 'it did not stay Ready'] : null;
-  if (result !== null) return result;
-  return requests && record.spec.images?.proof === 'Readiness'
-    ? ['Passed', 'it stayed Ready']
-    : ['Unproven', 'too few requests show whether it works'];
+  if (isIdle && isReadinessEnough && input.pods.some(hasStayedReady))
+    return { verdict: 'Passed', why: 'a pod with it has stayed Ready' };
+  const observedMs = Math.min(nowMs - readyMs, watchedMs);
+  const neededMs = isIdle ? OBSERVED_MS.idle : OBSERVED_MS.most;
+  if (observedMs < neededMs) {
+    // A probe that flaps would begin the observation again for ever.
+    const ageMs = nowMs - pod.facts.createdAtMs;
+    const isOverdue = ageMs > durationMs(record.spec.limits.timeout) + OBSERVED_MS.most;
+    const givesUp = isOverdue && watchedMs > OBSERVED_MS.most;
+    return givesUp ? { verdict: 'Unproven', why: 'it did not stay Ready' } : null;
+  }
+  if (fromRequests !== null) return fromRequests;
+  return requests && isReadinessEnough
+    ? { verdict: 'Passed', why: 'it stayed Ready' }
+    : { verdict: 'Unproven', why: 'too few requests show whether it works' };
 };
 
-/** Finds the oldest new pod with a digest that has not passed. Another template, or image name in a rollout, is a deploy. */
+/** Finds the oldest new pod with a digest that has not passed, and describes that image for `status.newImage`. */
 const findNewImage = (
   { record, pods }: SettleInput,
   { revision, proof, containers }: RecordedImages,
@@ -119,13 +136,14 @@ const findNewImage = (
     ...(last?.verdict === 'Passed' ? last.digests : []),
   ];
   const changesIn = ({ facts }: ObservedPod) =>
-    runningImages(facts).flatMap((now) => {
-      const before = containers.find(({ name }) => name === now.container);
-      if (!before || [...before.digests, ...passedBefore].includes(now.digest)) return [];
-      const isSameTag = before.image === now.image;
-      return (proof === 'None' ? isSameTag : facts.templateHash === revision)
-        ? { ...now, isSameTag, was: before.digests[0] }
-        : [];
+    runningImages(facts).flatMap((running) => {
+      const recorded = containers.find(({ name }) => name === running.container);
+      if (!recorded || [...recorded.digests, ...passedBefore].includes(running.digest)) return [];
+      const isSameTag = recorded.image === running.image;
+      // A deploy is meant to change the image. It shows in another template or, if the action is itself a rollout
+      // (proof `None`), in another tag.
+      const isDeploy = proof === 'None' ? !isSameTag : facts.templateHash !== revision;
+      return isDeploy ? [] : { ...running, isSameTag, previousDigest: recorded.digests[0] };
     });
   const pod = pods
     .filter(
@@ -139,12 +157,14 @@ const findNewImage = (
   const changes = pod ? changesIn(pod) : [];
   if (pod === undefined || changes[0] === undefined || passedBefore.length > MAX_IMAGES)
     return null;
-  const { container, image, digest, was, isSameTag } = changes[0];
-  const what = isSameTag ? `the image tag ${image} has moved` : `the image has changed to ${image}`;
-  const message = `${what}: container ${container} of the new pod ${pod.facts.name} got digest ${digest}${was ? ` instead of ${was}` : ''}`;
+  const { container, image, digest, previousDigest, isSameTag } = changes[0];
+  const change = isSameTag
+    ? `the image tag ${image} has moved`
+    : `the image has changed to ${image}`;
+  const message = `${change}: container ${container} of the new pod ${pod.facts.name} got digest ${digest}${previousDigest ? ` instead of ${previousDigest}` : ''}`;
   return {
     pod,
-    found: {
+    newImage: {
       pod: pod.facts.name,
       digests: changes.map((each) => each.digest),
       passedBefore,
@@ -160,24 +180,27 @@ const isToBeChecked = ({ record: { spec, status }, done }: SettleInput): boolean
   // The evictions of a call cycle must follow each other at once.
   !(spec.together && done < spec.intents.length);
 
-/** `null`: the action may go on. It deals with a pod that is not Ready itself. */
+/** Returns the next move of the proof, or `null` if the action may continue. The action itself waits for a pod that is not Ready. */
 export const proveImage = (input: ProofInput): ProofMove | null => {
   const { record, requests, nowMs } = input;
   const { spec, status = { phase: 'Planned' } } = record;
-  const next = spec.images && isToBeChecked(input) && findNewImage(input, spec.images);
-  if (!next) return null;
-  const { pod, found } = next;
-  const conclude = ([verdict, why]: Result): ProofMove => ({
-    kind: 'record',
-    newImage: { ...found, verdict, message: [found.message, why].filter(Boolean).join(', and ') },
-  });
-  if (spec.images?.proof === 'None') return conclude(['Unproven', '']);
-  if (status.newImage?.digests.join() !== found.digests.join()) return conclude(['Pending', '']);
+  if (!spec.images || !isToBeChecked(input)) return null;
+  const unproven = findNewImage(input, spec.images);
+  if (unproven === null) return null;
+  const { pod, newImage } = unproven;
+  const conclude = ({ verdict, why }: ProofResult): ProofMove => {
+    const message = why ? `${newImage.message}, and ${why}` : newImage.message;
+    return { kind: 'record', newImage: { ...newImage, verdict, message } };
+  };
+  if (spec.images.proof === 'None') return conclude({ verdict: 'Unproven' });
+  const isRecorded = status.newImage?.digests.join() === newImage.digests.join();
+  if (!isRecorded) return conclude({ verdict: 'Pending' });
+  // A trial that compares its pod with the others does so first.
   if (spec.trial && !comparesAfterwards(spec.trial) && status.trial?.verdict !== 'Better')
     return null;
   if (status.trial?.pod?.uid === pod.facts.uid)
-    return conclude(['Passed', 'it did better in the trial']);
-  if (keepsCrashing(pod)) return conclude(['Failed', 'it keeps crashing']);
+    return conclude({ verdict: 'Passed', why: 'it did better in the trial' });
+  if (keepsCrashing(pod)) return conclude({ verdict: 'Failed', why: 'it keeps crashing' });
   if (pod.readySinceMs === null) return null;
   if (requests === undefined) {
     const about = { workloadUid: spec.workload.uid, podUid: pod.facts.uid, slowMs: undefined };

@@ -41,6 +41,7 @@ export interface PartialAdoption {
   readonly failures: ReadonlyMap<string, string>;
 }
 
+/** The adopted record, or why it was not adopted; `null` if it has finished or is gone. */
 type AdoptionResult =
   | HealingAction
   | { readonly fencedBy: number }
@@ -56,6 +57,7 @@ const isAdopted = ({ spec, status }: HealingAction, self: Adopter): boolean => {
   return epoch === self.epoch && holder === self.holder;
 };
 
+/** Builds the status patch that writes the adopter's epoch. It repeats the fields that `statusPatch` would clear. */
 const fenceWrite = (record: HealingAction, self: Adopter) => {
   const { nextAttemptAt, decideBy, reason, message } = record.status ?? {};
   const kept = Object.entries({ nextAttemptAt, decideBy, reason, message }).filter(
@@ -80,7 +82,8 @@ const reread = async (cluster: ClusterPort, record: HealingAction): Promise<Adop
   return current ?? { failed: `HealingAction ${namespace}/${name} cannot be read` };
 };
 
-const isRecord = (one: AdoptionResult): one is HealingAction => one !== null && 'spec' in one;
+const isRecord = (result: AdoptionResult): result is HealingAction =>
+  result !== null && 'spec' in result;
 
 const adoptOne = async (
   cluster: ClusterPort,
@@ -135,16 +138,18 @@ export const adoptOpenRecords = async (
   );
   const open = parsed.filter((record) => record !== null).filter(isOpen);
   // Concurrently, so that a webhook that hangs in one namespace does not hold up the writes of the others.
+  const byNamespace = Map.groupBy(open, ({ metadata }) => metadata.namespace);
   const results = await Promise.all(
-    [...Map.groupBy(open, ({ metadata }) => metadata.namespace)].map(
-      async ([place, own]) => [place, await adoptAll(ports.cluster, own, self)] as const,
-    ),
+    [...byNamespace].map(async ([namespaceName, inNamespace]) => ({
+      namespaceName,
+      result: await adoptAll(ports.cluster, inNamespace, self),
+    })),
   );
   const records: HealingAction[] = [];
   const failures = new Map<string, string>();
-  for (const [place, result] of results) {
+  for (const { namespaceName, result } of results) {
     if ('fencedBy' in result) return { kind: 'fenced', epoch: result.fencedBy };
-    if ('failed' in result) failures.set(place, result.failed);
+    if ('failed' in result) failures.set(namespaceName, result.failed);
     else records.push(...result.records);
   }
   const [message] = failures.values();

@@ -34,7 +34,7 @@ import {
 
 /** Time between two evaluations in ms; a new approval triggers one earlier. */
 const POLL_EVERY_MS = 60_000;
-/** The same once it is approved, or while something must be installed before approval is possible. */
+/** The shorter time that applies once the record is approved, or while something must be installed before approval is possible. */
 const RETRY_EVERY_MS = 10_000;
 /** Minimum time between two reads of the approvals, in ms. */
 const MIN_POLL_INTERVAL_MS = 1_000;
@@ -55,7 +55,7 @@ const TRANSIENT_REASONS: ReadonlySet<BlockReason> = new Set<BlockReason>([
   'FactMissing',
 ]);
 
-/** A leak outlasts these too, and ending its request would only make another. */
+/** For a leak these are transient too: the leak outlasts them, so ending its request would only create another. */
 const TRANSIENT_FOR_LEAKS: ReadonlySet<BlockReason> = new Set<BlockReason>([
   'WarmingUp',
   'Inhibited',
@@ -63,7 +63,10 @@ const TRANSIENT_FOR_LEAKS: ReadonlySet<BlockReason> = new Set<BlockReason>([
   'InvariantUnknown',
 ]);
 
-/** A stored time is corrected when it is off by this share of the time left, and not more often than this. */
+/**
+ * A time in the status is corrected when it is off by `share` of the time left, and by more than `leastMs`. That
+ * happens at most once in `everyMs`.
+ */
 const CORRECTION = { share: 0.1, leastMs: 15_000, everyMs: 30_000 } as const;
 
 const isTransient = ({ spec }: HealingAction, reason: BlockReason): boolean =>
@@ -80,8 +83,11 @@ const timeoutMs = ({ spec }: HealingAction): number => durationMs(spec.limits.ap
 const deadlineOf = (record: HealingAction): string =>
   iso(Date.parse(record.metadata.creationTimestamp) + timeoutMs(record));
 
-const approvalPrompt = (record: HealingAction): string =>
-  `${record.spec.approvalReason?.concat('; ') ?? ''}to approve ${actionIdOf(record)} of ${actedOn(record).name}: ${pluginCommand(requestOf('healingaction', record))}`;
+const approvalPrompt = (record: HealingAction): string => {
+  const why = record.spec.approvalReason?.concat('; ') ?? '';
+  const command = pluginCommand(requestOf('healingaction', record));
+  return `${why}to approve ${actionIdOf(record)} of ${actedOn(record).name}: ${command}`;
+};
 
 const leftMs = (state: ProtocolState, now: ClockReading): number =>
   timeoutMs(state.record) - since(state, state.record.metadata.creationTimestamp, now);
@@ -89,22 +95,27 @@ const leftMs = (state: ProtocolState, now: ClockReading): number =>
 /** Evidence that removes a doubt usually comes within this time, such as the telemetry that a new leader lacked. */
 const EARLY_MS = 300_000;
 
+/** Returns whether the reason to ask may soon go away, so that the guards should run more often. */
 const mayBecomeAutomatic = (state: ProtocolState, now: ClockReading): boolean => {
   const { spec, status, metadata } = state.record;
   const isEarly = since(state, metadata.creationTimestamp, now) < EARLY_MS;
-  // A cooldown may end just before the OOM kill.
-  if (spec.exceptions && Date.parse(status?.decideBy ?? '') - now.wallMs < EARLY_MS) return true;
+  // A request to skip a cooldown is not needed if the cooldown ends, which may be just before the OOM kill.
+  const isKillNear = Date.parse(status?.decideBy ?? '') - now.wallMs < EARLY_MS;
+  if (spec.exceptions && isKillNear) return true;
   return isDoubtedRestart(state.record) || (spec.approvalReason !== undefined && isEarly);
 };
 
-/** The guards have just run. For a whole deploy or a trial they read much, and a quick approval would wait behind that. */
-const restAfterAskingMs = (state: ProtocolState, now: ClockReading): number => {
+/**
+ * How long the guards pause after the request was reported. For a revert or a trial they read many objects, and a
+ * quick approval would have to wait for those reads.
+ */
+const guardPauseMs = (state: ProtocolState, now: ClockReading): number => {
   const { record, waitReportedAtMs } = state;
   if (waitReportedAtMs === null || !(undoesDeploy(record) || isTrial(record))) return 0;
   return Math.min(waitReportedAtMs + RETRY_EVERY_MS - now.monoMs, leftMs(state, now));
 };
 
-/** Asking changes nothing, and the guards that have just passed run again after the approval. */
+/** A new revert asks without running the guards again. They have just passed, and run again after the approval. */
 const isJustPlanned = (state: ProtocolState, now: ClockReading): boolean => {
   const { status, metadata } = state.record;
   return (
@@ -114,7 +125,7 @@ const isJustPlanned = (state: ProtocolState, now: ClockReading): boolean => {
   );
 };
 
-const stateOf = (
+const approvalStateOf = (
   state: ProtocolState,
   answer: ApprovalDecision | null,
   now: ClockReading,
@@ -127,12 +138,11 @@ const expire = (state: ProtocolState, now: ClockReading): ProtocolTransition => 
 
 /** Reads the approvals, unless the deadline has passed. For a new record it only checks that it can be approved. */
 export const awaitApproval = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
-  if (stateOf(state, null, now).kind === 'overdue') return expire(state, now);
-  const restMs =
-    state.approvalsReadAtMs === null
-      ? 0
-      : state.approvalsReadAtMs + MIN_POLL_INTERVAL_MS - now.monoMs;
-  if (restMs > 0) return waitFor(state, restMs, 'time');
+  if (approvalStateOf(state, null, now).kind === 'overdue') return expire(state, now);
+  if (state.approvalsReadAtMs !== null) {
+    const pauseMs = state.approvalsReadAtMs + MIN_POLL_INTERVAL_MS - now.monoMs;
+    if (pauseMs > 0) return waitFor(state, pauseMs, 'time');
+  }
   return {
     state: { ...state, approvalsReadAtMs: now.monoMs, awaiting: { for: 'approvals' } },
     request: { kind: 'readApprovalDecision' },
@@ -152,14 +162,14 @@ export const onApprovalsRead = (
   const { record } = state;
   const deadline = deadlineOf(record);
   const deciding = { ...state, awaiting: { for: 'approvalDecision', answer } } as const;
-  const next = stateOf(state, answer, now);
+  const next = approvalStateOf(state, answer, now);
   if (next.kind === 'overdue') return expire(state, now);
   if (next.kind === 'pending') {
     if (isJustPlanned(state, now))
       return keepAwaiting(state, { answer, verdict: PASS, target: null }, now);
-    const restMs = restAfterAskingMs(state, now);
-    return restMs > 0
-      ? waitFor(state, restMs, 'approvals')
+    const pauseMs = guardPauseMs(state, now);
+    return pauseMs > 0
+      ? waitFor(state, pauseMs, 'approvals')
       : { state: deciding, request: { kind: 'decide' } };
   }
   const { name, approver, reason } = next;
@@ -168,6 +178,7 @@ export const onApprovalsRead = (
     const message = `rejected by ${approver}${reason === '' ? '' : `: ${reason}`}`;
     return finish(state, { phase: 'Rejected', reason: 'Rejected', message }, now, { approval });
   }
+  // This write is not sent from here: the executor sends it if the guards pass.
   const write = writeStatus(state, now, {
     phase: 'Admitted',
     admittedAt: iso(now.wallMs),
@@ -180,14 +191,14 @@ export const onApprovalsRead = (
   };
 };
 
-const missingIn = (verdict: Verdict): string => {
+const whyStillWaiting = (verdict: Verdict): string => {
   if (verdict.kind === 'Pass') return 'the HealingAction could not be updated';
   return verdict.kind === 'Refuse' ? verdict.message : verdict.missing;
 };
 
 const messageFor = (record: HealingAction, answer: ApprovalDecision, verdict: Verdict): string => {
   if (answer.kind === 'approved') {
-    return `approved by ${answer.approver}, waiting: ${missingIn(verdict)}`;
+    return `approved by ${answer.approver}, waiting: ${whyStillWaiting(verdict)}`;
   }
   if (answer.kind === 'rejected' || answer.problem === '') return approvalPrompt(record);
   return answer.canBeApproved ? `${answer.problem}; ${approvalPrompt(record)}` : answer.problem;
@@ -197,6 +208,7 @@ const messageFor = (record: HealingAction, answer: ApprovalDecision, verdict: Ve
 const isAlreadyReported = (record: HealingAction, message: string): boolean =>
   record.status?.message?.replaceAll(/\d+/g, '') === message.replaceAll(/\d+/g, '');
 
+/** Returns whether a stored time differs too much from the current estimate, or only one of the two exists. */
 const isOff = (stored: string | undefined, ms: UnixMs | null, now: ClockReading): boolean => {
   if (stored === undefined || ms === null) return (stored === undefined) !== (ms === null);
   const toleranceMs = Math.max(CORRECTION.leastMs, CORRECTION.share * (ms - now.wallMs));
@@ -265,10 +277,10 @@ export const keepAwaiting = (
   if (verdict.kind === 'Refuse' && !isTransient(record, verdict.reason))
     return block(state, verdict, now);
   const message = messageFor(record, answer, verdict);
-  const next = { ...state, missing: answer.kind === 'approved' ? message : null };
   const isApproved = answer.kind === 'approved';
+  const next = { ...state, missing: isApproved ? message : null };
   const leaderToMove = isApproved && verdict.kind === 'Refuse' ? verdict.leaderToMove : undefined;
-  // Once for each message: a CRD that was not upgraded drops the field.
+  // An older CRD drops `leaderToMove`, so it is written only once for each message.
   const isLeaderNew =
     leaderToMove !== record.status?.approval?.leaderToMove && state.missing !== message;
   const times = timesOf(state, input, now);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Derives the conditions of a HealingAction from the rest of its status. There is one function for each type. */
 
 import type { HealingAction, Phase } from '../../../../api/healing-action.ts';
 import type { Condition } from '../../../../api/scalars.ts';
@@ -77,9 +78,9 @@ const ready = (record: HealingAction, phase: Phase): DerivedCondition => {
   const type = 'Ready';
   const { status } = record;
   if (isOpen(record)) return { type, status: 'Unknown', reason: phase, since: undefined };
-  const good = phase === 'Succeeded' || phase === 'Simulated';
+  const endedWell = phase === 'Succeeded' || phase === 'Simulated';
   const reason = status?.reason ?? phase;
-  return { type, status: good ? 'True' : 'False', reason, since: status?.finishedAt };
+  return { type, status: endedWell ? 'True' : 'False', reason, since: status?.finishedAt };
 };
 
 /**
@@ -89,15 +90,16 @@ const ready = (record: HealingAction, phase: Phase): DerivedCondition => {
  */
 export const conditionsFor = (record: HealingAction): readonly Condition[] => {
   const phase = phaseOf(record);
-  const end = record.status?.finishedAt;
-  const asked = record.spec.mode === 'Approve' ? [approved] : [];
-  return [...asked, admitted, executed, verified, ready].map((derive) => {
+  const finishedAt = record.status?.finishedAt;
+  const approval = record.spec.mode === 'Approve' ? [approved] : [];
+  return [...approval, admitted, executed, verified, ready].map((derive) => {
     const { type, status, reason, since } = derive(record, phase);
+    const changedAtEnd = since !== undefined && since === finishedAt;
     return {
       type,
       status,
       reason,
-      message: since === undefined || since !== end ? '' : (record.status?.message ?? ''),
+      message: changedAtEnd ? (record.status?.message ?? '') : '',
       lastTransitionTime: since ?? record.metadata.creationTimestamp,
       observedGeneration: record.metadata.generation,
     };

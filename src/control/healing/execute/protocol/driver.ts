@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Performs the protocol's requests and feeds the replies back. It has no state that must survive a crash: that is
- * all in the record.
+ * Performs the requests of the pure protocol (protocol.ts) and feeds the replies back. The executor calls
+ * `driveRecord` for each open HealingAction. The driver has no state that must survive a crash: that is all in the
+ * HealingAction ("the record").
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -56,7 +57,7 @@ export interface DriverPorts extends Pick<OverwritePorts, 'changes'> {
   readonly clock: Clock;
   readonly leadership: Leadership;
   readonly epoch: number;
-  /** Whether a mark forbids quoting what the pods of the record's workload or namespace print. */
+  /** Whether an annotation or label forbids quoting what the pods of the record's workload or namespace print. */
   readonly withholdsText?: () => boolean;
   /** The record's action. */
   readonly action: Action;
@@ -86,20 +87,25 @@ const workloadOf = ({ spec, metadata }: HealingAction) => ({
   namespace: metadata.namespace,
 });
 
-/** Between the writes to its workloads, a revert waits for none of them. The trial of a backend follows its client. */
+/** Lists the workloads that are observed besides the record's own: a trial's client, or the others of a revert. */
 const furtherWorkloadsOf = (record: HealingAction): readonly WorkloadRef[] => {
   const { client, callerUid: uid = '' } = record.spec.trial ?? {};
   if (client && record.status?.trial?.stage === 'Comparing')
     return [{ ...workloadOf(record), ...client, uid }];
-  return undoesDeploy(record) && !dueIntent(record)?.intent.path.startsWith('/apis/')
-    ? otherPartsOf(record).map(workloadOf)
-    : [];
+  if (!undoesDeploy(record)) return [];
+  // A revert writes its workloads one after the other, without waiting for any of them in between.
+  const writesWorkloadNext = dueIntent(record)?.intent.path.startsWith('/apis/');
+  return writesWorkloadNext ? [] : otherPartsOf(record).map(workloadOf);
 };
 
-/** Fields are handed back in any case. A failed read must not strand half of the writes, each of which has its own check. */
+/**
+ * Returns whether another deploy has changed an object of the action since it was admitted. A failed read counts as
+ * "no", so that it does not leave half of the writes undone; each write has its own precondition.
+ */
 const readRedeployed = async (ports: DriverPorts, record: HealingAction): Promise<boolean> => {
+  // The ownership of fields is handed back even after another deploy.
   if (dueIntent(record)?.intent.verb === 'handBack') return false;
-  // Objects have their times in whole seconds.
+  // Timestamps of Kubernetes objects have whole seconds.
   const sinceMs = Date.parse(record.status?.admittedAt ?? '') - 1_000;
   const results = (ports.action.deployed ?? []).map(async ({ place, isRedeployed }) => {
     const read = await readObject(ports, place);
@@ -112,7 +118,7 @@ const readRedeployed = async (ports: DriverPorts, record: HealingAction): Promis
 class ChangeListener {
   readonly #ports: DriverPorts;
   readonly #signal: AbortSignal;
-  #over = new AbortController();
+  #subscription = new AbortController();
   #changed: Promise<void> | null = null;
   #observation: CachedObservation = { atMs: 0, isStale: true };
 
@@ -124,12 +130,12 @@ class ChangeListener {
   /** Renews the subscription; call it before a read. */
   listen({ metadata, spec }: HealingAction, resource: 'pods' | 'approvals'): void {
     this.close();
-    this.#over = new AbortController();
+    this.#subscription = new AbortController();
     const { podsChanged, approvalsChanged } = this.#ports;
-    const changed = resource === 'pods' ? podsChanged : approvalsChanged;
-    const signal = AbortSignal.any([this.#signal, this.#over.signal]);
+    const nextChange = resource === 'pods' ? podsChanged : approvalsChanged;
+    const signal = AbortSignal.any([this.#signal, this.#subscription.signal]);
     const scope = resource === 'pods' ? spec.workload.uid : metadata.namespace;
-    this.#changed = changed?.(scope, signal) ?? null;
+    this.#changed = nextChange?.(scope, signal) ?? null;
   }
 
   /** Reads the workload and its pods. */
@@ -148,12 +154,13 @@ class ChangeListener {
       observeWorkload(this.#ports, workloadOf(record)),
       ...furtherWorkloadsOf(record).map((each) => observeWorkload(this.#ports, each)),
     ]);
-    observation.seen = isRedeployed ? mapFact(first, (own) => ({ ...own, isRedeployed })) : first;
+    observation.seen = isRedeployed ? mapFact(first, (seen) => ({ ...seen, isRedeployed })) : first;
+    // No watch covers further workloads or the action's own lists, so an observation with them is never reused.
     for (const other of further) {
       observation.isStale = true;
-      observation.seen = bothFacts(observation.seen, other, (own, next) => ({
-        ...own,
-        others: [...(own.others ?? []), next],
+      observation.seen = bothFacts(observation.seen, other, (seen, next) => ({
+        ...seen,
+        others: [...(seen.others ?? []), next],
       }));
     }
     for (const [name, place] of Object.entries(this.#ports.action.follows?.(record) ?? {})) {
@@ -161,9 +168,9 @@ class ChangeListener {
       observation.seen = bothFacts(
         observation.seen,
         await readList(this.#ports, place),
-        (own, items) => ({
-          ...own,
-          followed: { ...own.followed, [name]: items },
+        (seen, items) => ({
+          ...seen,
+          followed: { ...seen.followed, [name]: items },
           isTextWithheld: this.#ports.withholdsText?.() === true,
         }),
       );
@@ -176,10 +183,10 @@ class ChangeListener {
     const { seen, atMs, isStale } = this.#observation;
     if (isStale || seen?.kind !== 'known' || this.#ports.clock.monoMs() - atMs >= RELIST_MS)
       return null;
-    const now = await readWorkload(this.#ports, workloadOf(record));
-    const isSame =
-      now.kind === 'known' && now.value?.resourceVersion === seen.value.workload?.resourceVersion;
-    return isSame ? { kind: 'observation', seen } : null;
+    const live = await readWorkload(this.#ports, workloadOf(record));
+    const isUnchanged =
+      live.kind === 'known' && live.value?.resourceVersion === seen.value.workload?.resourceVersion;
+    return isUnchanged ? { kind: 'observation', seen } : null;
   }
 
   /** Sleeps for a time, or until what was last read changes. */
@@ -187,17 +194,17 @@ class ChangeListener {
     const { clock } = this.#ports;
     if (wake === 'time' || this.#changed === null) return clock.sleep(ms, this.#signal);
     await clock.sleep(Math.min(ms, MIN_OBSERVE_INTERVAL_MS), this.#signal);
-    const over = new AbortController();
-    const rest = clock.sleep(
+    const timer = new AbortController();
+    const remainder = clock.sleep(
       ms - MIN_OBSERVE_INTERVAL_MS,
-      AbortSignal.any([this.#signal, over.signal]),
+      AbortSignal.any([this.#signal, timer.signal]),
     );
-    await Promise.race([rest, this.#changed]);
-    over.abort('over');
+    await Promise.race([remainder, this.#changed]);
+    timer.abort('over');
   }
 
   close(): void {
-    this.#over.abort('over');
+    this.#subscription.abort('over');
   }
 }
 
@@ -248,11 +255,11 @@ const isRecordWrite = (
 ): request is { kind: 'kube'; request: ApiRequest } =>
   request.kind === 'kube' && request.request.subresource === 'status';
 
-/** These need manual intervention; other failures are retried silently. */
+/** These refusals need manual intervention; other failures are retried silently. */
 const needsIntervention = (reply: ApiReply): reply is Extract<ApiReply, { kind: 'refused' }> =>
   reply.kind === 'refused' && [400, 401, 403, 422].includes(reply.status);
 
-const report = (
+const notifyObserver = (
   { observer }: DriverPorts,
   before: ProtocolState,
   after: ProtocolState,
@@ -303,7 +310,7 @@ export const driveRecord = async (
       const reply = await perform(ports, state, request, { listener, signal });
       const ending = await overwrites.after(state.record, reply);
       const next = ending ? finish(state, ending, now()) : step(state, reply, now());
-      report(ports, state, next.state, { request, reply });
+      notifyObserver(ports, state, next.state, { request, reply });
       const hasWaited = request.kind === 'wait' && !signal.aborted;
       ({ state, request } = hasWaited ? await waitWithCache(next, listener, now) : next);
     }

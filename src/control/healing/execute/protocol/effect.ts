@@ -44,6 +44,7 @@ const NOT_SENT = 0;
 const FAILED_TEST = 422;
 /** Backoff between two attempts in ms, doubled each time up to the maximum. */
 const BACKOFF = { firstMs: 5_000, maxMs: 60_000 };
+/** After the first write, a conflict is retried this often with only a short pause. */
 const BURST = { attempts: 10, pauseMs: 250 } as const;
 
 const causeOf = ({
@@ -63,6 +64,12 @@ const isUndoing = ({ record }: ProtocolState): boolean => phaseOf(record) === 'U
 /** Returns whether a write is in effect. From then on, refusals no longer end the record. */
 const isCommitted = ({ record }: ProtocolState): boolean => doneTimes(record).length > 0;
 
+/** The phase in which a record waits between two attempts of its due write. */
+const waitingPhaseOf = (state: ProtocolState): 'Undoing' | 'Settling' | 'Admitted' => {
+  if (isUndoing(state)) return 'Undoing';
+  return isCommitted(state) ? 'Settling' : 'Admitted';
+};
+
 /** Time left for the first write and its settling, in ms. */
 export const timeLeftMs = (state: ProtocolState, now: ClockReading): number => {
   const { status, spec, metadata } = state.record;
@@ -74,7 +81,7 @@ export const timeLeftMs = (state: ProtocolState, now: ClockReading): number => {
 export const isTimedOut = (state: ProtocolState, now: ClockReading): boolean =>
   timeLeftMs(state, now) <= 0;
 
-/** Spreads retries without a random number: the same record always waits the same. */
+/** Returns a factor from 0.8 to 1.2. It is an FNV-1a hash of the text, since the protocol uses no randomness. */
 const jitter = (text: string): number => {
   let hash = 2_166_136_261;
   for (const character of text) {
@@ -89,7 +96,10 @@ const retryPauseMs = (record: HealingAction): number => {
   return Math.round(base * jitter(`${record.metadata.uid}/${attempts}`));
 };
 
-/** Starts undoing the writes if all of them can be undone, and otherwise ends the record. */
+/**
+ * Starts undoing the writes if all of them can be undone, and otherwise ends the record.
+ * @param replacementRan the containers of a new pod have started, but it did not become Ready
+ */
 export const finishOrUndo = (
   state: ProtocolState,
   ending: TerminalStatus,
@@ -125,8 +135,8 @@ export const announceExtra = (
   const { verb, path, preconditions } = extraIntent;
   const sentAt = iso(now.wallMs);
   const change = { phase: 'Executing', extraIntent } as const;
-  const due = { ...record, status: { ...record.status, ...change } };
-  const steps = announceStep(due, sentAt, `${verb} ${path}, uid ${preconditions.uid}`);
+  const withExtraIntent = { ...record, status: { ...record.status, ...change } };
+  const steps = announceStep(withExtraIntent, sentAt, `${verb} ${path}, uid ${preconditions.uid}`);
   const pass = { ...preconditions, atMs: now.monoMs };
   return writeStatus({ ...state, pass }, now, { ...change, steps }, sentAt);
 };
@@ -157,13 +167,13 @@ export const AFTER_UNKNOWN_OUTCOME: Omit<Probe, 'for'> = {
   ifNotDone: { kind: 'again', httpStatus: null, note: 'probe: not done' },
 };
 
-/** Reads what the due write changes. */
-const readChanged = (
+/** Reads the object that the due write changes. */
+const readDueObject = (
   state: ProtocolState,
   awaiting: ProtocolState['awaiting'],
 ): ProtocolTransition => {
   const due = dueIntent(state.record);
-  // The operator never writes such a record, so wait for whoever did to correct it.
+  // The operator never writes such a record, so another client has edited it. Wait for a correction.
   if (due === null) return retryLater(state);
   const { group, version, resource, namespace, body, ...write } = requestOf(state, due);
   const name = write.name ?? textAt(body, 'metadata', 'name');
@@ -174,11 +184,11 @@ const readChanged = (
 
 /** Reads the object of the due write, to find out whether the write took effect. */
 export const startProbe = (state: ProtocolState, probe: Omit<Probe, 'for'>): ProtocolTransition =>
-  readChanged(state, { for: 'probe', ...probe });
+  readDueObject(state, { for: 'probe', ...probe });
 
 /** Reads the object of a later write before announcing it, since no guard evaluation supplies its version. */
 export const readPreconditions = (state: ProtocolState): ProtocolTransition =>
-  readChanged({ ...state, pass: null }, { for: 'preconditions' });
+  readDueObject({ ...state, pass: null }, { for: 'preconditions' });
 
 /**
  * Returns the record to its waiting phase. The first write is retried after the guards pass again. A later write
@@ -189,7 +199,7 @@ const retryWrite = (
   now: ClockReading,
   result: { readonly httpStatus: number | null; readonly note: string; readonly waitMs: number },
 ): ProtocolTransition => {
-  const phase = isUndoing(state) ? 'Undoing' : isCommitted(state) ? 'Settling' : 'Admitted';
+  const phase = waitingPhaseOf(state);
   const hasMessage = phase === 'Settling' && result.httpStatus !== null;
   return writeStatus(state, now, {
     phase,
@@ -199,7 +209,7 @@ const retryWrite = (
   });
 };
 
-/** The due write is known to be done. */
+/** Records that the due write is done. An intent adds its time to `doneAt`, and an undo removes the last time. */
 const onDone = (
   state: ProtocolState,
   now: ClockReading,
@@ -216,9 +226,10 @@ const onDone = (
     return writeStatus(state, now, { phase: 'Settling', steps, actedAt, doneAt: [...before, at] });
   }
   const doneAt = before.slice(0, -1);
-  const hasLast = record.spec.undo?.some(({ seq }) => seq === record.spec.intents.length);
-  if ((hasLast ? before : doneAt).length > 0)
-    return writeStatus(state, now, { phase: 'Undoing', steps, doneAt });
+  // A final undo intent reverses no single write. It is sent once `doneAt` is empty.
+  const hasFinalUndo = record.spec.undo?.some(({ seq }) => seq === record.spec.intents.length);
+  const hasMoreToUndo = hasFinalUndo ? before.length > 0 : doneAt.length > 0;
+  if (hasMoreToUndo) return writeStatus(state, now, { phase: 'Undoing', steps, doneAt });
   const { reason = 'Timeout', message = '' } = record.status ?? {};
   const ending = { phase: 'Undone', reason, message: `undone: ${message}` } as const;
   return finish(state, ending, now, { steps, doneAt });
@@ -234,6 +245,7 @@ const failWith = (
   return finish(state, rest, now, { steps });
 };
 
+/** Decides whether a write that the API server refused is probed, retried, or ends the record. */
 const onRefusedEffect = (
   state: ProtocolState,
   reply: RefusedReply,
@@ -252,12 +264,12 @@ const onRefusedEffect = (
     const isOurs = attemptsOf(state.record).slice(0, -1).some(isInDoubt);
     return startProbe(state, { isOurs, ifNotDone: { kind: 'again', httpStatus, note } });
   }
-  // Retry once, so that the guards can name the two budgets and end the record; otherwise the next refusal ends
-  // it.
-  const isForGuards =
+  // Two PodDisruptionBudgets select the pod. Retry once, so that the guards can name both and end the record.
+  // If they do not, the next refusal ends it.
+  const isFirstTwoBudgets =
     cause === 'twoBudgets' && !attemptsOf(state.record).some((step) => causeOf(step) === cause);
   const isTransient = httpStatus === 429 || httpStatus === 401 || cause === 'budget';
-  if (isTransient || isForGuards || isCommitted(state)) {
+  if (isTransient || isFirstTwoBudgets || isCommitted(state)) {
     const waitMs = Math.max(reply.retryAfterMs ?? 0, retryPauseMs(state.record));
     return retryWrite(state, now, { httpStatus, note, waitMs });
   }
@@ -294,8 +306,8 @@ const probeResultOf = (state: ProtocolState, reply: ApiReply): ProbeResult => {
   const isGone = reply.kind === 'refused' && reply.status === 404;
   if (due === null || (reply.kind !== 'ok' && !isGone)) return 'unknown';
   const object = reply.kind === 'ok' ? reply.body : null;
-  const isSame = textAt(object, 'metadata', 'uid') === due.intent.preconditions.uid;
-  if (due.isUndo && (isGone || !isSame)) return 'done';
+  const isSameObject = textAt(object, 'metadata', 'uid') === due.intent.preconditions.uid;
+  if (due.isUndo && (isGone || !isSameObject)) return 'done';
   return state.action.probe(due.intent, object);
 };
 
@@ -365,7 +377,7 @@ export const onProbe = (
   }
 };
 
-/** Going on, or taking the writes back, would mix two versions. */
+/** The ending after another deploy: to continue or to undo the writes would mix two versions. */
 export const REDEPLOYED: TerminalStatus = {
   phase: 'Failed',
   reason: 'TargetChanged',
@@ -386,8 +398,9 @@ export const onPreconditions = (
   if (probed === 'redeployed') return finish(recovered, REDEPLOYED, now);
   const object = reply.kind === 'ok' ? reply.body : null;
   const uid = textAt(object, 'metadata', 'uid');
-  const planned = dueIntent(state.record)?.intent.preconditions.uid;
-  if (probed === 'conflict' || (uid !== planned && planned !== NEW_OBJECT)) {
+  const plannedUid = dueIntent(state.record)?.intent.preconditions.uid;
+  const isReplaced = uid !== plannedUid && plannedUid !== NEW_OBJECT;
+  if (probed === 'conflict' || isReplaced) {
     const how = probed === 'conflict' ? 'changed' : 'deleted or replaced';
     const message = `the object of the next request was ${how} by another client`;
     return finishOrUndo(recovered, { phase: 'Failed', reason: 'TargetChanged', message }, now);
@@ -396,30 +409,39 @@ export const onPreconditions = (
   return announce({ ...recovered, pass: { uid, resourceVersion, object, atMs: now.monoMs } }, now);
 };
 
-/** Ends a record that timed out before its first write was done. */
-export const giveUp = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
-  const { timeout } = state.record.spec.limits;
-  const last = attemptsOf(state.record).at(-1);
-  const ending = ((): TerminalStatus => {
-    if (last === undefined) {
-      const message = `not decided within ${timeout}: ${state.missing ?? 'the guards did not pass'}`;
-      return { phase: 'Blocked', reason: 'FactMissing', message };
-    }
-    const cause = causeOf(last);
-    if (cause === 'busy') {
-      const message = `not done within ${timeout}: the API server was throttling requests (429)`;
-      return { phase: 'Failed', reason: 'Timeout', message };
-    }
-    if (cause === 'budget' || cause === 'twoBudgets') {
-      const message = `the PodDisruptionBudget did not allow the eviction within ${timeout}`;
-      return { phase: 'Failed', reason: 'PDBBlocked', message };
-    }
-    const missing = state.missing === null ? '' : `: ${state.missing}`;
-    return { phase: 'Failed', reason: 'Timeout', message: `not done within ${timeout}${missing}` };
-  })();
+/** Ends the record. If one of its attempts has an unknown outcome, a probe must first show that it had no effect. */
+const finishUnlessActed = (
+  state: ProtocolState,
+  ending: TerminalStatus,
+  now: ClockReading,
+): ProtocolTransition => {
   if (!mayHaveActed(state.record)) return finish(state, ending, now);
   return startProbe(state, { isOurs: true, ifNotDone: { kind: 'end', ending } });
 };
+
+const timeoutEnding = (state: ProtocolState): TerminalStatus => {
+  const { timeout } = state.record.spec.limits;
+  const lastAttempt = attemptsOf(state.record).at(-1);
+  if (lastAttempt === undefined) {
+    const message = `not decided within ${timeout}: ${state.missing ?? 'the guards did not pass'}`;
+    return { phase: 'Blocked', reason: 'FactMissing', message };
+  }
+  const cause = causeOf(lastAttempt);
+  if (cause === 'busy') {
+    const message = `not done within ${timeout}: the API server was throttling requests (429)`;
+    return { phase: 'Failed', reason: 'Timeout', message };
+  }
+  if (cause === 'budget' || cause === 'twoBudgets') {
+    const message = `the PodDisruptionBudget did not allow the eviction within ${timeout}`;
+    return { phase: 'Failed', reason: 'PDBBlocked', message };
+  }
+  const missing = state.missing === null ? '' : `: ${state.missing}`;
+  return { phase: 'Failed', reason: 'Timeout', message: `not done within ${timeout}${missing}` };
+};
+
+/** Ends a record that timed out before its first write was done. */
+export const giveUp = (state: ProtocolState, now: ClockReading): ProtocolTransition =>
+  finishUnlessActed(state, timeoutEnding(state), now);
 
 /** Ends an existing record as Blocked, after probing any attempt of its own whose outcome is unknown. */
 export const block = (
@@ -432,6 +454,5 @@ export const block = (
     reason: refusal.reason,
     message: refusal.message,
   };
-  if (!mayHaveActed(state.record)) return finish(state, ending, now);
-  return startProbe(state, { isOurs: true, ifNotDone: { kind: 'end', ending } });
+  return finishUnlessActed(state, ending, now);
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads the values that a record has masked. Every drive does so, and they stay in its memory. */
+/**
+ * A HealingAction does not store sensitive values that another object of the cluster already has: its intents are
+ * masked. Each drive reads those values again before it starts, and keeps them only in memory.
+ */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { readList } from '../../../gather/reads.ts';
 import { readWorkload } from '../../../gather/workloads.ts';
@@ -9,7 +12,10 @@ import { doneTimes } from './record.ts';
 
 const RETRY_MS = 5_000;
 
-/** Returns `null` if it cannot be read now. Without the permission it is empty, so that the record ends. */
+/**
+ * Reads the list that has the values; `null` if that fails now. Without the permission the list is empty, so that the
+ * API server refuses the write and the record ends.
+ */
 const readSource = async (
   ports: DriverPorts,
   { source }: Masking,
@@ -27,7 +33,7 @@ export const hasMaskedValues = ({ masking }: Action, record: HealingAction): boo
   record.spec.mode !== 'DryRun' &&
   record.spec.intents.slice(doneTimes(record).length).some((each) => masking?.isMasked(each));
 
-/** Returns the action with the values of a record; `null`: try again. */
+/** Returns a copy of the action that unmasks each intent; `null`, after a pause, if the values cannot be read. */
 export const withMaskedValues = async (
   ports: DriverPorts,
   record: HealingAction,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Notices that another field manager has restored what an action replaced. Going on would only fight it. */
+/**
+ * Detects that another field manager, such as a GitOps controller, has restored the values that an action replaced.
+ * The action then ends, because continuing would only fight that controller. The driver asks after each reply.
+ */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Suspension } from '../../../../api/suspension.ts';
 import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
@@ -23,19 +26,23 @@ export interface OverwritePorts extends ReadPorts {
 
 type Overwrite = Pick<ObservedChange, 'object' | 'manager'>;
 
-/** Objects have their times in whole seconds, and a write is dated by its response. */
+/** Tolerance for the time of a write: `managedFields` has whole seconds, and our write is dated by its response. */
 const SLACK_MS = 2_000;
-/** The log sees a write within this time. It names no manager for one that only removes fields. */
+/** The change log sees a write within this time. */
 const WATCH_MS = 5_000;
-/** These do not watch, so their first overwrite is a deploy that happened to follow. Only a second shows a loop. */
-const ONE_OFF = /^(?:helm$|kubectl)/;
+/** Helm and kubectl do not reconcile, so their first overwrite is a deploy that happened to follow. A second is a loop. */
+const ONE_OFF_MANAGERS = /^(?:helm$|kubectl)/;
 
-/** Fleet corrects drift only with `correctDrift`, which its objects do not show. So its deploys are undone like any other. */
-const NAMES = new Map([
+/**
+ * How messages name a field manager. A write that only removes fields has none. Fleet is here because Homeostat
+ * undoes its deploys like any other: its objects do not show whether `correctDrift` will restore them.
+ */
+const MANAGER_NAMES = new Map([
   ['', 'another client'],
   ['fleetagent', 'Fleet'],
 ]);
 
+/** Finds the last other field manager that wrote the object soon after our write. */
 const writerAfter = (live: unknown, doneMs: UnixMs): string | undefined =>
   listAt(live, 'metadata', 'managedFields')
     .filter((each) => textAt(each, 'subresource') !== 'status')
@@ -49,20 +56,20 @@ const writerAfter = (live: unknown, doneMs: UnixMs): string | undefined =>
     )
     .sort((a, b) => b.afterMs - a.afterMs)[0]?.manager;
 
-const writes = ({ path }: Intent, { kind, name }: Overwrite['object']): boolean =>
+const writesTo = ({ path }: Intent, { kind, name }: Overwrite['object']): boolean =>
   path.endsWith(`/${kind.toLowerCase()}s/${name}`);
 
 /** Follows one HealingAction. */
 export class OverwriteWatch {
   readonly #ports: OverwritePorts;
-  /** The writes that are known to have lasted. */
+  /** The `seq` of each write that was not overwritten in time, and is no longer checked. */
   readonly #lasted = new Set<number>();
 
   constructor(ports: OverwritePorts) {
     this.#ports = ports;
   }
 
-  /** Says how the action ends, if it has been overwritten. It looks with each observation and each check. */
+  /** Returns how the action ends if it was overwritten. Checks after each observation, and each wait of a verification. */
   async after(record: HealingAction, reply: ProtocolReply): Promise<TerminalStatus | undefined> {
     if (reply.kind === 'observation' && reply.seen.kind === 'known')
       return this.#ending(record, reply.seen.value.isRedeployed === true);
@@ -73,88 +80,102 @@ export class OverwriteWatch {
 
   async #ending(record: HealingAction, isRedeployed: boolean): Promise<TerminalStatus | undefined> {
     const { suspension, intents } = record.spec;
-    const next = intents[doneTimes(record).length];
-    if (suspension?.parent) return this.#ofParent(record, suspension);
-    // A suspension has its own rules for a sync, and fields are handed back in any case.
-    if (suspension || next?.verb === 'handBack' || phaseOf(record) === 'Undoing') return undefined;
-    const { replaced } = this.#ports.action;
-    // Half of a revert must not stay.
-    if (replaced && next && !isRedeployed) return undefined;
-    const found = replaced ? await this.#read(record) : this.#logged(record);
-    return found && this.#ofOverwrite(record, found);
+    const nextIntent = intents[doneTimes(record).length];
+    if (suspension?.parent) return this.#endingByParent(record, suspension);
+    // An action that has suspended a GitOps sync has its own rules for a sync.
+    if (suspension) return undefined;
+    // Handing back the ownership of fields, and an undo, always run to their end.
+    if (nextIntent?.verb === 'handBack' || phaseOf(record) === 'Undoing') return undefined;
+    const knowsReplacedValues = this.#ports.action.replaced !== undefined;
+    // A revert must not stop with only half of its writes done.
+    if (knowsReplacedValues && nextIntent && !isRedeployed) return undefined;
+    const overwrite = knowsReplacedValues
+      ? await this.#findInLiveObjects(record)
+      : this.#findInChangeLog(record);
+    return overwrite && this.#endingByOverwrite(record, overwrite);
   }
 
-  #ofOverwrite(record: HealingAction, found: Overwrite): TerminalStatus | undefined {
-    const [{ kind, name }, manager] = [found.object, NAMES.get(found.manager) ?? found.manager];
-    if (ONE_OFF.test(found.manager) && !this.#isRepeated(record, found)) {
-      // A rollback would go on to wait for the pods of the bad release. A revert notices any deploy by itself.
-      const isInVain = phaseOf(record) === 'Settling' && restoresTemplate(this.#ports.action.id);
+  #endingByOverwrite(record: HealingAction, overwrite: Overwrite): TerminalStatus | undefined {
+    const { kind, name } = overwrite.object;
+    const manager = MANAGER_NAMES.get(overwrite.manager) ?? overwrite.manager;
+    if (ONE_OFF_MANAGERS.test(overwrite.manager) && !this.#isRepeated(record, overwrite)) {
+      // A rollback would go on to wait for the pods of the bad release. A revert detects any deploy by itself.
+      const isRollbackSettling =
+        phaseOf(record) === 'Settling' && restoresTemplate(this.#ports.action.id);
+      if (!isRollbackSettling) return undefined;
       const message = `${manager} deployed the same template of ${kind} ${name} again before the rollback had ended`;
-      return isInVain ? { phase: 'Failed', reason: 'TargetChanged', message } : undefined;
+      return { phase: 'Failed', reason: 'TargetChanged', message };
     }
     const message = `${manager} restored its values in ${kind} ${name} within ${OVERWRITE_MS / 1_000} s of this fix, so the fix cannot last and is not offered again: make it in the source that ${manager} applies`;
     return { phase: 'Failed', reason: 'OwnedByController', message };
   }
 
-  /** Once a parent has undone the suspension, nothing is restored, and a returning symptom says nothing about the fix. */
-  async #ofParent(
+  /**
+   * Ends the action if the parent of a suspended Argo CD Application has turned its sync on again. The fix cannot
+   * last then, and a returning symptom would say nothing about it.
+   */
+  async #endingByParent(
     record: HealingAction,
     suspension: Suspension,
   ): Promise<TerminalStatus | undefined> {
-    const isMidway = ![1, record.spec.intents.length].includes(doneTimes(record).length);
-    if (isMidway || phaseOf(record) === 'Undoing') return undefined;
-    const read = await readObject(this.#ports, placeOf(suspension.object));
-    const message = read.kind === 'known' && restoredByParent(suspension, read.value);
+    const doneCount = doneTimes(record).length;
+    // The first write only suspends the sync. Between the later ones, the action must not stop.
+    const mayStop = doneCount === 1 || doneCount === record.spec.intents.length;
+    if (!mayStop || phaseOf(record) === 'Undoing') return undefined;
+    const application = await readObject(this.#ports, placeOf(suspension.object));
+    if (application.kind === 'unknown') return undefined;
+    const message = restoredByParent(suspension, application.value);
     if (!message) return undefined;
-    // Our own resume hands the field back to the parent, and is recorded first.
+    // It looks the same when Homeostat resumes the sync, but Homeostat records its reason in the status first.
     const { namespace, name } = record.metadata;
     const live = await readObject(this.#ports, { ...RECORDS, namespace, name });
-    return live.kind === 'known' &&
-      ['', 'RestoredByParent'].includes(textAt(live.value, 'status', 'suspension', 'reason'))
-      ? { phase: 'Failed', reason: 'OwnedByController', message }
-      : undefined;
+    if (live.kind === 'unknown') return undefined;
+    const reason = textAt(live.value, 'status', 'suspension', 'reason');
+    if (reason !== '' && reason !== 'RestoredByParent') return undefined;
+    return { phase: 'Failed', reason: 'OwnedByController', message };
   }
 
+  /** Returns whether the same manager had already overwritten one of the objects before this action. */
   #isRepeated({ metadata, spec }: HealingAction, { manager }: Overwrite): boolean {
     const createdMs = Date.parse(metadata.creationTimestamp ?? '');
     return (this.#ports.changes?.() ?? []).some(
-      (each) =>
-        each.overwritesMs !== undefined &&
-        each.manager === manager &&
-        each.atMs < createdMs &&
-        spec.intents.some((intent) => writes(intent, each.object)),
+      (change) =>
+        change.overwritesMs !== undefined &&
+        change.manager === manager &&
+        change.atMs < createdMs &&
+        spec.intents.some((intent) => writesTo(intent, change.object)),
     );
   }
 
-  #logged(record: HealingAction): Overwrite | undefined {
-    const done = doneTimes(record).map(Date.parse);
-    return this.#ports
-      .changes?.()
-      .find(({ overwritesMs = 0, object }) =>
-        record.spec.intents.some(
-          (intent, seq) =>
-            writes(intent, object) && Math.abs(overwritesMs - (done[seq] ?? Infinity)) <= WATCH_MS,
-        ),
+  #findInChangeLog(record: HealingAction): Overwrite | undefined {
+    const doneMs = doneTimes(record).map(Date.parse);
+    const overwritesOurWrite = ({ overwritesMs = 0, object }: ObservedChange): boolean =>
+      record.spec.intents.some(
+        (intent, seq) =>
+          writesTo(intent, object) &&
+          Math.abs(overwritesMs - (doneMs[seq] ?? Infinity)) <= WATCH_MS,
       );
+    return this.#ports.changes?.().find(overwritesOurWrite);
   }
 
-  /** The log polls ConfigMaps, and may have seen neither write. */
-  async #read(record: HealingAction): Promise<Overwrite | undefined> {
+  /** The change log only polls ConfigMaps, so it may have seen neither our write nor the overwrite. */
+  async #findInLiveObjects(record: HealingAction): Promise<Overwrite | undefined> {
     const { action, clock } = this.#ports;
-    const all = doneTimes(record).map(async (time, seq) => {
-      const [intent, doneMs] = [record.spec.intents[seq], Date.parse(time)];
+    const overwrites = doneTimes(record).map(async (time, seq) => {
+      const intent = record.spec.intents[seq];
+      const doneMs = Date.parse(time);
       const written = intent && action.replaced?.(intent);
       if (written === undefined || this.#lasted.has(seq)) return [];
       const isLate = clock.wallMs() > doneMs + OVERWRITE_MS;
       const read = await readObject(this.#ports, written.place);
       if (read.kind === 'unknown') return [];
-      // Nothing records who has removed a field or an object, or when.
+      // Nothing records who has removed a field or an object, or when. So a removal counts only if it is seen in time.
       const manager = writerAfter(read.value, doneMs) ?? '';
       if (written.isBack(read.value) && (manager || !isLate))
         return [{ object: written.object, manager }];
       if (isLate) this.#lasted.add(seq);
       return [];
     });
-    return (await Promise.all(all)).flat()[0];
+    return (await Promise.all(overwrites)).flat()[0];
   }
 }

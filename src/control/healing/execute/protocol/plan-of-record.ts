@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Converts a stored HealingAction ("the record") back to the plan and the trigger that it came from. */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { CLUSTER_POLICY, policyUidOf } from '../../../../api/policy-ref.ts';
 import type { Plan } from '../../../../base/domain/actions/healing.ts';

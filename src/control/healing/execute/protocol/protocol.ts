@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The protocol of a HealingAction as a pure function: a state and a reply in, the next state and the
- * next request out. No I/O, no clock, no randomness; a thin driver does what is asked.
+ * The protocol of a HealingAction ("the record") as a pure function: a state and a reply in, the next state and the
+ * next request out. It uses no I/O, clock or randomness. driver.ts calls `begin` once, performs each request, and
+ * passes the reply to `step`.
  *
  * ```
  *  Planned ──guards──► Admitted ──guards, sentAt──► Executing ──done──► Settling ──last──► Verifying
@@ -114,6 +115,7 @@ const takeRecord = (
   return resume(taken, now);
 };
 
+/** Returns whether the guards passed, or the object was read, recently enough to write now. */
 const isPassFresh = ({ pass }: ProtocolState, now: ClockReading): boolean =>
   pass !== null && now.monoMs - pass.atMs <= DECISION_FRESH_MS;
 
@@ -146,6 +148,7 @@ const admitted = (state: ProtocolState, now: ClockReading): ProtocolTransition =
   return isPassFresh(state, now) ? announce(state, now) : evaluateGuards(state, now);
 };
 
+/** Sends a write only if this process has just announced it. Otherwise it may have been sent, so it is probed. */
 const executing = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
   const last = stepsOf(state.record).at(-1);
   const isAnnounced = last !== undefined && last.sentAt === state.announced;
@@ -189,6 +192,7 @@ const proceed = (state: ProtocolState, now: ClockReading): ProtocolTransition =>
   }
 };
 
+/** Handles the guards' decision before the first write. */
 const onDecision = (
   state: ProtocolState,
   decision: GuardDecision,
@@ -215,6 +219,7 @@ const onDecision = (
   }
 };
 
+/** Handles the response to a write of the record's status. */
 const onWritten = (
   state: ProtocolState,
   reply: ApiReply,
@@ -234,8 +239,8 @@ const onWritten = (
       return writeLater(failed);
     case 'refused': {
       const { status } = reply;
-      const mayBeWritten = status === 409 || status === 404 || status >= 500;
-      return mayBeWritten ? readRecord(failed) : writeLater(failed, reply.retryAfterMs);
+      const mayHaveChanged = status === 409 || status === 404 || status >= 500;
+      return mayHaveChanged ? readRecord(failed) : writeLater(failed, reply.retryAfterMs);
     }
   }
 };
@@ -248,9 +253,9 @@ const onApprovalDecision = (
 ): ProtocolTransition => {
   const { target, admission } = decision;
   if (admission === undefined) return keepAwaiting(state, { ...decision, answer }, now);
-  const isSame = target?.uid === dueIntent(state.record)?.intent.preconditions.uid;
+  const isSameTarget = target?.uid === dueIntent(state.record)?.intent.preconditions.uid;
   // Without a pass, the guards run once more and report what has changed.
-  const pass = target !== null && isSame ? { ...target, atMs: now.monoMs } : null;
+  const pass = target !== null && isSameTarget ? { ...target, atMs: now.monoMs } : null;
   return onWritten({ ...state, pass, missing: null }, admission, { announces: null, now });
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Builds the HealingAction of a plan, and reads back which of its writes are done. */
+/** Builds the HealingAction ("the record") of a plan, and reads back which of its writes are done. */
 
 import type {
   HealingAction,
@@ -33,7 +33,7 @@ import type { Action, ActionFacts, Intent } from '../action.ts';
 import { knownImages } from '../images/known.ts';
 import { recordedCase } from './recorded-case.ts';
 
-/** Length limits of texts that come from evidence. */
+/** The schema's limits for texts and lists. */
 const MAX_SUMMARY = 1024;
 const MAX_MEASURES = 48;
 const MAX_PEERS = 256;
@@ -92,11 +92,13 @@ export interface DueWrite {
 /** Finds the write to send next; `null` if there is none. */
 export const dueIntent = (record: HealingAction): DueWrite | null => {
   const { intents, undo = [] } = record.spec;
-  const done = doneTimes(record).length;
+  const doneCount = doneTimes(record).length;
   const isUndo = phaseOf(record) === 'Undoing';
+  // Writes are undone from the last to the first. A final undo intent may follow, with the `seq` after all writes.
+  const undoSeq = doneCount === 0 ? intents.length : doneCount - 1;
   const intent = isUndo
-    ? undo.find(({ seq }) => seq === (done === 0 ? intents.length : done - 1))
-    : (record.status?.extraIntent ?? intents[done]);
+    ? undo.find(({ seq }) => seq === undoSeq)
+    : (record.status?.extraIntent ?? intents[doneCount]);
   return intent === undefined ? null : { intent, isUndo };
 };
 
@@ -205,7 +207,7 @@ const invariantsOf = ({
           .map(({ name, states }) => ({ name, states: states.slice(0, 1 + MAX_PREDICTED) })),
       };
 
-/** The guards have passed for each of them, so their policies are known. */
+/** Lists the further pods or workloads that the action covers. The guards have passed, so each policy is known. */
 const togetherOf = ({ together }: GatheredFacts): Pick<HealingActionSpec, 'together'> => {
   const rows = together?.flatMap(({ plan: { target, diagnosis, step }, policy }) => {
     if (policy.kind === 'unknown') return [];
@@ -225,7 +227,7 @@ const togetherOf = ({ together }: GatheredFacts): Pick<HealingActionSpec, 'toget
 
 /** A workload without pods is its own target. */
 const typeOfTarget = ({ target, workload: { ref } }: RecordParts['actFacts']) => {
-  const kind = TARGET_KINDS.find((each) => target.uid === ref.uid && each === ref.kind);
+  const kind = target.uid === ref.uid ? TARGET_KINDS.find((each) => each === ref.kind) : undefined;
   return kind ? { apiVersion: ref.apiVersion, kind } : ({ apiVersion: 'v1', kind: 'Pod' } as const);
 };
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Why an action asks, as its HealingAction stores it. */
+/**
+ * Builds the fields of a HealingAction that say why it needs approval: `approvalReason`, a text, and `approvalCase`,
+ * the same as named reasons and clauses.
+ */
 import { MAX_CLAUSES } from '../../../../api/approval-case.ts';
 import type { HealingActionSpec } from '../../../../api/healing-action.ts';
 import {
@@ -16,26 +19,33 @@ import { helpedText } from '../../plan/trial-history.ts';
 import type { Action, ActionFacts } from '../action.ts';
 import { approvalCaseFor } from '../why-ask.ts';
 
-/** Of the text, and of its clauses together, because a notification shows all of them. */
+/** The limit of the text, and of all clauses together, because a notification shows all of them. */
 const MAX_LENGTH = 1024;
 
 const storedClauses = (clauses: readonly Clause[]) => {
-  let room = MAX_LENGTH;
+  let remaining = MAX_LENGTH;
   return clauses.slice(0, MAX_CLAUSES).flatMap(({ text, brief = text, isPlan }) => {
-    const kept = brief.slice(0, Math.max(0, room));
-    room -= kept.length;
+    const kept = brief.slice(0, Math.max(0, remaining));
+    remaining -= kept.length;
     return kept === '' ? [] : { text: kept, ...(isPlan && { isPlan }) };
   });
 };
 
-const withPlanned = (
-  chosen: ApprovalCase,
-  { reasons, clauses }: ApprovalCase,
-  { waive = [] }: ActionFacts,
-): ApprovalCase =>
-  withReasons(chosen, [...clauses, ...reasons.map(named)], {
-    isWorded: reasons.some((each) => waive.includes(each)),
+/** The case of a trial says what will be done. That depends on the variant, which was chosen after the planning. */
+const caseToStore = (
+  { approvalCase: planned, plan }: GatheredFacts,
+  action: Action,
+  actFacts: ActionFacts,
+): ApprovalCase | undefined => {
+  if (!planned || !plan.trial) return planned;
+  const chosen = approvalCaseFor(action, actFacts);
+  if (chosen.reasons.length === 0) return planned;
+  const { reasons, clauses } = planned;
+  const { waive = [] } = actFacts;
+  return withReasons(chosen, [...clauses, ...reasons.map(named)], {
+    isWorded: reasons.some((reason) => waive.includes(reason)),
   });
+};
 
 /** Returns whether a plan has reasons to ask, and does not because its step waives them all. */
 export const runsByWaiver = ({ approvalReason, approvalCase, plan }: GatheredFacts): boolean =>
@@ -50,12 +60,10 @@ export const recordedCase = (
   actFacts: ActionFacts,
 ): Pick<HealingActionSpec, 'approvalReason' | 'approvalCase'> => {
   const { approvalCase: planned, plan } = facts;
-  // The reason of a trial says what will be done, and the variant has been chosen since.
-  const chosen = planned && plan.trial && approvalCaseFor(action, actFacts);
-  const found =
-    planned && chosen?.reasons.length ? withPlanned(chosen, planned, actFacts) : planned;
-  const helped = plan.needsApproval && plan.trial?.helped;
-  const clauses = present([...(found?.clauses ?? []), helped && note(helpedText(helped))]);
+  const approvalCase = caseToStore(facts, action, actFacts);
+  const helpedBefore = plan.needsApproval ? plan.trial?.helped : undefined;
+  const historyNote = helpedBefore ? note(helpedText(helpedBefore)) : null;
+  const clauses = present([...(approvalCase?.clauses ?? []), historyNote]);
   if (clauses.length === 0) return {};
   const effect = clauses.find((each) => each.effect)?.effect?.slice(0, MAX_LENGTH);
   if (runsByWaiver(facts))
@@ -70,7 +78,7 @@ export const recordedCase = (
   return {
     approvalReason: clausesText(clauses).slice(0, MAX_LENGTH),
     approvalCase: {
-      reasons: [...(found?.reasons ?? [])],
+      reasons: [...(approvalCase?.reasons ?? [])],
       ...(effect && { effect }),
       clauses: storedClauses(clauses),
     },

@@ -26,7 +26,7 @@ import type { TrialRemedy } from '../trial/remedy.ts';
 import { conditionsFor } from './conditions.ts';
 import { dueIntent } from './record.ts';
 
-/** Both clocks at one moment: wall time goes into records, durations come from the other. */
+/** Both clocks at one moment. Records store wall time, and durations are measured on the monotonic clock. */
 export interface ClockReading {
   readonly wallMs: UnixMs;
   readonly monoMs: MonoMs;
@@ -78,7 +78,7 @@ export interface TerminalStatus {
   readonly message: string;
 }
 
-/** What the next reply answers. */
+/** Which request the next reply belongs to. */
 export type Awaiting =
   | { readonly for: 'decision' }
   /** The approvals of the record. */
@@ -111,8 +111,9 @@ export interface ProtocolState {
   readonly record: HealingAction;
   /** The record's action. */
   readonly action: Action;
+  /** This leader's epoch and identity, which every status write carries. */
   readonly self: { readonly epoch: number; readonly holder: string };
-  /** When this process began to drive it. */
+  /** When this process began to drive the record. */
   readonly begunAtMs: MonoMs;
   readonly awaiting: Awaiting;
   /** The object version that the next write may change, from a passed decision or a read. */
@@ -131,7 +132,7 @@ export interface ProtocolState {
   readonly writeFailures: number;
   /** The fact that the last undecided decision lacked. */
   readonly missing: string | null;
-  /** The record's times on the monotonic clock of this process. */
+  /** Maps each timestamp of the record to the monotonic clock of this process. */
   readonly anchors: Readonly<Record<string, MonoMs>>;
 }
 
@@ -194,7 +195,7 @@ export const since = (
   return anchor === undefined ? 0 : now.monoMs - anchor;
 };
 
-/** Asks for a wait. */
+/** Requests a wait. */
 export const waitFor = (state: ProtocolState, ms: number, wake: WakeOn): ProtocolTransition => ({
   state: { ...state, awaiting: { for: 'wake' } },
   request: { kind: 'wait', ms: Math.max(0, Math.ceil(ms)), wake },
@@ -211,9 +212,9 @@ export const retryLater = (state: ProtocolState): ProtocolTransition =>
 /** Waits longer after each failed write in a row, or as long as the server asked for. */
 export const writeLater = (
   state: ProtocolState,
-  askedMs: number | null = null,
+  retryAfterMs: number | null = null,
 ): ProtocolTransition =>
-  waitFor(state, Math.max(askedMs ?? 0, pauseMs(state.writeFailures)), 'time');
+  waitFor(state, Math.max(retryAfterMs ?? 0, pauseMs(state.writeFailures)), 'time');
 
 /** Requests a call to the API server. */
 export const callApi = (
@@ -253,17 +254,17 @@ export const statusPatch = (
   change: Partial<HealingActionStatus> & Pick<HealingActionStatus, 'phase'>,
 ): ApiRequest => {
   const {
-    nextAttemptAt: _past,
-    decideBy: _estimate,
-    conditions: _old,
+    nextAttemptAt: _nextAttemptAt,
+    decideBy: _decideBy,
+    conditions: _conditions,
     extraIntent,
-    ...before
+    ...kept
   } = record.status ?? { phase: 'Planned' };
-  const { reason, message, ...rest } = before;
+  const { reason, message, ...keptWithoutReason } = kept;
   const isForward =
     change.phase !== 'Undoing' && OPEN_PHASES.some((phase) => phase === change.phase);
   const status: HealingActionStatus = {
-    ...(isForward ? rest : before),
+    ...(isForward ? keptWithoutReason : kept),
     ...(extraIntent !== undefined && change.phase === 'Executing' && { extraIntent }),
     ...change,
     fence: self,
@@ -271,7 +272,7 @@ export const statusPatch = (
     ...(change.message === undefined ? {} : { message: truncate(change.message, MAX_MESSAGE) }),
   };
   // A merge patch keeps fields that it omits, so they are set to null.
-  const past = Object.fromEntries(Object.keys(record.status ?? {}).map((name) => [name, null]));
+  const cleared = Object.fromEntries(Object.keys(record.status ?? {}).map((name) => [name, null]));
   return {
     verb: 'patch',
     ...RECORDS,
@@ -282,7 +283,7 @@ export const statusPatch = (
     body: {
       metadata: { resourceVersion: record.metadata.resourceVersion },
       status: {
-        ...past,
+        ...cleared,
         ...status,
         ...(change.approval && {
           approval: { problem: null, leaderToMove: null, blockedUntil: null, ...change.approval },
@@ -296,6 +297,7 @@ export const statusPatch = (
 /**
  * Writes the record's status with {@link statusPatch}. Its timestamps are converted to the monotonic clock now,
  * because the wall clock may be changed before the response arrives.
+ * @param announces `sentAt` of the attempt that this write announces
  */
 export const writeStatus = (
   state: ProtocolState,

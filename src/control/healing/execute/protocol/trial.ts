@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The part of the protocol that carries out the moves of a trial. All of them happen in the phase Settling. */
+/**
+ * The part of the protocol that runs a trial, which tries a remedy on one pod before the others get it.
+ * trial/stages.ts decides each move, and this file turns it into a request. All of that happens in the phase Settling.
+ */
 
 import type { Verdict } from '../../../../base/domain/actions/verdict.ts';
 import type { AnalysisAnswer } from '../../../../base/domain/messages/analysis.ts';
@@ -20,14 +23,19 @@ import {
 /** Time between two checks in ms; a pod change triggers one earlier. */
 const CHECK_EVERY_MS = 5_000;
 
+/** The response to the trial's last request, if it made one. */
+interface TrialResponse {
+  /** The response to a query; `null` if the analysis was unavailable. */
+  readonly answer?: AnalysisAnswer | null;
+  /** The guards' verdict on the next pod. */
+  readonly admission?: Verdict;
+}
+
 export const continueTrial = (
   state: ProtocolState,
   awaiting: Extract<Awaiting, { for: 'trial' }>,
   now: ClockReading,
-  {
-    answer,
-    admission,
-  }: { readonly answer?: AnalysisAnswer | null; readonly admission?: Verdict } = {},
+  { answer, admission }: TrialResponse = {},
 ): ProtocolTransition => {
   const { record } = state;
   const requests = answer?.kind === 'compared-requests' ? answer : { steps: [], resolutionMs: 0 };

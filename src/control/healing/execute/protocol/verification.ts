@@ -39,8 +39,9 @@ import { continueTrial } from './trial.ts';
 
 /** Time between two observations of the pods in ms; a pod change triggers one earlier. */
 const OBSERVE_EVERY_MS = 2_000;
-/** The same once settling takes longer than it should. */
+/** The longest time between two observations, used once settling takes longer than it should. */
 const OBSERVE_LATE_MS = 15_000;
+/** Time between two checks of whether a new image works. */
 const PROVE_EVERY_MS = 5_000;
 
 type Answers = Readonly<Record<string, VerifyResponse>>;
@@ -71,6 +72,7 @@ const sendNext = (state: ProtocolState, now: ClockReading): ProtocolTransition =
 
 type Waiting = Extract<SettleResult, { kind: 'waiting' }>;
 
+/** Keeps waiting for an effect, sends the write that unblocks it, or gives up when its time is over. */
 const notSettled = (
   state: ProtocolState,
   { what, keepWaiting = false, unblock, isUrgent, againInMs = Infinity }: Waiting,
@@ -81,18 +83,17 @@ const notSettled = (
   const { settle, timeout } = record.spec.limits;
   const done = doneTimes(record);
   const settlingMs = since(state, done.at(-1), now);
-  // A later write gets its whole `settle` time, even if the previous one was slow.
-  const isOver = done.length === 1 && isTimedOut(state, now);
-  const { untilMs, obstacle, hasRun } = podWaitOf(
-    record,
-    isUrgent || isStopgapRecord(record) ? { pods: [] } : seen,
-  );
-  const leftMs =
-    Math.max(isOver ? 0 : durationMs(settle), untilMs - Date.parse(done.at(-1) ?? '') || 0) -
-    settlingMs;
+  // `timeout` cuts only the first write short. A later write gets its whole `settle` time.
+  const isFirstTimedOut = done.length === 1 && isTimedOut(state, now);
+  const settleMs = isFirstTimedOut ? 0 : durationMs(settle);
+  // New pods that are still starting extend that time.
+  const waitsForPods = !isUrgent && !isStopgapRecord(record);
+  const { untilMs, obstacle, hasRun } = podWaitOf(record, waitsForPods ? seen : { pods: [] });
+  const podStartMs = untilMs - Date.parse(done.at(-1) ?? '') || 0;
+  const leftMs = Math.max(settleMs, podStartMs) - settlingMs;
   const isLate = leftMs <= 0;
-  const isDue = since(state, record.status?.nextAttemptAt, now) >= 0;
-  if (unblock !== undefined && isDue && (keepWaiting || !isLate))
+  const maySend = since(state, record.status?.nextAttemptAt, now) >= 0;
+  if (unblock !== undefined && maySend && (keepWaiting || !isLate))
     return announceExtra(state, unblock, now);
   // Back off, so that many slow starts do not crowd out the requests of the next decision.
   const everyMs = Math.min(OBSERVE_LATE_MS, Math.max(OBSERVE_EVERY_MS, settlingMs));
@@ -136,15 +137,21 @@ export const onObservation = (
   return afterObservation(recovered, input, now);
 };
 
-/** The action continues once no new image is waiting for its proof. */
+/** `undefined`: no query was sent yet. `null`: the analysis gave no usable response. */
+const comparedRequestsIn = (answer: AnalysisAnswer | null | undefined) => {
+  if (answer === undefined) return undefined;
+  return answer?.kind === 'compared-requests' ? answer : null;
+};
+
+/** Checks any new image of a replaced pod first. The action continues only when that check has nothing to do. */
 export const afterObservation = (
   state: ProtocolState,
   input: SettleInput,
   now: ClockReading,
   answer?: AnalysisAnswer | null,
 ): ProtocolTransition => {
-  const requests = answer && (answer.kind === 'compared-requests' ? answer : null);
-  const move = proveImage({ ...input, requests, watchedMs: now.monoMs - state.begunAtMs });
+  const watchedMs = now.monoMs - state.begunAtMs;
+  const move = proveImage({ ...input, requests: comparedRequestsIn(answer), watchedMs });
   if (move === null) return settleAction(state, input, now);
   if (move.kind === 'wait') return waitFor(state, PROVE_EVERY_MS, 'pods');
   return move.kind === 'query'
@@ -152,6 +159,7 @@ export const afterObservation = (
     : writeStatus(state, now, { phase: 'Settling', newImage: move.newImage });
 };
 
+/** Asks the action whether its last write has settled, and then waits, writes again, verifies or ends. */
 export const settleAction = (
   state: ProtocolState,
   input: SettleInput,

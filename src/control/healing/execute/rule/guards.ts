@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How a rule answers each guard, whatever its action. */
+/**
+ * The guards of a rule, which is a step that names its triggers and so acts without a diagnosis. They are the same
+ * for every action: the usual guards, with the replacements below.
+ */
 
 import { limitsFor } from '../../../../api/limits.ts';
 import { unknown } from '../../../../base/domain/actions/fact.ts';
@@ -27,6 +30,7 @@ import { ALL_GUARDS } from '../shared/all-guards.ts';
 /** Two workloads may have the same fault by chance. */
 const MIN_STORM = 3;
 
+/** Lists the HealingActions of the same step on the same workload. */
 const earlierRuns = (input: GuardInput, records: readonly ActionSummary[]) => {
   const { step, target, policyUid } = input.plan;
   return countedRecords(input, records).filter(
@@ -54,24 +58,23 @@ const noRejection = (input: GuardInput): Verdict =>
     return { kind: 'Refuse', reason: 'Rejected', message };
   });
 
-const noVictim = (input: GuardInput): Verdict => {
+const notDeadlockVictim = (input: GuardInput): Verdict => {
   const { target, diagnosis } = input.plan;
   const { deadlock } = diagnosis.evidence;
   const blockers = deadlock ? blockingWorkloads(deadlock) : [];
-  const onlyWaits = deadlock
-    ? blockers.length > 0 && !blockers.includes(target.workload.uid)
-    : input.isDeadlockVictim;
+  const waitsForOthers = blockers.length > 0 && !blockers.includes(target.workload.uid);
+  const onlyWaits = deadlock ? waitsForOthers : input.isDeadlockVictim;
   const message = `${workloadText(target.workload)} only waits in a deadlock, and is left alone while that lasts`;
   return onlyWaits ? { kind: 'Refuse', reason: 'Inhibited', message } : notInhibited.check(input);
 };
 
-const noFight = ({ plan, livelocks }: GuardInput): Verdict =>
+const noControllerFight = ({ plan, livelocks }: GuardInput): Verdict =>
   withFacts({ livelocks }, (known) => {
     const message = livelockObjection(plan, known.livelocks);
     return message === null ? PASS : { kind: 'Refuse', reason: 'NotConfident', message };
   });
 
-const notEverywhere = (input: GuardInput): Verdict => {
+const notFiringEverywhere = (input: GuardInput): Verdict => {
   const { policy, plan, triggerEvidence: all = unknown('where else the trigger fires') } = input;
   return withFacts({ policy, all }, (known) => {
     const { unhealthyAbove } = known.policy.spec.safety.storm;
@@ -88,21 +91,22 @@ const notRecurring = (input: GuardInput): Verdict =>
     const { plan, nowMs } = input;
     const { window } = policy.spec.safety.recurrence;
     const max = limitsFor(policy.spec.safety, true).maxInARow ?? Infinity;
-    const { length } = earlierRuns(input, records).filter(
+    const recentRuns = earlierRuns(input, records).filter(
       (each) => nowMs - (chargedAtMs(each, nowMs) ?? -Infinity) < durationMs(window),
     );
     const message = `the fault of ${workloadText(plan.target.workload)} keeps coming back, so find its cause: step ${plan.step.name} has run as often as \`spec.safety.recurrence\` allows (${max} within ${window})`;
-    return length < max ? PASS : { kind: 'Refuse', reason: 'Recurrence', message };
+    return recentRuns.length < max ? PASS : { kind: 'Refuse', reason: 'Recurrence', message };
   });
 
-const own = (applies: string, check: (input: GuardInput) => Verdict) => ({
+/** @param applies how the guard applies to a rule, for the reference pages */
+const ruleGuard = (applies: string, check: (input: GuardInput) => Verdict) => ({
   applies,
   check: (input: GuardInput) => refusalOf(check(input)),
 });
 
 export const RULE_GUARDS: Action['guards'] = {
   ...ALL_GUARDS,
-  notRejected: own(
+  notRejected: ruleGuard(
     'A rejection holds for the step and the workload until the trigger ends, and at least for `recurrence.window`.',
     noRejection,
   ),
@@ -110,22 +114,25 @@ export const RULE_GUARDS: Action['guards'] = {
     exempt:
       'because a rule asks for approval unless its signal is authenticated; a memory leak must still be confirmed',
   },
-  notInhibited: own('Also for a workload that only waits in a deadlock.', noVictim),
-  confident: own(
+  notInhibited: ruleGuard('Also for a workload that only waits in a deadlock.', notDeadlockVictim),
+  confident: ruleGuard(
     'A rule needs no diagnosis. Only a rollback is refused, while controllers fight over the template.',
-    noFight,
+    noControllerFight,
   ),
-  noStorm: own(
+  noStorm: ruleGuard(
     `The threshold also applies to the workloads for which the trigger fires, from ${MIN_STORM} on.`,
-    notEverywhere,
+    notFiringEverywhere,
   ),
-  recurrence: own(
+  recurrence: ruleGuard(
     'The step has run on the workload fewer than `recurrence.max` times within the window.',
     notRecurring,
   ),
 };
 
-/** Two plans for different pods have different names, and the planner's watch may not show the first yet. */
+/**
+ * Refuses a second HealingAction while one covers all pods. Plans for different pods get different names, and the
+ * planner's watch may not show the first yet.
+ */
 const oneForAllPods = (input: GuardInput): Verdict =>
   withFacts({ records: input.records }, ({ records }) => {
     const other = earlierRuns(input, records).find(
@@ -136,22 +143,26 @@ const oneForAllPods = (input: GuardInput): Verdict =>
     return { kind: 'Refuse', reason: 'Cooldown', message };
   });
 
-const byWorkload = (all: readonly Evidence[]): readonly Evidence[] =>
-  [...Map.groupBy(all, ({ subject }) => subject.workload?.uid).values()].flatMap(
-    (own) => own.find(({ firing }) => firing) ?? own.slice(0, 1),
+/** Keeps one piece of evidence for each workload, a firing one if there is any. */
+const onePerWorkload = (evidence: readonly Evidence[]): readonly Evidence[] =>
+  [...Map.groupBy(evidence, ({ subject }) => subject.workload?.uid).values()].flatMap(
+    (group) => group.find(({ firing }) => firing) ?? group.slice(0, 1),
   );
 
-/** Those that differ for a leak, whose evidence is about single containers. */
+/** The guards that differ for a leak, whose evidence is about single containers. */
 export const LEAK_RULE_GUARDS = {
-  corroborated: own(
+  corroborated: ruleGuard(
     'As for a restart: with metrics.k8s.io as the only source, it asks.',
     (input) =>
       input.plan.diagnosis.evidence.quantity === RESOURCE_METRICS
         ? PASS
         : corroborated.check(input),
   ),
-  noStorm: own('The pods of a workload count once.', ({ triggerEvidence: all, ...input }) =>
-    notEverywhere({ ...input, ...(all && { triggerEvidence: mapFact(all, byWorkload) }) }),
+  noStorm: ruleGuard('The pods of a workload count once.', ({ triggerEvidence: all, ...input }) =>
+    notFiringEverywhere({
+      ...input,
+      ...(all && { triggerEvidence: mapFact(all, onePerWorkload) }),
+    }),
   ),
-  recurrence: own('Also, the step is not under way for another pod.', oneForAllPods),
+  recurrence: ruleGuard('Also, the step is not under way for another pod.', oneForAllPods),
 };

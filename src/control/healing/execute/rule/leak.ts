@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What differs when a rule acts on a memory leak. Its trigger stops firing with any new pod, so that proves nothing. */
+/**
+ * Adapts a rule's action to a memory leak. The leak's trigger stops firing for any new pod, which proves nothing. So
+ * the verification waits until the memory of each container run shows whether the leak is over.
+ */
 
 import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
 import { because } from '../../../../base/domain/actions/approval-case.ts';
@@ -16,7 +19,12 @@ const OVERTIME = { leastMs: 600_000, mostMs: 24 * 3_600_000 } as const;
 /** A trend goes on firing after the growth has stopped, for a time that depends on its length. */
 const LAG = { leastMs: 120_000, shareOfTrend: 0.5 } as const;
 
-const success = (check: VerifyInput, runs: readonly Evidence[], sinceMs: number): VerifyResult => {
+/** The leak is over. That counts as a success only if no later restart or release can explain it. */
+const resultWhenOver = (
+  check: VerifyInput,
+  runs: readonly Evidence[],
+  sinceMs: number,
+): VerifyResult => {
   const { job, target, cause, workload } = check.record.spec;
   const isSameRun = runs.some(
     ({ subject, measures }) =>
@@ -30,7 +38,9 @@ const success = (check: VerifyInput, runs: readonly Evidence[], sinceMs: number)
         kind === 'Template' && object.name === workload.name && atMs > sinceMs,
     );
   const message = `the memory of every pod of ${workload.name} shows that the leak is over`;
-  if (!isRedeployed && (!job || isSameRun))
+  // A Job leaves the pod running, so a restart of its container was not the action's doing.
+  const isRestartedByOthers = job !== undefined && !isSameRun;
+  if (!isRedeployed && !isRestartedByOthers)
     return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
   return {
     kind: 'end',
@@ -40,37 +50,37 @@ const success = (check: VerifyInput, runs: readonly Evidence[], sinceMs: number)
   };
 };
 
-const verifyLeak = (check: VerifyInput, ofTrigger: readonly Evidence[]): VerifyResult => {
+const verifyLeak = (check: VerifyInput, triggerEvidence: readonly Evidence[]): VerifyResult => {
   const { record, elapsedMs, watchedMs, windowMs, nowMs } = check;
   const { cause, workload, target, peersBefore } = record.spec;
   const sinceMs = Date.parse(record.status?.verification?.startedAt ?? '');
-  const lateMs = Math.min(elapsedMs, watchedMs) - windowMs;
-  const runs = ofTrigger.filter(
+  const pastWindowMs = Math.min(elapsedMs, watchedMs) - windowMs;
+  const runs = triggerEvidence.filter(
     ({ subject }) =>
       subject.workload?.uid === workload.uid && subject.container === target.container,
   );
   const lagMs = Math.max(LAG.leastMs, LAG.shareOfTrend * Number(cause.measures['trendAgeMs'] ?? 0));
-  const leaking = runs.find(
-    ({ firing, subject, newestSampleMs }) =>
-      firing &&
-      newestSampleMs >
-        sinceMs + (peersBefore.includes(subject.pod.uid) ? Math.max(windowMs, lagMs) : 0),
-  );
+  const leaking = runs.find(({ firing, subject, newestSampleMs }) => {
+    // Only a pod from before the action has an old trend that still fires.
+    const graceMs = peersBefore.includes(subject.pod.uid) ? Math.max(windowMs, lagMs) : 0;
+    return firing && newestSampleMs > sinceMs + graceMs;
+  });
   if (leaking !== undefined) {
     const message = `the leak goes on in pod ${leaking.subject.pod.name}: ${leaking.summary}`;
     return { kind: 'end', phase: 'Failed', reason: 'Ineffective', message };
   }
-  if (lateMs < 0) return { kind: 'continue' };
-  const isFree = (run: Evidence): boolean =>
+  if (pastWindowMs < 0) return { kind: 'continue' };
+  const isLeakFree = (run: Evidence): boolean =>
     run.newestSampleMs > sinceMs &&
     isFreeOf(cause, run, { startedMs: nowMs - (run.measures['ageMs'] ?? 0), nowMs });
-  if (runs.length > 0 && runs.every(isFree)) return success(check, runs, sinceMs);
+  if (runs.length > 0 && runs.every(isLeakFree)) return resultWhenOver(check, runs, sinceMs);
   const mayYetShow = runs.length > 0 && elapsedMs < Math.min(OVERTIME.mostMs, 2 * fillingMs(cause));
-  if (mayYetShow || lateMs < OVERTIME.leastMs) return { kind: 'continue' };
+  if (mayYetShow || pastWindowMs < OVERTIME.leastMs) return { kind: 'continue' };
   const message = `the memory samples of ${workload.name} do not show whether the leak is over`;
   return { kind: 'end', phase: 'Inconclusive', reason: 'TooFewSamples', message };
 };
 
+/** Returns the action as a rule runs it on a leak; `undefined` if no rule can run it. */
 export const takenForLeak = (
   action: Action | undefined,
   evidenceOf: (trigger: TriggerRef) => readonly Evidence[],

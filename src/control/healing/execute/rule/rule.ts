@@ -1,8 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns an action into what it is when a rule takes it: when it asks, which limits apply, and when it has helped. */
+/**
+ * A rule is a step of a policy that names its triggers, and so acts without a diagnosis. `takenByRule` adapts an action
+ * to that: it replaces the reasons to ask for approval, the guards, and the verification.
+ */
 
 import { ASKS_BY_DEFAULT } from '../../../../api/step-mode.ts';
-import { because, hasReason, named } from '../../../../base/domain/actions/approval-case.ts';
+import {
+  because,
+  type Clause,
+  hasReason,
+  named,
+} from '../../../../base/domain/actions/approval-case.ts';
 import { ALERT, unknownAlertText } from '../../../../base/domain/evidence/alert.ts';
 import { type Evidence, LOG_TEXT } from '../../../../base/domain/evidence/evidence.ts';
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
@@ -20,13 +28,17 @@ const OVERTIME_MS = 120_000;
 /** How much longer a pending alert is given to fire or end, and a logged text to leave its window. */
 const PENDING_MS = 3_600_000;
 
-/** How long after its window a verification waits for a success. An unknown result would stop the next step. */
+/**
+ * How long after its window a verification waits for a success. It waits rather than end with an unknown result,
+ * which would keep the policy's next step from running.
+ */
 const overtimeMs = (check: VerifyInput, newest: Evidence | null): number => {
   if (newest === null) return OVERTIME_MS;
   const { record, nowMs, windowMs } = check;
   if (newest.detector === LOG_TEXT && (newest.measures['quietMs'] ?? 0) >= windowMs)
     return PENDING_MS;
   const isRecovering = API_SERVER_DETECTORS.includes(newest.detector) && !newest.firing;
+  // A container that the action has not replaced starts again only after the kubelet's back-off.
   if (keepsPods(record) && (isCrashing(newest) || isRecovering))
     return OVERTIME_MS + Math.max(0, BACK_OFF_MS + OVERTIME_MS - windowMs);
   const isUndecided =
@@ -39,13 +51,13 @@ const overtimeMs = (check: VerifyInput, newest: Evidence | null): number => {
   return state === 'Pending' || state === 'Ending' ? PENDING_MS : 2 * OVERTIME_MS;
 };
 
-/** Only the trigger decides, and only by what it has seen since the action. A new leader watches a whole window itself. */
+/** Verifies a rule by what its trigger has seen since the action. A new leader watches a whole window itself. */
 export const verifyTrigger = (check: VerifyInput): VerifyResult => {
   const { record, elapsedMs, watchedMs, windowMs } = check;
-  const lateMs = Math.min(elapsedMs, watchedMs) - windowMs;
-  if (lateMs < 0) return { kind: 'continue' };
+  const pastWindowMs = Math.min(elapsedMs, watchedMs) - windowMs;
+  if (pastWindowMs < 0) return { kind: 'continue' };
   const newest = check.triggerEvidence?.() ?? null;
-  // Watched objects are not sampled.
+  // An outage is seen by a watch, which has no samples to count, so it always has enough.
   const evidence =
     newest?.detector === UNAVAILABLE
       ? { ...newest, samples: record.spec.limits.verify.minSamples }
@@ -58,7 +70,7 @@ export const verifyTrigger = (check: VerifyInput): VerifyResult => {
     },
   });
   if (result.kind === 'end' && result.phase === 'Succeeded') return result;
-  return lateMs < overtimeMs(check, newest)
+  return pastWindowMs < overtimeMs(check, newest)
     ? { kind: 'continue' }
     : unlessSuperseded(check, result);
 };
@@ -71,7 +83,7 @@ const unlessNeverTrue = ({ record }: VerifyInput, result: VerifyResult): VerifyR
   return { ...result, phase: 'Inconclusive', reason: 'SignalCleared', message };
 };
 
-/** `undefined`: no rule can take this action. */
+/** Returns the action as a rule runs it; `undefined` if no rule can run it. */
 export const takenByRule = (action: Action | undefined): Action | undefined => {
   if (action?.asRule === undefined) return undefined;
   const { effect, risks, verify = verifyTrigger } = action.asRule;
@@ -93,14 +105,17 @@ export const takenByRule = (action: Action | undefined): Action | undefined => {
         ...signalDoubts(facts.evidence ?? {}, facts),
       ];
       if (!hasReason(doubts) && !facts.needsApproval) return [];
-      const what = effect(facts);
+      const effectText = effect(facts);
+      const planClause: Clause = {
+        text: `a rule of the policy ${effectText}`,
+        isPlan: true,
+        effect: effectText,
+      };
+      if (hasReason(doubts)) return [planClause, ...doubts];
       const byMode = facts.asksByDefault ? because('RuleMode', ASKS_BY_DEFAULT) : named('RuleMode');
-      return [
-        { text: `a rule of the policy ${what}`, isPlan: true, effect: what },
-        ...(hasReason(doubts) ? doubts : [byMode]),
-      ];
+      return [planClause, byMode];
     },
-    // No diagnosis has shown it to be harmless.
+    // No diagnosis has shown that the action is harmless, so the limits for disruptive actions apply.
     predict: (facts) =>
       action.predict(facts).map((state) => ({ ...state, countsAsDisruptive: true })),
     verify: (check) => unlessNeverTrue(check, verify(check)),

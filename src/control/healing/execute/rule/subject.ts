@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Checks on live objects that what an alert names belongs to the workload. Pure. */
+/** Checks on live objects that what an alert names belongs to the workload. */
 
 import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
 import type { AlertObject } from '../../../../base/domain/evidence/alert.ts';
@@ -15,49 +15,58 @@ export const subjectReads = ({ rule, workload }: ActionFacts): Readonly<Record<s
     ? { alertAutoscalers: { ...AUTOSCALERS, namespace: workload.ref.namespace } }
     : {};
 
-/** `undefined`: the object was not found. */
-const isOwn = ({ kind, name }: AlertObject, facts: ActionFacts): boolean | undefined => {
+/** Returns whether an object belongs to the workload; `undefined` if the object was not found. */
+const belongsToWorkload = (
+  { kind, name }: AlertObject,
+  facts: ActionFacts,
+): boolean | undefined => {
   const { peers, target, surroundings, dependencies, workload } = facts;
-  if (kind === 'Pod') return peers.some((pod) => pod.name === name) || undefined;
+  if (kind === 'Pod') return peers.some((pod) => pod.name === name) ? true : undefined;
+  // The claim of an ephemeral volume is named after its pod and volume.
   if (kind === 'PersistentVolumeClaim')
     return peers.some(
       (pod) => pod.claims.includes(name) || `${pod.name}-${pod.writableVolume}` === name,
     );
   if (kind === HPA) {
-    const found = listAt(dependencies, 'alertAutoscalers', 'items').find(
+    const autoscaler = listAt(dependencies, 'alertAutoscalers', 'items').find(
       (each) => at(each, 'metadata', 'name') === name,
     );
-    const scaled = (field: 'kind' | 'name') =>
-      at(found, 'spec', 'scaleTargetRef', field) === workload.ref[field];
-    return found === undefined ? undefined : scaled('kind') && scaled('name');
+    if (autoscaler === undefined) return undefined;
+    const scaled = at(autoscaler, 'spec', 'scaleTargetRef');
+    return at(scaled, 'kind') === workload.ref.kind && at(scaled, 'name') === workload.ref.name;
   }
   const selecting = surroundings.kind === 'known' ? surroundings.value.selecting : [];
-  const found = selecting.find((each) => each.kind === kind && each.name === name);
-  return found && selectorMatches(found.selector, target.labels);
+  const object = selecting.find((each) => each.kind === kind && each.name === name);
+  return object && selectorMatches(object.selector, target.labels);
 };
 
 /** The object that the trigger names, if the API server shows it to be the workload's. */
 export const confirmedObject = (facts: ActionFacts): AlertObject | undefined => {
   const { alert, claim } = facts.rule ?? {};
   const object = claim ? { kind: 'PersistentVolumeClaim', name: claim } : alert?.object;
-  return object && isOwn(object, facts) ? object : undefined;
+  return object && belongsToWorkload(object, facts) ? object : undefined;
 };
 
 const whyNotSubject = (facts: ActionFacts): string | undefined => {
   const { object, doubt } = facts.rule?.alert ?? {};
-  // The analysis sees pods, their claims and Services itself, but only the names of these two.
+  // The analysis has already checked pods, claims and Services. For these two kinds it knows only the name.
   if (object?.kind !== HPA && object?.kind !== 'PodDisruptionBudget') return doubt;
-  const own = isOwn(object, facts);
-  if (own === undefined) return doubt;
-  return own ? undefined : `names ${object.kind} ${object.name}, which belongs to another workload`;
+  const belongs = belongsToWorkload(object, facts);
+  if (belongs === undefined) return doubt;
+  return belongs
+    ? undefined
+    : `names ${object.kind} ${object.name}, which belongs to another workload`;
 };
 
 /** Says what about its alert keeps a rule from acting without approval. */
 export const alertDoubts = (facts: ActionFacts): readonly string[] => {
   const { name, returnsAfter } = facts.rule?.alert ?? {};
-  return [
-    whyNotSubject(facts),
-    returnsAfter &&
+  const doubts: string[] = [];
+  const subjectDoubt = whyNotSubject(facts);
+  if (subjectDoubt) doubts.push(subjectDoubt);
+  if (returnsAfter)
+    doubts.push(
       `has twice come back ${returnsAfter} after the rule ran, so it was probably only pending in between`,
-  ].flatMap((clause) => (clause ? `the alert ${name} ${clause}` : []));
+    );
+  return doubts.map((doubt) => `the alert ${name} ${doubt}`);
 };
