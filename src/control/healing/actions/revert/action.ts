@@ -1,4 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The action `revert`: undoes a deploy or an edit by returning its ConfigMaps, Services and workloads to their last
+ * healthy versions. The planner calls `propose`, and the executor calls the other members.
+ *
+ * `propose.ts` finds what has to go back. `preconditions.ts` may refuse, and `approval.ts` and `alone.ts` say why an
+ * approver is needed. `requests.ts` builds the writes, and `outcome.ts` judges the result. The values may be passwords,
+ * so they are kept in the operator's Secret (`value-store.ts`) and never in the HealingAction.
+ */
 
 import { readyReplicasIn } from '../../../../base/domain/actions/healing.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -38,8 +46,43 @@ import {
   writtenObjects,
 } from './requests.ts';
 
+type Revert = Action<'revert', RevertParams>;
+
+/** If the restarts are denied, falls back to a revert that restores the values and replaces no pod for that. */
+const resolve: NonNullable<Revert['resolve']> = (facts, denied) => {
+  const unchanged = { params: facts.params, fallbackReason: null };
+  if (denied === null || facts.params.restartPods === false) return unchanged;
+  const restartsPods =
+    workloadsOf(facts).some(restarts) || editsOf(facts).some(({ checksums }) => checksums);
+  if (!restartsPods) return unchanged;
+  return { params: { ...facts.params, restartPods: false }, fallbackReason: denied };
+};
+
+/** Builds `spec.revert` of the HealingAction, which names objects and fields but has no values. */
+const ownSpec: NonNullable<Revert['ownSpec']> = (facts) => {
+  const objects = editsOf(facts).map(({ object }) => object);
+  const suspect = objects.find((each) => facts.revert?.suspects?.includes(keyOf(each)));
+  const { kind = '', name = '' } = suspect ?? objects[0] ?? {};
+  const readyReplicas = readyReplicasIn({ pods: facts.peers, desiredReplicas: 0 });
+  const digest = facts.revert?.digest ?? '';
+  const fields = writtenFields(editsOf(facts), facts.revert?.key ?? '');
+  const { manager, origin } = facts.revert?.deploy ?? {};
+  return {
+    revert: {
+      kind,
+      name,
+      ...(manager && { deploy: { manager, ...(origin && { origin }) } }),
+      ...(facts.revert?.takesBack && { takesBack: facts.revert.takesBack.name }),
+      objects: writtenObjects(facts),
+      fields,
+      digest,
+      readyReplicas,
+    },
+  };
+};
+
 /** Writes only values that the operator has read itself, and only into fields that still have the changed ones. */
-export const revert: Action<'revert', RevertParams> = underGit({
+export const revert: Revert = underGit({
   id: 'revert',
   ...proposal,
   title:
@@ -78,36 +121,11 @@ export const revert: Action<'revert', RevertParams> = underGit({
   },
   guards,
   preconditions,
-  resolve: (facts, denied) =>
-    denied !== null &&
-    facts.params.restartPods !== false &&
-    (workloadsOf(facts).some(restarts) || editsOf(facts).some(({ checksums }) => checksums))
-      ? { params: { ...facts.params, restartPods: false }, fallbackReason: denied }
-      : { params: facts.params, fallbackReason: null },
+  resolve,
   predict,
   intents,
   isIndependent: ({ verb }) => verb === 'restore',
-  ownSpec: (facts) => {
-    const objects = editsOf(facts).map(({ object }) => object);
-    const { kind = '', name = '' } =
-      objects.find((each) => facts.revert?.suspects?.includes(keyOf(each))) ?? objects[0] ?? {};
-    const readyReplicas = readyReplicasIn({ pods: facts.peers, desiredReplicas: 0 });
-    const digest = facts.revert?.digest ?? '';
-    const fields = writtenFields(editsOf(facts), facts.revert?.key ?? '');
-    const { manager, origin } = facts.revert?.deploy ?? {};
-    return {
-      revert: {
-        kind,
-        name,
-        ...(manager && { deploy: { manager, ...(origin && { origin }) } }),
-        ...(facts.revert?.takesBack && { takesBack: facts.revert.takesBack.name }),
-        objects: writtenObjects(facts),
-        fields,
-        digest,
-        readyReplicas,
-      },
-    };
-  },
+  ownSpec,
   ...requestsWith([]),
   withValues: (values) => ({
     ...requestsWith(values.edits),

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** One adapter for each kind of change that can be reverted. Nothing else is ever written. */
+/**
+ * Says which kinds of change a revert can undo, and which parts of each object it restores. Nothing else is ever
+ * written.
+ */
 
 import { collectionOf, isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import type {
@@ -13,9 +16,14 @@ import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 interface Adapter {
   /** The parts of the object that are restored. */
   readonly parts: readonly (readonly string[])[];
-  /** @param healthy the manifest to return to */
+  /** Whether this change can be undone. @param healthy the manifest to return to */
   accepts(change: ObservedChange, healthy: unknown): boolean;
 }
+
+/** Creating any other Service again would open a port to the outside, or order a load balancer. */
+const isInternalService = (manifest: unknown): boolean =>
+  (at(manifest, 'spec', 'type') ?? 'ClusterIP') === 'ClusterIP' &&
+  listAt(manifest, 'spec', 'externalIPs').length === 0;
 
 export const ADAPTERS: Readonly<Partial<Record<ChangeKind, Adapter>>> = {
   ConfigMap: { parts: [['data'], ['binaryData']], accepts: () => true },
@@ -24,11 +32,9 @@ export const ADAPTERS: Readonly<Partial<Record<ChangeKind, Adapter>>> = {
       ['spec', 'selector'],
       ['spec', 'ports'],
     ],
-    // Any other type would open a port to the outside, or order a load balancer.
     accepts: ({ operation, fields }, healthy) =>
       operation === 'Deleted'
-        ? (at(healthy, 'spec', 'type') ?? 'ClusterIP') === 'ClusterIP' &&
-          listAt(healthy, 'spec', 'externalIPs').length === 0
+        ? isInternalService(healthy)
         : fields.every(({ path }) => /^spec\.(selector|ports)/.test(path)),
   },
   Replicas: { parts: [['spec', 'replicas']], accepts: () => true },
@@ -37,6 +43,7 @@ export const ADAPTERS: Readonly<Partial<Record<ChangeKind, Adapter>>> = {
 
 export const isRevertibleWorkload = (kind: string): boolean => isHealable(kind);
 
+/** Returns where the API server keeps an object. */
 export const placeOf = ({ kind, namespace, name }: ObjectName) => ({
   ...(kind === 'ConfigMap' || kind === 'Service'
     ? { group: '', version: 'v1', resource: `${kind.toLowerCase()}s` }
@@ -59,14 +66,16 @@ const picked = (raw: unknown, ...names: readonly string[]) =>
 
 /** Reduces an object to what is needed to restore it, and to know who owns it. */
 export const manifestOf = (kind: string, raw: unknown): object => {
-  const [metadata, spec] = [at(raw, 'metadata'), at(raw, 'spec')];
+  const metadata = at(raw, 'metadata');
+  const spec = at(raw, 'spec');
   if (isRevertibleWorkload(kind))
     return {
       metadata: { annotations: picked(at(metadata, 'annotations'), LAST_APPLIED) },
       spec: picked(spec, 'template', 'replicas'),
     };
-  // An allocated address may have gone to another Service. One that a manifest sets cannot be changed by the next deploy.
-  const isFixed =
+  // An allocated cluster IP is dropped, since another Service may have it by now. An IP that the manifest sets is kept,
+  // because the next deploy could not change it.
+  const setsOwnAddress =
     textAt(spec, 'clusterIP') === 'None' ||
     listAt(metadata, 'managedFields').some((each) =>
       ['f:clusterIP', 'f:clusterIPs'].some((field) => at(each, 'fieldsV1', 'f:spec', field)),
@@ -77,7 +86,7 @@ export const manifestOf = (kind: string, raw: unknown): object => {
     kind,
     metadata: picked(metadata, 'labels', 'annotations', 'ownerReferences', 'managedFields'),
     ...(kind === 'Service'
-      ? { spec: isFixed ? spec : withoutAddress }
+      ? { spec: setsOwnAddress ? spec : withoutAddress }
       : picked(raw, 'data', 'binaryData', 'immutable')),
   };
 };

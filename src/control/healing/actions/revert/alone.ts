@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a revert needs to run without approval, once its step waives UndoesDeploy. Pure. */
+/**
+ * Lists the reasons to ask that remain when a policy step waives `UndoesDeploy`. With none left, the revert runs
+ * without approval.
+ *
+ * The main requirement is a "contrast": pods with the change fail, and pods without it do not. No contrast is needed
+ * where Kubernetes itself reports a reason to which the change leads.
+ */
 
 import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
 import {
@@ -19,6 +25,7 @@ import { signalDoubts } from '../../../safety/signal-trust.ts';
 import { whyMistimedSince } from '../../diagnose/release/timing.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { isDeleted, type ObjectEdit } from './edits.ts';
 import { isFromGit } from './git.ts';
 import { AT_START_MS, settingsInUse } from './in-use.ts';
@@ -37,10 +44,13 @@ import {
 /** As `rollback.startupGrace` in the recommended policy. */
 const STARTUP_GRACE_MS = 300_000;
 
+/** A pod that was created this long before the recorded time of a deploy still counts as part of it. */
+const CREATION_SLACK_MS = 2_000;
+
 const editsTo = (facts: RevertInput, kind: string): readonly ObjectEdit[] =>
   editsOf(facts).filter(({ object }) => object.kind === kind);
 
-/** The compared pods must differ from the previous ones in nothing that stays. */
+/** Whether the compared pods differ from the previous pods only in what the revert undoes. */
 const comparesOnlyUndoneChanges = (facts: RevertInput, { template }: ReleaseEvidence): boolean => {
   const { fromMs } = undoOf(facts);
   const compared = facts.peers.filter(({ templateHash }) => templateHash === template);
@@ -49,54 +59,51 @@ const comparesOnlyUndoneChanges = (facts: RevertInput, { template }: ReleaseEvid
     facts.deploy?.changes.some(
       (each) =>
         each.kind === 'Template' &&
-        each.atMs > fromMs - 1_000 &&
+        each.atMs > fromMs - ROUNDING_MS &&
         !isRestartOnly(each) &&
         !isOwnChange(each),
     );
   return (
     !keepsRelease &&
     compared.length > 0 &&
-    compared.every(({ createdAtMs }) => createdAtMs > fromMs - 2_000)
+    compared.every(({ createdAtMs }) => createdAtMs > fromMs - CREATION_SLACK_MS)
   );
 };
 
-/** The verdict of a rollback, in which what goes back with the template is no other change. */
+/** Judges the release as a rollback does, except that a restored ConfigMap is no competing cause. */
 const verdictOnDeploy = (facts: RevertInput, release: ReleaseEvidence) => {
   const restored = editsOf(facts).map(({ object }) => keyOf(object));
   const { own = [], ofDependencies = [] } = facts.changes ?? {};
   const stays = ({ object }: (typeof own)[number]): boolean =>
     object.kind !== 'ConfigMap' || !restored.includes(keyOf(object));
-  const isCovered = release.editedConfigMaps?.every((name) =>
+  const restoresAllEdited = release.editedConfigMaps?.every((name) =>
     editsTo(facts, 'ConfigMap').some(({ object }) => object.name === name),
   );
   return verdictOn({
     ...facts,
     read: {},
     params: {},
-    release: isCovered ? { ...release, alternatives: [] } : release,
+    release: restoresAllEdited ? { ...release, alternatives: [] } : release,
     changes: { own: own.filter(stays), ofDependencies: ofDependencies.filter(stays) },
   });
 };
 
-/** What passes for a contrast, although a fault that merely came soon after the deploy looks the same. */
+/** Says why the contrast could also come from an unrelated fault that began soon after the deploy. */
 const mayBeCoincidence = (
   { evidence, peers }: RevertInput,
   { fault, longestRunMs = 0, startupExits, failsDuringStartup }: ReleaseEvidence,
-): string | false => {
-  if (fault === 'crashes')
-    return (
-      !(startupExits || failsDuringStartup) &&
-      longestRunMs > AT_START_MS &&
-      'the new pods were Ready for a while before they crashed'
-    );
-  const { errorShare = 1, [NOT_BY_POD]: isMixed } = evidence?.measures ?? {};
-  const { length } = peers.filter(serves);
-  return (
-    isMixed !== undefined &&
-    length > 1 &&
-    !failsMoreThanOnePod(errorShare, length) &&
-    'one bad replica would fail as many requests'
-  );
+): string | null => {
+  if (fault === 'crashes') {
+    const crashesAtStart = startupExits || failsDuringStartup;
+    return !crashesAtStart && longestRunMs > AT_START_MS
+      ? 'the new pods were Ready for a while before they crashed'
+      : null;
+  }
+  const { errorShare = 1, [NOT_BY_POD]: notByPod } = evidence?.measures ?? {};
+  const servingCount = peers.filter(serves).length;
+  const mayBeOneReplica =
+    notByPod !== undefined && servingCount > 1 && !failsMoreThanOnePod(errorShare, servingCount);
+  return mayBeOneReplica ? 'one bad replica would fail as many requests' : null;
 };
 
 const whyNoContrast = (facts: RevertInput): Clause | null => {
@@ -108,22 +115,27 @@ const whyNoContrast = (facts: RevertInput): Clause | null => {
   if (verdict !== 'Cause') return because(isCompeting(check) ? 'OtherCause' : 'NoContrast', text);
   const { fromMs } = undoOf(facts);
   const mistimed = whyMistimedSince(fromMs, facts);
-  const mayStart =
+  if (mistimed) return because('NoContrast', `${workload.ref.name} ${mistimed}`);
+  const coincidence = mayBeCoincidence(facts, release);
+  if (coincidence) return because('NoContrast', coincidence);
+  const isWithinStartupGrace =
     release.startupExits !== undefined && peers.some(serves) && nowMs < fromMs + STARTUP_GRACE_MS;
-  return because(
-    'NoContrast',
-    mistimed
-      ? `${workload.ref.name} ${mistimed}`
-      : mayBeCoincidence(facts, release) ||
-          ((mayStart || release.isCold === true) && 'the new pods may still be starting'),
-  );
+  if (isWithinStartupGrace || release.isCold === true)
+    return because('NoContrast', 'the new pods may still be starting');
+  return null;
 };
 
-/** Any fault that begins within seconds of the new pods' first requests looks like one that they have had from the start. */
+/**
+ * Whether old and new pods were compared only one after the other. An unrelated fault that begins with the first
+ * requests of the new pods then looks like their own.
+ */
 const isOnlyBeforeAndAfter = ({ release }: RevertInput): boolean =>
   (release?.fault === 'errors' || release?.fault === 'latency') && !release.isSideBySide;
 
-/** A selector that matches nothing is how a workload is quarantined, and a port that is gone may have been withdrawn. */
+/**
+ * Whether the edit of a Service only changed existing ports. A changed selector may quarantine a workload, and a
+ * removed port may have been withdrawn on purpose.
+ */
 const isOnlyWrongPort = ({ fields }: ObjectEdit): boolean =>
   fields.every(
     ({ path, healthy, changed }) =>
@@ -132,47 +144,53 @@ const isOnlyWrongPort = ({ fields }: ObjectEdit): boolean =>
   );
 
 const whyIntended = (facts: RevertInput, isSeenByKubernetes: boolean): string | false => {
-  const maps = editsTo(facts, 'ConfigMap');
+  const configMapEdits = editsTo(facts, 'ConfigMap');
   if (scalingOf(facts)?.changed === 0) return 'a scaling to zero is seldom a mistake';
   if (editsOf(facts).some(isDeleted)) return 'a deletion is seldom a mistake';
   if (!editsTo(facts, 'Service').every(isOnlyWrongPort))
     return 'the Service may have been cut off on purpose';
   if (facts.evidence?.outage?.reason === RESPONSES_STOPPED)
     return 'the responses may have been stopped on purpose';
-  const isByHand = [...(isSeenByKubernetes ? [] : maps), ...editsTo(facts, 'Service')].some(
-    ({ manager }) => !isDeployTool(manager),
-  );
+  const possibleSwitches = [
+    ...(isSeenByKubernetes ? [] : configMapEdits),
+    ...editsTo(facts, 'Service'),
+  ];
+  const isByHand = possibleSwitches.some(({ manager }) => !isDeployTool(manager));
   return isByHand && 'an edit by hand may be a kill switch';
 };
 
 export const whyNotAlone = (facts: RevertInput): Clauses => {
   const { revert, release, evidence, workload, configMapReads, migrationLogs } = facts;
-  const isNamed = revert?.isNamedByKubernetes === true;
-  const isSeenByKubernetes = isNamed || release?.fault === 'crashes';
-  const undo = actedRecently(facts).findLast(({ action }) => isUndo(action));
+  const isNamedByKubernetes = revert?.isNamedByKubernetes === true;
+  const isSeenByKubernetes = isNamedByKubernetes || release?.fault === 'crashes';
+  const earlierUndo = actedRecently(facts).findLast(({ action }) => isUndo(action));
+  const hasSeveralWorkloads = (revert?.workloads?.length ?? 1) > 1;
+  const hasReadAllConfigMaps = configMapReads?.every(({ readMs }) => readMs !== null) === true;
   return [
     because('MayBeIntended', whyIntended(facts, isSeenByKubernetes)),
     settingsInUse(facts),
-    isNamed ? null : whyNoContrast(facts),
+    isNamedByKubernetes ? null : whyNoContrast(facts),
     because(
       'NotSideBySide',
-      !isNamed &&
+      !isNamedByKubernetes &&
         isOnlyBeforeAndAfter(facts) &&
         'no previous pod was seen to serve well while the new ones had the fault',
     ),
     because(
       'OtherCause',
-      (revert?.workloads?.length ?? 1) > 1 &&
-        'nothing shows that all of its workloads have to go back',
+      hasSeveralWorkloads && 'nothing shows that all of its workloads have to go back',
     ),
-    // The contrast is then one of requests, whichever symptom the plan has.
+    // Unless Kubernetes sees the fault, the contrast rests on request metrics, whichever symptom the plan has.
     ...(isSeenByKubernetes ? [] : signalDoubts({ ...evidence, detector: 'ErrorRate' }, facts)),
     ...(replacesPods(facts) ? rolloutRisks(facts, predict(facts)) : []),
     because(
       'PartialUndo',
       needsRestart(facts) && !restarts(facts) && 'the pods keep the changed values',
     ),
-    because('ChangeRepeated', undo && `HealingAction ${undo.name} has undone a change before`),
+    because(
+      'ChangeRepeated',
+      earlierUndo && `HealingAction ${earlierUndo.name} has undone a change before`,
+    ),
     because(
       'Migration',
       migrationLogs?.unread &&
@@ -182,9 +200,7 @@ export const whyNotAlone = (facts: RevertInput): Clauses => {
     because('ArgoRollout', workload.argo && 'the Rollout would be promoted without its steps'),
     because(
       'UnreadConfigMap',
-      !isNamed &&
-        configMapReads?.every(({ readMs }) => readMs !== null) !== true &&
-        'a ConfigMap could not be read',
+      !isNamedByKubernetes && !hasReadAllConfigMaps && 'a ConfigMap could not be read',
     ),
   ];
 };

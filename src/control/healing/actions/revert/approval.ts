@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A quarantine or a kill switch looks exactly like a fault, so a revert asks, except in one case or by a waiver. Pure. */
+/**
+ * Words the approval request of a revert: what it restores, and the risks to weigh. A quarantine or a kill switch looks
+ * exactly like a fault, so a revert always asks, unless `isAutomatic` holds or the step waives the reasons.
+ */
 
 import {
   because,
@@ -17,6 +20,7 @@ import { nameList } from '../../../safety/object-names.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { undoStep } from '../../diagnose/changes/owner-command.ts';
 import { unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { addsSomething } from './edits.ts';
 import { fieldsText, writtenFields } from './fields.ts';
@@ -38,33 +42,34 @@ import { risksOfGoingBack } from './taken-back.ts';
 /** One exit may be a dependency that was not up yet. */
 export const MIN_CRASHES = 2;
 
-/** Of the reason in a HealingAction, and the least part of it that is left to the fields. */
+/** `reason`: the longest text that a HealingAction stores. `fields`: the part of it that the field names always get. */
 const MAX_LENGTH = { reason: 960, fields: 200 } as const;
 
-/** The pods that have not read the ConfigMap show that nothing else is wrong. */
+/**
+ * Whether the option `revert.automatic` applies: one annotated ConfigMap was edited, the pods that started with the
+ * edit crash, and the older pods are Ready, which shows that nothing else is wrong.
+ */
 const isAutomatic = (facts: RevertInput): boolean => {
   const { revert, peers, policyParams, workload } = facts;
   const [edit, ...others] = editsOf(facts).filter(({ checksums }) => !checksums);
   if (edit?.object.kind !== 'ConfigMap' || others.length > 0) return false;
   if (workloadsOf(facts).length > 1 || scalingOf(facts) !== undefined) return false;
-  const { true: started = [], false: old = [] } = Object.groupBy(
-    peers.filter(({ deleting }) => !deleting),
-    (pod) => String(hasStartedSince(pod, edit.atMs)),
-  );
-  return (
+  const pods = peers.filter(({ deleting }) => !deleting);
+  const withEdit = pods.filter((pod) => hasStartedSince(pod, edit.atMs));
+  const withoutEdit = pods.filter((pod) => !hasStartedSince(pod, edit.atMs));
+  const isOptedIn =
     Object(policyParams).automatic === true &&
-    textAt(revert?.live[0], 'metadata', 'annotations', AUTO_REVERT) === 'true' &&
-    workload.rollout !== null &&
-    workload.argo === undefined &&
-    old.length > 0 &&
-    old.every(({ ready }) => ready) &&
-    started.every(({ ready }) => !ready) &&
-    started.some(
+    textAt(revert?.live[0], 'metadata', 'annotations', AUTO_REVERT) === 'true';
+  const isDeployment = workload.rollout !== null && workload.argo === undefined;
+  const oldPodsAreReady = withoutEdit.length > 0 && withoutEdit.every(({ ready }) => ready);
+  const newPodsCrash =
+    withEdit.every(({ ready }) => !ready) &&
+    withEdit.some(
       ({ createdAtMs, containers }) =>
-        createdAtMs > edit.atMs - 1_000 &&
+        createdAtMs > edit.atMs - ROUNDING_MS &&
         containers.some(({ restartCount }) => restartCount >= MIN_CRASHES),
-    )
-  );
+    );
+  return isOptedIn && isDeployment && oldPodsAreReady && newPodsCrash;
 };
 
 /** The earlier HealingActions for the same values. */
@@ -75,11 +80,12 @@ export const earlierReverts = ({ history, record, revert }: RevertInput) =>
 const helmNote = (facts: RevertInput, isRepeat: boolean): string | undefined => {
   const { deploy } = facts.revert ?? {};
   if (deploy?.origin?.kind !== 'Helm') return undefined;
-  const command = `\`${undoStep(deploy, facts.workload.ref.namespace, isRepeat || deploy.count > 1)?.command}\``;
-  const mayWait =
+  const undoesSeveral = isRepeat || deploy.count > 1;
+  const command = `\`${undoStep(deploy, facts.workload.ref.namespace, undoesSeveral)?.command}\``;
+  const helmMayBeWaiting =
     facts.peers.some((pod) => serves(pod) && !hasStartedSince(pod, deploy.fromMs)) &&
     !facts.peers.every(serves);
-  if (mayWait)
+  if (helmMayBeWaiting)
     return `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so if you can wait, let it fail instead and, unless it rolls back itself, run ${command}`;
   // Helm 3 merges on the client, and compares a custom resource only with its last manifest.
   const missesFields = editsOf(facts).some(
@@ -92,8 +98,8 @@ const helmNote = (facts: RevertInput, isRepeat: boolean): string | undefined => 
     : `Helm keeps the changed values until you correct them or run ${command}`;
 };
 
-/** Returns a clause about the workloads that pass a test. */
-const about = (
+/** Words a clause with the names of the workloads that pass `test`; `false` if none does. */
+const aboutWorkloads = (
   facts: RevertInput,
   test: (each: RevertInput) => boolean,
   text: (names: string) => string,
@@ -110,24 +116,29 @@ const isInterrupted = (facts: RevertInput): boolean => {
 };
 
 const consequencesOf = (facts: RevertInput) => [
-  about(
+  aboutWorkloads(
     facts,
     restarts,
     (names) => `the pods of ${names} are replaced, by the annotation ${RESTARTED_BY}`,
   ),
-  about(
+  aboutWorkloads(
     facts,
     (each) => needsRestart(each) && !restarts(each),
     (names) => `restart ${names} yourself afterwards`,
   ),
-  about(
+  aboutWorkloads(
     facts,
     (each) => replacesPods(each) && !needsRestart(each),
     (names) => `the pods of ${names} are replaced`,
   ),
 ];
 
+/**
+ * Collects the risks that rule out an automatic revert, each text once.
+ * @param earlier the name of a HealingAction that has reverted the same values
+ */
 const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Clause[] => {
+  // Earlier releases stored a doubt as plain text.
   const proposed = present(
     (facts.revert?.doubts ?? []).map((each) =>
       typeof each === 'string' ? because('PartialUndo', each) : each,
@@ -144,7 +155,7 @@ const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Cla
     ),
     because(
       'DataAtRisk',
-      about(
+      aboutWorkloads(
         facts,
         (each) => replacesPods(each) && each.peers.some(whyStateful),
         (names) => `the pods of ${names} may hold data`,
@@ -175,11 +186,11 @@ export const whyAsk = (facts: RevertInput): Clauses => {
   );
   const doubts = doubtsOf(facts, earlier?.name);
   if (doubts.length === 0 && isAutomatic(facts)) return [];
-  // The end of a long text is cut, so the risks come first.
+  // A text that is too long is truncated at its end, so the risks come first.
   const rest = [
     because(
       'ServiceGap',
-      about(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),
+      aboutWorkloads(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),
     ),
     because('GitConsent', gitNote(facts)),
     ...doubts,
@@ -189,10 +200,11 @@ export const whyAsk = (facts: RevertInput): Clauses => {
       helmNote(facts, earlier !== undefined),
     ].map(note),
   ];
-  const room = Math.max(MAX_LENGTH.fields, MAX_LENGTH.reason - clausesText(rest).length);
-  const what = `the revert restores ${fieldsText(writtenFields(editsOf(facts), revert?.key ?? ''), room)}`;
-  const [lead, others] = [leadOf(facts), [{ text: what, isPlan: true } as const, ...rest]];
-  // The Incident lists the changes too.
-  const fits = clausesText([lead, ...others]).length <= MAX_LENGTH.reason;
-  return [fits ? lead : { ...lead, text: '' }, ...others];
+  const maxFieldsLength = Math.max(MAX_LENGTH.fields, MAX_LENGTH.reason - clausesText(rest).length);
+  const fields = fieldsText(writtenFields(editsOf(facts), revert?.key ?? ''), maxFieldsLength);
+  const plan: Clause = { text: `the revert restores ${fields}`, isPlan: true };
+  const lead = leadOf(facts);
+  // The lead's text can be dropped, because the Incident lists the changes too.
+  const fits = clausesText([lead, plan, ...rest]).length <= MAX_LENGTH.reason;
+  return [fits ? lead : { ...lead, text: '' }, plan, ...rest];
 };

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides, for each object in the scope of a revert, what is restored and what stays. No I/O. */
+/**
+ * Decides, for each object in the scope of a revert, which fields are restored and which stay. `proposal.ts` combines
+ * these decisions.
+ *
+ * A "checksum" is a pod annotation with the hash of a ConfigMap or Secret, by which a chart restarts pods when that
+ * object changes.
+ */
 
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { serves, type WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -15,19 +21,23 @@ import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/diagnosis/de
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { ADAPTERS } from './adapters.ts';
 import { checksumAt } from './fields.ts';
-import { changesOwnWorkload, IN_A_ROW_MS, matters, type Scope } from './scope.ts';
+import { changesWorkload, IN_A_ROW_MS, needsUndo, type Scope } from './scope.ts';
 
 const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
-const SECURITY =
+const SECURITY_FIELD =
   /\.(securityContext|serviceAccountName|automountServiceAccountToken|host(Network|PID|IPC|Users))$/;
-/** Without a healthy version a checksum is removed, which the next deploy notices as well. */
+/**
+ * Stands in for a missing healthy version when only checksums go back. They are then removed, which the next deploy
+ * notices just as well.
+ */
 const NO_VERSION = { manifest: '{}', sinceMs: 0, isLoaded: true } as const;
 
 type Changes = readonly ObservedChange[];
 
-/** Without any field, the object is left as it is. */
+/** An empty decision leaves the object as it is. */
 export interface RevertDecision {
   readonly changed?: ChangedObject;
   readonly doubts?: Clauses;
@@ -43,110 +53,123 @@ export const nameOf = ({ object }: Pick<ObservedChange, 'object'>): string =>
 export const pathsOf = (changes: Changes): readonly string[] =>
   changes.flatMap(({ fields }) => fields.map(({ path }) => path));
 
-/** Of a large ConfigMap the log knows only that `data` has changed. */
+/** Whether the log names the changed keys. For a large ConfigMap it knows only that `data` has changed. */
 const changesSingleKeys = ({ kind, operation, fields }: ObservedChange): boolean =>
   kind === 'ConfigMap' &&
   operation === 'Updated' &&
   fields.length > 0 &&
   fields.every(({ path }) => path.includes('.'));
 
-/** The changes to the same parts since, which are not undone. */
-const laterThan = ({ log, changes }: Scope, own: Changes): Changes =>
+/** Returns the later changes to the same parts of the object, which the revert does not undo. */
+const laterThan = ({ log, changes }: Scope, objectChanges: Changes): Changes =>
   log.filter((each) => {
-    const same = own.filter((one) => changesSamePart(one, each));
-    // An undo that a deploy has overwritten leaves nothing to keep.
+    const same = objectChanges.filter((one) => changesSamePart(one, each));
+    // An undo counts only after the last of these changes: once a deploy has overwritten it, nothing of it is left.
     const sinceMs = same.at(isOwnChange(each) || each.isUndo ? -1 : 0)?.atMs ?? Infinity;
     return each.atMs > sinceMs && !changes.includes(each) && !isRestartOnly(each);
   });
 
-/** @param own the changes of one object that go back */
-const restoring = (scope: Scope, own: Changes): RevertDecision => {
-  const [first, last] = [own[0], own.at(-1)];
+/** Decides whether one object can return to its healthy version. @param objectChanges those that go back */
+const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => {
+  const first = objectChanges[0];
+  const last = objectChanges.at(-1);
   if (first === undefined || last === undefined) return {};
-  const [{ object, atMs, earliestMs = atMs }, { state, versions }] = [first, scope.context];
-  const later = laterThan(scope, own);
-  // A rollback or another revert has restored it.
+  const { object, atMs, earliestMs = atMs } = first;
+  const { state, versions } = scope.context;
+  const later = laterThan(scope, objectChanges);
+  // A rollback or another revert has already restored the object.
   if (later.length > 0 && later.every(isOwnChange)) return {};
   const keptPaths = pathsOf(later);
   const isUntouched =
     later.length === 0 ||
-    ([...own, ...later].every(changesSingleKeys) &&
-      !pathsOf(own).some((path) => keptPaths.includes(path)));
+    ([...objectChanges, ...later].every(changesSingleKeys) &&
+      !pathsOf(objectChanges).some((path) => keptPaths.includes(path)));
   if (!isUntouched)
     return {
       refusal: `${nameOf(first)} has been changed again since`,
-      isOutdated: own.some((each) => scope.isSuspect(each)),
+      isOutdated: objectChanges.some((each) => scope.isSuspect(each)),
     };
-  const healthy = versions.before(object, atMs) ?? (own.some(matters) ? undefined : NO_VERSION);
+  const healthy =
+    versions.before(object, atMs) ?? (objectChanges.some(needsUndo) ? undefined : NO_VERSION);
   if (healthy === undefined)
     return {
       refusal: `no healthy version of ${nameOf(first)} is known (it had not been healthy for \`revert.healthyFor\`, is too large, or belongs to no target of the policy)`,
     };
   const manifest: unknown = JSON.parse(healthy.manifest);
-  const refused = own
+  const refused = objectChanges
     .filter((each) => each.operation !== 'Deleted' || each === last)
     .find((each) => !ADAPTERS[each.kind]?.accepts(each, manifest));
   if (refused !== undefined)
     return {
       refusal: `a revert cannot undo ${refused.operation === 'Deleted' ? 'the deletion of' : 'this change to'} ${nameOf(refused)}`,
     };
-  const [kinds, snapshot] = [
-    [...new Set(own.map(({ kind }) => kind))],
-    state.changes.snapshot(object),
-  ];
-  const { manager } = own.findLast(matters) ?? last;
+  const kinds = [...new Set(objectChanges.map(({ kind }) => kind))];
+  const snapshot = state.changes.snapshot(object);
+  const { manager } = objectChanges.findLast(needsUndo) ?? last;
   return { changed: { object, kinds, manager, atMs: earliestMs, healthy, snapshot, keptPaths } };
 };
 
 /**
- * A variable changes only when its container starts, so a sound edit may be missing from the healthy version. It stays
- * if a Ready pod has started with it, or if it may have rotated a password. Any other may be the real cause.
+ * Sorts the keys of a ConfigMap that were edited between its healthy version and the suspected deploy.
+ *
+ * A variable changes only when its container starts, so a sound edit may be missing from the healthy version. An edit
+ * is kept if a Ready pod has started with it, or if it may have rotated a password. Any other edit may be the real
+ * cause, and is undone.
  */
-const earlierEdits = (scope: Scope, changed: ChangedObject, own: Changes) => {
-  const fromMs = scope.suspected.fromMs - DEPLOY_MS.usual;
-  const recent = own.filter(({ atMs }) => atMs >= fromMs);
-  const starts = scope
+const earlierEdits = (scope: Scope, changed: ChangedObject, objectChanges: Changes) => {
+  const kept: string[] = [];
+  const undone: string[] = [];
+  if (!objectChanges.every(changesSingleKeys)) return { kept, undone };
+  const deployMs = scope.suspected.fromMs - DEPLOY_MS.usual;
+  const readyPodStartsMs = scope
     .podsOf(scope.first)
     .flatMap(({ facts }) => (facts.ready ? facts.createdAtMs : []));
-  const edits = (own.every(changesSingleKeys) ? scope.log : [])
+  const edits = scope.log
     .filter(
       (each) =>
         keyOf(each.object) === keyOf(changed.object) &&
         changesSingleKeys(each) &&
         !isOwnChange(each),
     )
-    .filter(({ atMs }) => atMs >= changed.healthy.sinceMs && atMs < fromMs);
-  const lastEdits = new Map(
+    .filter(({ atMs }) => atMs >= changed.healthy.sinceMs && atMs < deployMs);
+  const lastEditByPath = new Map(
     edits.flatMap((edit) => edit.fields.map(({ path }) => [path, edit] as const)),
   );
-  const stays = (path: string, edit: ObservedChange): boolean =>
-    CREDENTIAL.test(path) ||
-    (!own.includes(edit) && starts.some((ms) => ms > edit.atMs - 1_000 && ms < fromMs));
-  const entries = [...lastEdits].filter(
-    ([path]) => ![...pathsOf(recent), ...changed.keptPaths].includes(path),
-  );
-  return {
-    kept: entries.flatMap(([path, edit]) => (stays(path, edit) ? path : [])),
-    undone: entries.flatMap(([path, edit]) => (stays(path, edit) ? [] : path)),
-  };
+  const decidedPaths = [
+    ...pathsOf(objectChanges.filter(({ atMs }) => atMs >= deployMs)),
+    ...changed.keptPaths,
+  ];
+  for (const [path, edit] of lastEditByPath) {
+    if (decidedPaths.includes(path)) continue;
+    const isProven =
+      !objectChanges.includes(edit) &&
+      readyPodStartsMs.some((ms) => ms > edit.atMs - ROUNDING_MS && ms < deployMs);
+    if (CREDENTIAL.test(path) || isProven) kept.push(path);
+    else undone.push(path);
+  }
+  return { kept, undone };
 };
 
-const ofConfigMap = (scope: Scope, own: Changes): RevertDecision => {
-  const [{ object }] = own as [ObservedChange];
-  const readers = [...scope.workloads].filter((each) => own.some((one) => scope.uses(each, one)));
-  // One with a hash in its name may have come with one bad deploy, and gone with the next.
+const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision => {
+  const [{ object }] = objectChanges as [ObservedChange];
+  const readers = [...scope.workloads].filter((each) =>
+    objectChanges.some((one) => scope.uses(each, one)),
+  );
+  // A ConfigMap with a hash in its name may have come with one bad deploy and gone with the next. If no workload needs
+  // it after the revert, it does not matter that it cannot be restored.
   const staysInUse = readers.some(
     (each) =>
       scope.needs(each).configMaps.includes(object.name) ||
-      !scope.changes.some((one) => changesOwnWorkload(one, each) && matters(one)),
+      !scope.changes.some((one) => changesWorkload(one, each) && needsUndo(one)),
   );
-  const { changed, ...rest } = restoring(scope, own);
+  const { changed, ...rest } = decideRestore(scope, objectChanges);
   if (changed === undefined) return staysInUse ? rest : {};
-  const { kept, undone } = earlierEdits(scope, changed, own);
-  // If nothing else changed, the new value is the fault.
-  const credentials = (
-    pathsOf(scope.changes.filter(matters)).length > 1 ? pathsOf(own) : []
-  ).filter((path) => CREDENTIAL.test(path) && !kept.includes(path));
+  const { kept, undone } = earlierEdits(scope, changed, objectChanges);
+  // If only one field changed, its new value is the fault, so there is no rotation to warn of.
+  const hasSeveralFields = pathsOf(scope.changes.filter(needsUndo)).length > 1;
+  const credentials = hasSeveralFields
+    ? pathsOf(objectChanges).filter((path) => CREDENTIAL.test(path) && !kept.includes(path))
+    : [];
   return {
     changed: {
       ...changed,
@@ -173,65 +196,82 @@ const ofConfigMap = (scope: Scope, own: Changes): RevertDecision => {
   };
 };
 
-/** A StatefulSet may delete the volumes of the pods that a scaling removes. */
-const restoresReplicas = (scope: Scope, own: Changes): boolean =>
-  own.some(matters) ||
-  (laterThan(scope, own).length === 0 &&
-    own.every(
-      (each) =>
-        scope.isDeployed(each) &&
-        each.fields[0]?.from !== '0' &&
-        !(hasOrdinals(each.object.kind) && addedReplicas(each) > 0),
-    ));
+/** A scaling to zero always goes back. Any other scaling does only if it was part of the deploy, and is safe to undo. */
+const restoresReplicas = (scope: Scope, scalings: Changes): boolean => {
+  if (scalings.some(needsUndo)) return true;
+  if (laterThan(scope, scalings).length > 0) return false;
+  return scalings.every((each) => {
+    const startedFromZero = each.fields[0]?.from === '0';
+    // A StatefulSet may delete the volumes of the pods that a scale-down removes.
+    const mayLoseVolumes = hasOrdinals(each.object.kind) && addedReplicas(each) > 0;
+    return scope.isDeployed(each) && !startedFromZero && !mayLoseVolumes;
+  });
+};
 
 /**
- * A checksum goes back with its ConfigMap, or the next deploy would write the bad value again and start no pod. One of
- * a Secret or an unreadable ConfigMap stays, or the owner's rollback of that would restart none.
+ * Sorts the changed checksums of a template. A checksum goes back with its ConfigMap; otherwise the next deploy would
+ * write the bad value again and start no pod. The checksum of a Secret or an unreadable ConfigMap (`unknown`) is kept;
+ * otherwise a user's rollback of that object would restart no pod.
  */
-const checksumsOf = (scope: Scope, workload: WorkloadFacts, own: Changes) => {
+const checksumsOf = (scope: Scope, workload: WorkloadFacts, objectChanges: Changes) => {
   const reads = scope.context.state.changes.configMapReads(workload.ref);
   const isRead = reads.length > 0 && reads.every(({ readMs }) => readMs !== null);
   const { known = [], unknown = [] } = Object.groupBy(
-    new Set(pathsOf(own).filter(checksumAt)),
+    new Set(pathsOf(objectChanges).filter(checksumAt)),
     (path) => (checksumAt(path) === 'ConfigMap' && isRead ? 'known' : 'unknown'),
   );
   const previous = scope
     .podsOf(workload)
-    .filter(({ facts }) => serves(facts) && facts.createdAtMs < (own[0]?.atMs ?? 0) - 1_000);
-  // With its whole template back, no pod starts.
+    .filter(
+      ({ facts }) =>
+        serves(facts) && facts.createdAtMs < (objectChanges[0]?.atMs ?? 0) - ROUNDING_MS,
+    );
+  // If all previous pods still serve, restoring the whole template keeps them, and starts no pod.
   return previous.length >= workload.desiredReplicas
     ? { restored: [...known, ...unknown], kept: [], unknown }
     : { restored: known, kept: unknown, unknown };
 };
 
-const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): RevertDecision => {
+/** Finds a change to the template from before the restored ones, with which the workload was never healthy. */
+const unprovenTemplateBefore = (scope: Scope, workload: WorkloadFacts, beforeMs: number) =>
+  scope.log.find(
+    (each) =>
+      changesWorkload(each, workload) &&
+      each.kind === 'Template' &&
+      each.operation === 'Updated' &&
+      each.atMs < beforeMs &&
+      scope.isUnproven(each),
+  );
+
+const decideWorkload = (
+  scope: Scope,
+  workload: WorkloadFacts,
+  objectChanges: Changes,
+): RevertDecision => {
   const { Template: templates = [], Replicas: scalings = [] } = Object.groupBy(
-    own,
+    objectChanges,
     ({ kind }) => kind,
   );
-  const isRelease = templates.some(matters);
+  const isRelease = templates.some(needsUndo);
   const { restored, kept, unknown } = checksumsOf(scope, workload, templates);
-  const hasChecksums =
+  const restoresOnlyChecksums =
     !isRelease &&
     restored.length > 0 &&
     laterThan(scope, templates).length === 0 &&
     scope.changes.some(
-      (each) => each.kind === 'ConfigMap' && matters(each) && scope.uses(workload, each),
+      (each) => each.kind === 'ConfigMap' && needsUndo(each) && scope.uses(workload, each),
     );
-  const isScaled = scalings.length > 0 && restoresReplicas(scope, scalings);
-  const { changed, ...rest } = restoring(
+  const restoresScaling = scalings.length > 0 && restoresReplicas(scope, scalings);
+  const { changed, ...rest } = decideRestore(
     scope,
-    own.filter(({ kind }) => (kind === 'Replicas' ? isScaled : isRelease || hasChecksums)),
+    objectChanges.filter(({ kind }) =>
+      kind === 'Replicas' ? restoresScaling : isRelease || restoresOnlyChecksums,
+    ),
   );
   const { name } = workload.ref;
-  const earlier = (isRelease ? scope.log : []).find(
-    (each) =>
-      changesOwnWorkload(each, workload) &&
-      each.kind === 'Template' &&
-      each.operation === 'Updated' &&
-      each.atMs < (changed?.atMs ?? 0) &&
-      scope.isUnproven(each),
-  );
+  const earlier = isRelease
+    ? unprovenTemplateBefore(scope, workload, changed?.atMs ?? 0)
+    : undefined;
   if (earlier && earlier.atMs < scope.suspected.fromMs - IN_A_ROW_MS)
     return { refusal: `${name} was never seen healthy with its previous template` };
   const doubts = [
@@ -242,12 +282,12 @@ const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): Revert
     ),
     because(
       'SecurityControl',
-      pathsOf(templates).some((path) => SECURITY.test(path)) &&
+      pathsOf(templates).some((path) => SECURITY_FIELD.test(path)) &&
         `the security settings of ${name} go back too, which may loosen them`,
     ),
     because(
       'PartialUndo',
-      scalings.length > 0 && !isScaled && `the changed replicas of ${name} stay`,
+      scalings.length > 0 && !restoresScaling && `the changed replicas of ${name} stay`,
     ),
     because(
       'PartialUndo',
@@ -259,76 +299,87 @@ const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): Revert
     changed: {
       ...changed,
       keptPaths: kept,
-      ...(hasChecksums && { checksums: restored }),
-      ...(isScaled &&
-        !scalings.some(matters) && { replicas: Number(scalings[0]?.fields[0]?.from) }),
+      ...(restoresOnlyChecksums && { checksums: restored }),
+      ...(restoresScaling &&
+        !scalings.some(needsUndo) && { replicas: Number(scalings[0]?.fields[0]?.from) }),
     },
     doubts,
   };
 };
 
-/** Charts put their version into the labels of pods. */
+/** Whether a change affects how Services reach the pods: their ports, or labels other than the chart's version. */
 export const changesAddress = (change: ObservedChange): boolean =>
   pathsOf([change]).some((path) => /\]\.ports$|metadata\.labels(?!.*(chart|version)$)/.test(path));
 
-/** A route, policy or quota is never written. It may stay if it came with the deploy, and fits the previous pods too. */
-const ofControl = (scope: Scope, change: ObservedChange): RevertDecision =>
-  scope.isDeployed(change) &&
-  !scope.isSuspect(change) &&
-  !scope.changes.some((each) => (each.kind === 'Service' ? matters(each) : changesAddress(each)))
-    ? {}
-    : { refusal: `${nameOf(change)} changed with it, and Homeostat never writes that kind` };
+/**
+ * Decides on a kind that a revert never writes, such as a route, a policy or a quota. Its change may stay if it came
+ * with the deploy, is no suspect, and fits the previous pods too.
+ */
+const decideUnwritable = (scope: Scope, change: ObservedChange): RevertDecision => {
+  const changesRouting = (each: ObservedChange): boolean =>
+    each.kind === 'Service' ? needsUndo(each) : changesAddress(each);
+  const mayStay =
+    scope.isDeployed(change) && !scope.isSuspect(change) && !scope.changes.some(changesRouting);
+  if (mayStay) return {};
+  return { refusal: `${nameOf(change)} changed with it, and Homeostat never writes that kind` };
+};
 
-const prunedBy = (
+/** Restores the ConfigMaps that only the previous template reads, since the deploy may have pruned them unseen. */
+const decidePrunedConfigMaps = (
   scope: Scope,
   workload: WorkloadFacts,
   { kinds, checksums, atMs }: ChangedObject,
-) =>
-  (kinds.includes('Template') && !checksums ? scope.needs(workload).configMaps : []).flatMap(
-    (name): RevertDecision[] => {
-      const object = { kind: 'ConfigMap', namespace: workload.ref.namespace, name };
-      const healthy = scope.context.versions.before(object, atMs);
-      const isInUse = scope
-        .podsOf(workload)
-        .some((pod) => pod.facts.createdAtMs > atMs - 1_000 && configMapsOf([pod]).includes(name));
-      if (healthy === undefined || isInUse) return [];
-      const unseen = { manager: '', snapshot: undefined, keptPaths: [], readers: [] };
-      return [
-        { changed: { ...unseen, object, kinds: ['ConfigMap'], atMs, healthy, mayBePruned: true } },
-      ];
-    },
+): readonly RevertDecision[] => {
+  if (!kinds.includes('Template') || checksums) return [];
+  return scope.needs(workload).configMaps.flatMap((name): RevertDecision[] => {
+    const object = { kind: 'ConfigMap', namespace: workload.ref.namespace, name };
+    const healthy = scope.context.versions.before(object, atMs);
+    const isInUse = scope
+      .podsOf(workload)
+      .some(
+        (pod) => pod.facts.createdAtMs > atMs - ROUNDING_MS && configMapsOf([pod]).includes(name),
+      );
+    if (healthy === undefined || isInUse) return [];
+    const unseen = { manager: '', snapshot: undefined, keptPaths: [], readers: [] };
+    return [
+      { changed: { ...unseen, object, kinds: ['ConfigMap'], atMs, healthy, mayBePruned: true } },
+    ];
+  });
+};
+
+/** @param changes all changes of one object in the scope */
+const decideObject = (scope: Scope, changes: Changes): readonly RevertDecision[] => {
+  const workload = [...scope.workloads].find((each) =>
+    changes.some((one) => changesWorkload(one, each)),
   );
+  if (workload !== undefined) {
+    const decision = decideWorkload(scope, workload, changes);
+    if (!decision.changed) return [decision];
+    return [decision, ...decidePrunedConfigMaps(scope, workload, decision.changed)];
+  }
+  const toUndo = changes.filter(needsUndo);
+  const last = toUndo.at(-1);
+  if (last === undefined) return [];
+  if (last.kind === 'ConfigMap') return [decideConfigMap(scope, toUndo)];
+  if (last.kind === 'Service') return [decideRestore(scope, toUndo)];
+  if (last.kind === 'Template') {
+    const refusal = `the template is in ${nameOf(last)}, which a Rollout names as its \`workloadRef\``;
+    return [{ refusal }];
+  }
+  return [decideUnwritable(scope, last)];
+};
 
 export const decisionsIn = (scope: Scope): readonly RevertDecision[] => {
-  const decisions = [...Map.groupBy(scope.changes, ({ object }) => keyOf(object)).values()].flatMap(
-    (all) => {
-      const workload = [...scope.workloads].find((each) =>
-        all.some((one) => changesOwnWorkload(one, each)),
-      );
-      if (workload !== undefined) {
-        const decision = ofWorkload(scope, workload, all);
-        return [decision, ...(decision.changed ? prunedBy(scope, workload, decision.changed) : [])];
-      }
-      const own = all.filter(matters);
-      const last = own.at(-1);
-      if (last === undefined) return [];
-      if (last.kind === 'ConfigMap') return ofConfigMap(scope, own);
-      if (last.kind === 'Template')
-        return {
-          refusal: `the template is in ${nameOf(last)}, which a Rollout names as its \`workloadRef\``,
-        };
-      return last.kind === 'Service' ? restoring(scope, own) : ofControl(scope, last);
-    },
-  );
-  // A ConfigMap may be logged, and also be needed by several templates.
-  return decisions.filter(
-    ({ changed }, index) =>
-      !changed?.mayBePruned ||
-      !decisions.some(
-        ({ changed: other }, at) =>
-          other &&
-          keyOf(other.object) === keyOf(changed.object) &&
-          (at < index || !other.mayBePruned),
-      ),
-  );
+  const byObject = Map.groupBy(scope.changes, ({ object }) => keyOf(object));
+  const decisions = [...byObject.values()].flatMap((changes) => decideObject(scope, changes));
+  // A pruned ConfigMap may also have a logged change, which wins, or be needed by several templates.
+  const isDuplicate = ({ changed }: RevertDecision, index: number): boolean =>
+    changed?.mayBePruned === true &&
+    decisions.some(
+      ({ changed: other }, otherIndex) =>
+        other &&
+        keyOf(other.object) === keyOf(changed.object) &&
+        (otherIndex < index || !other.mayBePruned),
+    );
+  return decisions.filter((decision, index) => !isDuplicate(decision, index));
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a revert would write, for its approver. The values may be passwords, so only a reader of the object gets them. */
+/**
+ * Shows an approver what a revert would write, as a unified diff and as a table of fields. The values may be passwords,
+ * so only a user who may read the object gets them, and the table hides credentials.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { diffLines, structuredPatch } from 'diff';
@@ -30,22 +33,24 @@ const textOf = (edit: ObjectEdit, side: Side): string => {
 };
 
 const linesOf = (edit: ObjectEdit): readonly string[] => {
-  const [now, then] = [textOf(edit, 'changed'), textOf(edit, 'healthy')];
-  const patch = structuredPatch('', '', now, then, '', '', {
+  const now = textOf(edit, 'changed');
+  const after = textOf(edit, 'healthy');
+  const patch = structuredPatch('', '', now, after, '', '', {
     context: 4,
     maxEditLength: MAX_CHANGED_LINES,
   });
   if (patch !== undefined)
     return patch.hunks.flatMap(({ lines }, at) => (at === 0 ? lines : [' ...', ...lines]));
+  // Too many lines differ for a comparison, so both versions are shown whole.
   const marked = (mark: string, text: string) =>
     text
       .split('\n')
       .slice(0, -1)
       .map((line) => mark + line);
-  return [...marked('-', now), ...marked('+', then)];
+  return [...marked('-', now), ...marked('+', after)];
 };
 
-/** What is searched for credentials, and what fits into the cell of a table. */
+/** `length`: the longest value that is searched for credentials. The others say what fits into a table cell. */
 const MAX_VALUE = { length: 16_384, shownLength: 400, shownLines: 12, context: 20 } as const;
 
 const valueText = (value: unknown): string | null => {
@@ -57,7 +62,10 @@ const valueText = (value: unknown): string | null => {
   return textAt(value, 'value') || stringify(value, { lineWidth: 0 }).trimEnd();
 };
 
-/** The table is open on a screen that may be shared. The name of a nested variable or header is on another line than its value. */
+/**
+ * Whether a value is hidden in the table, which may be open on a shared screen. A nested `value:`, `args:` or
+ * `command:` is always hidden, because the name that would reveal a password is on another line.
+ */
 const isConfidential = (path: string, text: string): boolean => {
   if (/ontainers\[[^\]]+\]\.image$/.test(path)) return false;
   const name = path.replace(/\](\.value)?$/, '').replace(/^data\.|^.*[[/]/, '');
@@ -71,14 +79,17 @@ const isConfidential = (path: string, text: string): boolean => {
 
 /** Of two long lines, such as minified JSON, keeps what differs, with some context. */
 const changedPart = (now: string, after: string) => {
-  const most = Math.min(now.length, after.length);
-  let [start, end] = [0, 0];
-  while (start < most && now[start] === after[start]) start += 1;
-  while (start + end < most && now.at(-1 - end) === after.at(-1 - end)) end += 1;
-  const [head = 0, tail = 0] = [start, end].map((each) => Math.max(0, each - MAX_VALUE.context));
-  const cut = (text: string): string =>
+  const shorterLength = Math.min(now.length, after.length);
+  let prefix = 0;
+  while (prefix < shorterLength && now[prefix] === after[prefix]) prefix += 1;
+  let suffix = 0;
+  while (prefix + suffix < shorterLength && now.at(-1 - suffix) === after.at(-1 - suffix))
+    suffix += 1;
+  const head = Math.max(0, prefix - MAX_VALUE.context);
+  const tail = Math.max(0, suffix - MAX_VALUE.context);
+  const shortened = (text: string): string =>
     `${head ? '...' : ''}${text.slice(head, text.length - tail).toWellFormed()}${tail ? '...' : ''}`;
-  return { now: cut(now), after: cut(after) };
+  return { now: shortened(now), after: shortened(after) };
 };
 
 /** Of two versions of a file, keeps the lines that differ; `undefined`: too many do. */
@@ -90,25 +101,30 @@ const changedLines = (nowFile: string, afterFile: string) => {
   );
   // Only quotes show a difference in white space.
   const looksSame = new Set(sides.map((each) => each.replaceAll(/\s+/g, ' ').trim())).size === 1;
-  const [now = '', after = ''] = sides.map(
-    (each) => (looksSame && each ? JSON.stringify(each) : each.trimEnd()) || '(no such line)',
-  );
+  const [now = '', after = ''] = sides.map((lines) => {
+    if (looksSame && lines) return JSON.stringify(lines);
+    return lines.trimEnd() || '(no such line)';
+  });
   return Math.max(now.length, after.length) > MAX_VALUE.shownLength
     ? changedPart(now, after)
     : { now, after };
 };
 
-/** A line that has no key of its own may continue a password. */
+/** Matches a short `key: value` line. A line without a key of its own may continue a password. */
 const isPlainSetting = (line: string): boolean =>
   /^\s*"?[\w.-]+"?\s*[:=]\s*"?[\w.-]{1,12}"?,?\s*$/.test(line);
 
-/** One password in a file need not hide its other lines. Those that changed are shown if masking leaves them alone. */
+/**
+ * Returns the changed lines of a confidential file if they are plain settings that masking leaves alone, so that one
+ * password does not hide the whole file.
+ */
 const harmlessLines = (path: string, now: string, after: string) => {
   const files = [now, after];
   const isFile = (text: string) => text.includes('\n') && text.length <= MAX_VALUE.length;
   if (!path.startsWith('data.') || !files.every(isFile) || isConfidential(path, 'a value'))
     return {};
-  const [shown, masked] = [changedLines(now, after), changedLines(redact(now), redact(after))];
+  const shown = changedLines(now, after);
+  const masked = changedLines(redact(now), redact(after));
   const isShown = (text: string) =>
     text.length <= MAX_VALUE.shownLength &&
     !isConfidential(path, text) &&
@@ -119,10 +135,12 @@ const harmlessLines = (path: string, now: string, after: string) => {
 };
 
 const fieldsOf = (edit: ObjectEdit): readonly FieldDifference[] =>
-  entriesOf(edit).map(([path, changed, healthy]) => {
-    const [now, after] = [valueText(changed), valueText(healthy)];
-    if (isDeleted(edit) || [now, after].some((each) => each && isConfidential(path, each)))
-      return { path, ...(!isDeleted(edit) && now && after && harmlessLines(path, now, after)) };
+  entriesOf(edit).map(({ path, changed, healthy }) => {
+    if (isDeleted(edit)) return { path };
+    const now = valueText(changed);
+    const after = valueText(healthy);
+    if ([now, after].some((each) => each && isConfidential(path, each)))
+      return now && after ? { path, ...harmlessLines(path, now, after) } : { path };
     const shown = now && after ? changedLines(now, after) : { now, after };
     const isLong = Object.values(shown ?? {}).some(
       (each) => each && each.length > MAX_VALUE.shownLength,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The fields in which an object differs from its healthy version, with both values. Pure. */
+/**
+ * An edit lists the fields in which one object differs from its healthy version. Each field has two sides: `changed` is
+ * the value that the deploy wrote, and `healthy` is the value that the revert restores.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
@@ -18,7 +21,7 @@ const POD_ANNOTATIONS = ['spec', 'template', 'metadata', 'annotations'];
 
 export type Side = 'healthy' | 'changed';
 
-/** A side is missing where the field is. */
+/** A side is missing if that version does not have the field. */
 type Field = { readonly path: readonly string[] } & Readonly<Partial<Record<Side, unknown>>>;
 
 export interface ObjectEdit
@@ -28,11 +31,11 @@ export interface ObjectEdit
   readonly fields: readonly Field[];
   /** The restored template differs from the healthy one, so all pods are replaced. */
   readonly isPartial?: true;
-  /** When its manager had last written it, by the API server's clock. */
+  /** When `manager` last wrote the object, by the API server's clock. */
   readonly writtenMs?: number;
-  /** Of a deleted object. */
+  /** The healthy manifest, only if the object was deleted. */
   readonly manifest?: unknown;
-  /** Who gets the restored fields, so that the next deploy meets no conflict. */
+  /** The field managers that get the restored fields, so that the next deploy meets no conflict. */
   readonly owners: readonly PreviousManager[];
 }
 
@@ -47,11 +50,11 @@ export interface RevertFacts extends Reversal {
   readonly digest: string;
   /** The key of that digest. */
   readonly key: string;
-  /** Those of the Incident. */
+  /** The problems of the Incident. */
   readonly problems: readonly IncidentProblem[];
 }
 
-/** A list is one field, as in a merge patch. */
+/** Returns the fields that differ. A list counts as one field, as in a merge patch. */
 const differing = (path: readonly string[], changed: unknown, healthy: unknown): Field[] => {
   if (!isRecord(changed) || !isRecord(healthy))
     return isDeepStrictEqual(changed ?? null, healthy ?? null) ? [] : [{ path, changed, healthy }];
@@ -61,9 +64,11 @@ const differing = (path: readonly string[], changed: unknown, healthy: unknown):
 };
 
 const ownersOf = (live: unknown, healthy: unknown): readonly PreviousManager[] => {
-  const [now, before] = [previousManagers(live, []), previousManagers(healthy, [])];
+  const now = previousManagers(live, []);
+  const before = previousManagers(healthy, []);
   const owners = now[0]?.operation === 'Apply' || before.length === 0 ? now : before;
-  // Of several, each would conflict with the one that got a field. Nobody conflicts with a field that has no manager.
+  // With several managers, the others would conflict with the one that got a field. A field without a manager conflicts
+  // with nobody.
   return owners.length === 1 ? owners : [];
 };
 
@@ -75,7 +80,10 @@ const lastWriteBy = (manager: string, object: unknown): number =>
       .map((each) => timeAt(each, 'time') ?? 0),
   );
 
-/** A corrected deploy has some of the restored values too, so taking the revert back would break it. */
+/**
+ * Whether the deploy tool has written the object again. A corrected deploy has some of the restored values too, so
+ * taking the revert back would break it.
+ */
 export const isRedeployed = (
   { manager, writtenMs = Infinity }: ObjectEdit,
   object: unknown,
@@ -89,11 +97,14 @@ export const withValues = (object: unknown, fields: readonly Field[], side: Side
   return fields.reduce((node, field) => set(node, field.path, field[side]), object);
 };
 
-/** What a strategic merge tells the items of a list apart by. */
+/** The keys by which a strategic merge patch matches the items of a list. */
 const identityOf = (item: unknown): string =>
   ['name', 'port', 'containerPort', 'mountPath'].map((key) => at(item, key)).join();
 
-/** A client-side tool removes only what its last manifest had, so it would keep what a revert adds. */
+/**
+ * Whether the healthy side has a field or list item that the changed side lacks. A client-side deploy tool removes only
+ * what its last manifest had, so it would keep such an addition.
+ */
 export const addsSomething = ({ changed, healthy }: Omit<Field, 'path'>): boolean => {
   if (healthy === undefined || changed === undefined) return healthy !== undefined;
   if (Array.isArray(healthy) && Array.isArray(changed))
@@ -111,11 +122,15 @@ export const addsSomething = ({ changed, healthy }: Omit<Field, 'path'>): boolea
   );
 };
 
-/** kubectl keeps its last manifest on the object, so that can go back too. */
+/**
+ * Restores the same fields in kubectl's last-applied annotation, so that the next `apply` can remove what was added.
+ */
 const lastApplied = (live: unknown, manifest: unknown, fields: readonly Field[]): Field[] => {
   const path = ['metadata', 'annotations', LAST_APPLIED];
-  const [changed, previous] = [textAt(live, ...path), textAt(manifest, ...path)];
-  const [now, before] = [parseJson(changed), parseJson(previous)];
+  const changed = textAt(live, ...path);
+  const previous = textAt(manifest, ...path);
+  const now = parseJson(changed);
+  const before = parseJson(previous);
   if (!isRecord(now) || !isRecord(before) || changed === previous || !fields.some(addsSomething))
     return [];
   const applied = fields
@@ -124,8 +139,43 @@ const lastApplied = (live: unknown, manifest: unknown, fields: readonly Field[])
   return [{ path, changed, healthy: `${JSON.stringify(withValues(now, applied, 'healthy'))}\n` }];
 };
 
+/** The healthy manifest, with the replicas from before the deploy, and with annotations to compare key by key. */
+const wantedManifest = (
+  { kinds, checksums, keptPaths, replicas }: ChangedObject,
+  manifest: unknown,
+): unknown => {
+  const overrides: Field[] = [];
+  const comparesAnnotations = kinds.includes('Template') && (checksums ?? keptPaths).length > 0;
+  if (comparesAnnotations)
+    overrides.push({ path: POD_ANNOTATIONS, healthy: at(manifest, ...POD_ANNOTATIONS) ?? {} });
+  if (replicas !== undefined) overrides.push({ path: ['spec', 'replicas'], healthy: replicas });
+  return withValues(manifest, overrides, 'healthy');
+};
+
+const fieldsToRestore = (changed: ChangedObject, live: unknown, manifest: unknown): Field[] => {
+  const { kinds, checksums, keptPaths } = changed;
+  const wanted = wantedManifest(changed, manifest);
+  const parts = kinds.flatMap((kind) =>
+    kind === 'Template' && checksums ? [POD_ANNOTATIONS] : (ADAPTERS[kind]?.parts ?? []),
+  );
+  const fields = parts.flatMap((path) => {
+    const livePart = at(live, ...path);
+    const wantedPart = at(wanted, ...path);
+    // A missing map counts as empty, so that the keys of the other side are listed one by one.
+    const absent = isRecord(livePart) || isRecord(wantedPart) ? {} : undefined;
+    return differing(path, livePart ?? absent, wantedPart ?? absent);
+  });
+  return fields.filter((field) => {
+    const path = field.path.join('.');
+    return checksums && isTemplateField(field)
+      ? checksums.includes(path)
+      : !keptPaths.includes(path);
+  });
+};
+
+/** Compares an object with its healthy version. @param live `null` if the object was deleted */
 export const editOf = (changed: ChangedObject, live: unknown): ObjectEdit => {
-  const { object, kinds, manager, atMs, keptPaths, checksums, readers, replicas } = changed;
+  const { object, kinds, manager, atMs, checksums, readers } = changed;
   const manifest: unknown = JSON.parse(changed.healthy.manifest);
   const uid = textAt(live, 'metadata', 'uid');
   const edit = {
@@ -140,38 +190,12 @@ export const editOf = (changed: ChangedObject, live: unknown): ObjectEdit => {
     ...(checksums && { checksums }),
   };
   if (live === null) return { ...edit, fields: [], manifest };
-  const isByAnnotation = kinds.includes('Template') && (checksums ?? keptPaths).length > 0;
-  const wanted = withValues(
-    manifest,
-    [
-      ...(isByAnnotation
-        ? [{ path: POD_ANNOTATIONS, healthy: at(manifest, ...POD_ANNOTATIONS) ?? {} }]
-        : []),
-      ...(replicas === undefined ? [] : [{ path: ['spec', 'replicas'], healthy: replicas }]),
-    ],
-    'healthy',
-  );
-  const fields = kinds
-    .flatMap((kind) =>
-      kind === 'Template' && checksums ? [POD_ANNOTATIONS] : (ADAPTERS[kind]?.parts ?? []),
-    )
-    .flatMap((path) => {
-      const sides = [at(live, ...path), at(wanted, ...path)];
-      const absent = sides.some(isRecord) ? {} : undefined;
-      return differing(path, sides[0] ?? absent, sides[1] ?? absent);
-    })
-    .filter((field) => {
-      const path = field.path.join('.');
-      return checksums && isTemplateField(field)
-        ? checksums.includes(path)
-        : !keptPaths.includes(path);
-    });
-  const [restored, healthy] = [withValues(live, fields, 'healthy'), manifest].map((each) =>
-    at(each, 'spec', 'template'),
-  );
+  const fields = fieldsToRestore(changed, live, manifest);
+  const restoredTemplate = at(withValues(live, fields, 'healthy'), 'spec', 'template');
+  const isPartial = differing([], restoredTemplate, at(manifest, 'spec', 'template')).length > 0;
   return {
     ...edit,
-    ...(differing([], restored, healthy).length > 0 && { isPartial: true }),
+    ...(isPartial && { isPartial: true }),
     fields: [...fields, ...lastApplied(live, manifest, fields)],
   };
 };
@@ -182,13 +206,13 @@ export const isTemplateField = ({ path }: Field): boolean =>
 export const isDeleted = ({ manifest }: ObjectEdit): boolean => manifest !== undefined;
 
 /** Returns whether an object has all the values of one side. */
-export const hasValues = (edit: ObjectEdit, side: Side, object: unknown): boolean =>
-  isDeleted(edit)
-    ? (object === null) === (side === 'changed')
-    : textAt(object, 'metadata', 'uid') === edit.uid &&
-      edit.fields.every((each) =>
-        isDeepStrictEqual(at(object, ...each.path) ?? null, each[side] ?? null),
-      );
+export const hasValues = (edit: ObjectEdit, side: Side, object: unknown): boolean => {
+  if (isDeleted(edit)) return side === 'changed' ? object === null : object !== null;
+  if (textAt(object, 'metadata', 'uid') !== edit.uid) return false;
+  return edit.fields.every((each) =>
+    isDeepStrictEqual(at(object, ...each.path) ?? null, each[side] ?? null),
+  );
+};
 
 /** Builds the merge patch that sets the values of one side. */
 export const patchOf = (fields: readonly Field[], side: Side, depth = 0): object =>

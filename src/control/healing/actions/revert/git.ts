@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A revert of what Flux or Argo CD has deployed: when it is refused, and what it suspends. Pure. */
+/**
+ * Handles a revert of what Flux or Argo CD has deployed, which the next sync would undo. `ownedByGit` refuses such a
+ * revert unless the step sets `git`. With `git: Suspend`, `underGit` suspends reconciliation before the first write.
+ */
 
 import type { GitBaseline } from '../../../../api/suspension.ts';
 import { because, hasReason } from '../../../../base/domain/actions/approval-case.ts';
@@ -34,29 +37,32 @@ import { isDeleted, type ObjectEdit, patchOf } from './edits.ts';
 import type { RevertParams } from './params.ts';
 import { editsOf, liveOf, type RevertInput } from './pods.ts';
 
-/** Replicas see a change at slightly different times. */
+/** Replicas of the operator see a change at slightly different times. */
 const SLACK_MS = 2_000;
-/** Taking a revert back sends nothing for an Application: `healing/suspension` then resumes it. */
+/** The undo of a suspension, which sends nothing: `healing/suspension` resumes the Application later. */
 const LEAVE = 'leaveSuspended';
 
 type Revert = Action<'revert', RevertParams>;
 type Requests = Pick<Action, 'request' | 'probe'>;
 
-/** Undoing an edit by hand agrees with Git. But nothing records who has deleted an object or a field. */
+/**
+ * Returns the edits that a Git tool has made; undoing an edit by hand agrees with Git. Nothing records who deleted an
+ * object or a field, so for a deletion any manager of the object counts.
+ */
 const editsFromGit = (facts: RevertInput) =>
   editsOf(facts).flatMap((edit) => {
     const raw = liveOf(facts, edit);
-    const all = listAt(raw ?? edit.manifest, 'metadata', 'managedFields').map((each) =>
+    const allManagers = listAt(raw ?? edit.manifest, 'metadata', 'managedFields').map((each) =>
       textAt(each, 'manager'),
     );
-    const [tool] = (edit.manager === '' ? all : [edit.manager]).flatMap(
-      (each) => GIT_MANAGERS.get(each) ?? [],
-    );
+    const managers = edit.manager === '' ? allManagers : [edit.manager];
+    const [tool] = managers.flatMap((each) => GIT_MANAGERS.get(each) ?? []);
     return tool === undefined ? [] : { ...edit, tool, raw };
   });
 
 export const isFromGit = (facts: RevertInput): boolean => editsFromGit(facts).length > 0;
 
+/** Returns what the Incident has recorded about the deploy's source in Git, if that covers all the edits. */
 const baselineFor = (
   { inGit, history, record }: RevertInput,
   edits: readonly ObjectEdit[],
@@ -65,16 +71,16 @@ const baselineFor = (
   if (deploy === undefined || inGit?.gitBaseline?.deployHash !== deployHashOf(deploy))
     return undefined;
   // During a suspension only a manual sync writes these objects, and Git still has the recorded values.
-  const isHeld = history.some(
+  const isSuspended = history.some(
     (each) => each.name !== record.name && each.resumedFor === null && each.actedAtMs !== null,
   );
   const isCovered = ({ object, atMs }: ObjectEdit): boolean =>
     deploy.objects.some((each) => keyOf(each) === keyOf(object)) &&
-    (isHeld || atMs <= Date.parse(deploy.time) + SLACK_MS);
+    (isSuspended || atMs <= Date.parse(deploy.time) + SLACK_MS);
   return edits.every(isCovered) ? inGit?.gitBaseline : undefined;
 };
 
-/** Flux prunes only what is in its inventory, so an object that is created again needs no label. */
+/** Describes what to suspend. A recreated object needs no label, since Flux prunes only what is in its inventory. */
 const suspendable = (facts: RevertInput): Suspendable => {
   const edits = facts.params.git === 'Suspend' ? editsFromGit(facts) : [];
   const objects = edits
@@ -84,50 +90,52 @@ const suspendable = (facts: RevertInput): Suspendable => {
   return { facts, member, objects, badTemplate: '', baseline: baselineFor(facts, edits) };
 };
 
-const sentence = (edit: ObjectEdit | undefined, clause: string | null): string | null =>
+const aboutObject = (edit: ObjectEdit | undefined, clause: string | null): string | null =>
   edit && clause
     ? `${edit.object.kind} ${edit.object.namespace}/${edit.object.name} ${clause}`
     : null;
 
-/** One application, and one range of its commits, must account for all that is restored. */
+/** Refuses unless one application, and one range of its commits, accounts for all that is restored. */
 const outsideApplication = (subject: Suspendable, edits: readonly ObjectEdit[]): string | null => {
   const application = applicationFor(subject);
   if (application === null || typeof application === 'string') return null;
-  const stray = edits.find(
-    (each) =>
-      lists(application, application.raw, at(each, 'raw') ?? stubOf(each.object)) ===
-      isDeleted(each),
-  );
-  return sentence(
+  // The application must list every changed object, and no deleted one.
+  const stray = edits.find((each) => {
+    const isListed = lists(application, application.raw, at(each, 'raw') ?? stubOf(each.object));
+    return isListed === isDeleted(each);
+  });
+  if (stray === undefined) return null;
+  return aboutObject(
     stray,
-    stray && isDeleted(stray)
+    isDeleted(stray)
       ? `was deleted, but ${nameOf(application)} still has it: sync that`
       : `is not deployed by ${nameOf(application)}, as the other objects are: revert the commit in Git`,
   );
 };
 
+/** Says why a change from Git is not reverted; `null` if it may be. */
 export const ownedByGit = (facts: RevertInput): string | null => {
   const edits = editsFromGit(facts);
   const [first] = edits;
   if (first === undefined || facts.params.git === 'Override') return null;
   const other = edits.find(({ tool }) => !hasApplications(tool));
   if (other !== undefined)
-    return sentence(
+    return aboutObject(
       other,
       `comes from ${other.tool}, which would undo a revert: revert the commit in Git`,
     );
   if (facts.params.git !== 'Suspend')
-    return sentence(
+    return aboutObject(
       first,
       `comes from ${first.tool}, which would undo a revert: revert the commit in Git or, if Git is right, sync it. To have it reverted meanwhile, set \`revert.git\` to Suspend${trackedText(argoNameOf(first.raw), '. ')}`,
     );
   const subject = suspendable(facts);
-  const own = edits.find(({ object }) => keyOf(object) === keyOf(facts.workload.ref));
-  const goodTemplate = at(patchOf(own?.fields ?? [], 'healthy'), 'spec', 'template');
+  const workloadEdit = edits.find(({ object }) => keyOf(object) === keyOf(facts.workload.ref));
+  const goodTemplate = at(patchOf(workloadEdit?.fields ?? [], 'healthy'), 'spec', 'template');
   return (
-    sentence(first, whyNotSuspended(subject)) ??
+    aboutObject(first, whyNotSuspended(subject)) ??
     outsideApplication(subject, edits) ??
-    sentence(first, whyUnrecognizable(subject, { release: facts.inGit?.source, goodTemplate }))
+    aboutObject(first, whyUnrecognizable(subject, { release: facts.inGit?.source, goodTemplate }))
   );
 };
 
@@ -140,9 +148,11 @@ export const gitNote = (facts: RevertInput): string | undefined => {
   const suspension = planSuspension(subject);
   if (suspension === null) return undefined;
   const commit = facts.inGit?.source?.badRevision;
-  return `${commit ? `it came with commit ${shortCommit(commit)}, and ` : ''}${heldText(suspension, subject.baseline?.refusal !== undefined)}`;
+  const origin = commit ? `it came with commit ${shortCommit(commit)}, and ` : '';
+  return `${origin}${heldText(suspension, subject.baseline?.refusal !== undefined)}`;
 };
 
+/** Flux is suspended by labels on each object, which are written together with the restored values. */
 const withLabels = (subject: Suspendable, intents: readonly Intent[]): readonly Intent[] => {
   const suspension = planSuspension(subject);
   if (suspension?.label === undefined) return intents;
@@ -153,16 +163,22 @@ const withLabels = (subject: Suspendable, intents: readonly Intent[]): readonly 
   );
 };
 
-const after = (first: Intent | null, intents: readonly Intent[]): readonly Intent[] =>
+const prepended = (first: Intent | null, intents: readonly Intent[]): readonly Intent[] =>
   first === null ? intents : [first, ...intents.map((each) => ({ ...each, seq: each.seq + 1 }))];
 
 /** Adds the suspension to the writes of a revert. */
-export const suspending = (facts: RevertInput, intents: readonly Intent[]): readonly Intent[] => {
+export const withSuspendIntent = (
+  facts: RevertInput,
+  intents: readonly Intent[],
+): readonly Intent[] => {
   const subject = suspendable(facts);
-  return after(suspendIntent(subject), withLabels(subject, intents));
+  return prepended(suspendIntent(subject), withLabels(subject, intents));
 };
 
-/** The labels are not handed to Flux with the values: its next apply would remove them, as if a user had. */
+/**
+ * Hides the suspension's labels from the hand-back of field ownership. If Flux owned the labels, its next apply would
+ * remove them, which would look as if a user had ended the suspension.
+ */
 const withoutOurLabels = (object: unknown): unknown => {
   const managedFields = listAt(object, 'metadata', 'managedFields').map((entry) => {
     const { 'f:metadata': metadata, ...fields } = Object(at(entry, 'fieldsV1'));
@@ -197,6 +213,7 @@ const withSuspension = ({ request, probe, ...rest }: Requests): Requests => ({
   },
 });
 
+/** Wraps the plain revert with the reads, checks and writes of a suspension. */
 export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): Revert => ({
   ...plain,
   ...withSuspension(plain),
@@ -206,35 +223,37 @@ export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): 
     ...suspensionReads(suspendable(facts)),
   }),
   whyAsk: (facts) => {
-    const own = plain.whyAsk?.(facts) ?? [];
-    return hasReason(own) ? own : [because('GitConsent', parentToWeigh(suspendable(facts)))];
+    const clauses = plain.whyAsk?.(facts) ?? [];
+    return hasReason(clauses)
+      ? clauses
+      : [because('GitConsent', parentToWeigh(suspendable(facts)))];
   },
   preconditions: [
     ...plain.preconditions,
     {
       title: 'Is what would be suspended still as it was when the revert was planned?',
       reason: 'TargetChanged',
-      objection: (facts) => sentence(editsOf(facts)[0], suspensionChanged(suspendable(facts))),
+      objection: (facts) => aboutObject(editsOf(facts)[0], suspensionChanged(suspendable(facts))),
     },
     {
       title: 'Before a suspension: has the Incident recorded what the deploy was made from?',
       reason: 'FactMissing',
-      objection: (facts) => sentence(editsOf(facts)[0], baselineMissing(suspendable(facts))),
+      objection: (facts) => aboutObject(editsOf(facts)[0], baselineMissing(suspendable(facts))),
     },
   ],
   suspension: (facts) => planSuspension(suspendable(facts)),
-  intents: (facts) => suspending(facts, plain.intents(facts)),
+  intents: (facts) => withSuspendIntent(facts, plain.intents(facts)),
   settle: (input) => {
     const { record, done, nowMs } = input;
-    const isNext =
+    const followsSuspension =
       record.spec.intents[done - 1]?.verb === 'suspend' && phaseOf(record) !== 'Undoing';
-    return isNext ? afterSuspension(record, nowMs) : plain.settle(input);
+    return followsSuspension ? afterSuspension(record, nowMs) : plain.settle(input);
   },
   undo: {
     ...plain.undo,
     intents: (facts) => {
       const first = suspendIntent(suspendable(facts));
-      return after(
+      return prepended(
         first && { ...first, verb: LEAVE, body: '{}' },
         plain.undo.intents?.(facts) ?? [],
       );

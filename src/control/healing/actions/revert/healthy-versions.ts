@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Remembers the versions of a workload, its Services and its ConfigMaps with which it was healthy. The change log has no
- * values, so each such version is read once. Every replica has them in memory, and `SavedDeploys` outlasts them all.
+ * Remembers the versions of a workload, its Services and its ConfigMaps with which the workload was healthy. A revert
+ * returns to these versions.
+ *
+ * The change log has no values, so once a version has been healthy for `revert.healthyFor`, it is read from the API
+ * server. Every replica of the operator keeps the versions in memory, and `SavedDeploys` stores them across restarts.
  */
+
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { HealthyVersion } from '../../../../base/domain/actions/revert.ts';
@@ -29,11 +33,14 @@ import type { EvidenceStore } from '../../detect/evidence-store.ts';
 import { isRevertibleWorkload, manifestOf, placeOf } from './adapters.ts';
 import { HEALTHY_FOR, revertParams } from './params.ts';
 
+/**
+ * The usual pause between two sweeps, the pause after a new namespace has appeared, and the most reads of one sweep.
+ */
 const SWEEP = { everyMs: 5_000, firstMs: 1_000, reads: 50 } as const;
 const MAX_BYTES = { all: 32 * 2 ** 20, version: 2 ** 18 } as const;
 /** A fault may show long after its change, by when that version looks healthy too. */
 const MAX_VERSIONS = 3;
-/** By then a detector fires for pods that fail from their start. */
+/** Within this time, a detector fires for pods that fail from their start. */
 const SERVED_MS = 45_000;
 const UNUSED_MS = 86_400_000;
 const RETRY_MS = { denied: 600_000, failed: 30_000 } as const;
@@ -45,20 +52,20 @@ type Ports = Pick<ControllerPorts, 'state' | 'cluster' | 'clock' | 'log'>;
 export interface KnownVersions {
   readonly object: ObjectName;
   readonly versions: readonly HealthyVersion[];
-  /** When the last of them was read, and from which object. */
+  /** When the last version was read, and from which object. */
   readonly read: { readonly atMs: UnixMs; readonly uid: string };
 }
 
 interface Followed extends ObjectName {
   versions: readonly HealthyVersion[];
   read?: KnownVersions['read'];
-  /** When it was first seen. For the time before, only timestamps show that it was healthy. */
+  /** When the object was first seen. For the time before, only timestamps show that it was healthy. */
   observedMs?: UnixMs;
-  /** Logs how it was changed while no replica was watching. False: it has not been seen yet. */
+  /** Logs how the object changed while no replica was watching. Returns false if it has not been seen yet. */
   catchUp?: (() => boolean) | undefined;
-  /** The present version, since when it has been healthy, and when it is to be read. */
+  /** The present version while it is healthy. `dueMs`: when to read it; Infinity once it has been read. */
   present?: { snapshot: string; isLoaded: boolean; sinceMs: UnixMs; dueMs: UnixMs } | undefined;
-  /** The first `SERVED_MS` of its last versions that were healthy for so long. */
+  /** For each recent version that stayed healthy for `SERVED_MS`: that period. */
   served?: readonly { readonly fromMs: UnixMs; readonly toMs: UnixMs }[];
   usedMs: UnixMs;
 }
@@ -69,13 +76,18 @@ interface Use {
   readonly isHealthy: boolean;
   /** Not all pods are Ready, but only because some are being added or removed. */
   readonly isScaling: boolean;
+  /** A container has started with this version of the object. */
   readonly isLoaded: boolean;
+  /** How long a version must be healthy before it is read. */
   readonly waitMs: number;
-  /** Since when its timestamps show that it is healthy. */
+  /** Since when the timestamps of its pods show that the workload is healthy. */
   steadySinceMs(): UnixMs;
 }
 
-/** Versions are kept once for a policy, so the step without `triggers` decides, else the first rule. */
+/**
+ * Returns the `revert` step whose settings count. Versions are kept once for a policy, so the step without `triggers`
+ * decides, or else the first rule.
+ */
 export const revertStepOf = ({ spec }: HealingPolicy) =>
   [...spec.actions.filter(({ triggers }) => !triggers), ...spec.actions]
     .map(actionOf)
@@ -100,7 +112,7 @@ const withoutReplicas = ({ manifest }: HealthyVersion): string => {
   return JSON.stringify([rest, { ...spec, replicas: 0 }]);
 };
 
-/** A version that is back, or only scaled, pushes out no other. */
+/** Appends a version. If it equals the last version except for its replicas, it replaces that one instead. */
 const withVersion = (
   all: readonly HealthyVersion[],
   version: HealthyVersion,
@@ -111,7 +123,10 @@ const withVersion = (
     : [...all.slice(1 - MAX_VERSIONS), version];
 };
 
-/** A container without probes is Ready again so soon after a crash that its pod may not show it. */
+/**
+ * When the last pod became Ready or the last container started. Both count, because a container without probes is Ready
+ * again so soon after a crash that its pod may not show it.
+ */
 const lastStartMs = (pods: readonly ObservedPod[]): UnixMs =>
   pods
     .flatMap(({ readySinceMs, facts }) => [
@@ -121,7 +136,8 @@ const lastStartMs = (pods: readonly ObservedPod[]): UnixMs =>
     .reduce((a, b) => Math.max(a, b), pods.length > 0 ? 0 : Infinity);
 
 const noteServed = (each: Followed, fromMs: UnixMs, use: Use, nowMs: UnixMs): void => {
-  const [{ served = [] }, toMs] = [each, fromMs + Math.min(SERVED_MS, use.waitMs)];
+  const { served = [] } = each;
+  const toMs = fromMs + Math.min(SERVED_MS, use.waitMs);
   if (use.isLoaded && nowMs >= toMs && served.at(-1)?.fromMs !== fromMs)
     each.served = [...served.slice(1 - MAX_VERSIONS), { fromMs, toMs }];
 };
@@ -129,7 +145,7 @@ const noteServed = (each: Followed, fromMs: UnixMs, use: Use, nowMs: UnixMs): vo
 export class HealthyVersions {
   readonly #ports: Ports;
   readonly #evidence: EvidenceStore;
-  /** By namespace, then by kind and name, so that they outlive the deletion of an object. */
+  /** Keyed by namespace, then by kind and name, so that versions outlive the deletion of their object. */
   readonly #followed = new Map<string, Map<string, Followed>>();
   #sweepAtMs = -Infinity;
 
@@ -144,6 +160,7 @@ export class HealthyVersions {
     return versions.findLast(({ sinceMs }) => sinceMs < changedMs);
   }
 
+  /** Whether the object was healthy with a change, before `untilMs`, for as long as detectors need to fire. */
   hasServed({ object, atMs }: ObservedChange, untilMs: UnixMs): boolean {
     const { served = [] } = this.#followed.get(object.namespace)?.get(keyOf(object)) ?? {};
     return served.some(({ fromMs, toMs }) => fromMs >= atMs && toMs <= untilMs);
@@ -161,7 +178,7 @@ export class HealthyVersions {
     );
   }
 
-  /** Takes the versions that an earlier leader has saved, where they are older than its own. */
+  /** Adopts the versions that an earlier leader has saved, where they are older than those of this process. */
   recall(namespace: string, saved: readonly KnownVersions[], savedMs: UnixMs): void {
     const { state, clock } = this.#ports;
     const followed = this.#followed.get(namespace) ?? new Map<string, Followed>();
@@ -173,7 +190,7 @@ export class HealthyVersions {
         versions: [],
         usedMs: clock.wallMs(),
       };
-      // A newer one did not fit.
+      // A newer version was too large to keep, and an older one would also undo sound changes.
       if (each.read && each.versions.length === 0) continue;
       followed.set(key, each);
       this.#dropMisdated(each);
@@ -201,12 +218,14 @@ export class HealthyVersions {
       watched.filter(({ policy }) => revertStepOf(policy)),
       ({ policy }) => policy.metadata.namespace,
     );
-    // The next namespace of that name may be another tenant's.
+    // A later namespace of the same name may belong to another tenant, so nothing is kept for it.
     for (const name of this.#followed.keys()) if (!reverting.has(name)) this.#followed.delete(name);
     if (clock.monoMs() < this.#sweepAtMs) return;
     // The ConfigMaps of a new namespace are being read for the first time.
     const pauseMs = reverting.size > this.#followed.size ? SWEEP.firstMs : SWEEP.everyMs;
-    const due = [...reverting].flatMap(([namespace, own]) => this.#follow(namespace, own));
+    const due = [...reverting].flatMap(([namespace, policies]) =>
+      this.#follow(namespace, policies),
+    );
     this.#sweepAtMs = Infinity;
     void this.#readAll(inTurn(due).slice(0, SWEEP.reads)).finally(() => {
       this.#sweepAtMs = clock.monoMs() + pauseMs;
@@ -244,7 +263,7 @@ export class HealthyVersions {
     });
   }
 
-  /** No trigger fires yet in a new process, so an open Incident is all that shows Ready pods that fail requests. */
+  /** In a new process no trigger fires yet, so only an open Incident shows that Ready pods fail requests. */
   #steadySinceMs({ ref }: WorkloadFacts): UnixMs {
     const { state } = this.#ports;
     const isFailing = state
@@ -254,13 +273,13 @@ export class HealthyVersions {
     return isFailing ? Infinity : lastStartMs(state.podsOf(ref.uid));
   }
 
-  /** Returns the objects that are due to be read. */
+  /** Updates the followed objects of a namespace, and returns those that are due to be read. */
   #follow(namespace: string, policies: readonly WatchedPolicy[]): readonly Followed[] {
     const { state, clock } = this.#ports;
     const nowMs = clock.wallMs();
     const followed = this.#followed.get(namespace) ?? new Map<string, Followed>();
     this.#followed.set(namespace, followed);
-    // A Service or a flag server shows no fault itself.
+    // A suspect never counts as healthy: a Service or a flag server shows no fault itself.
     const suspects = state
       .incidents(namespace)
       .filter(isUnresolved)
@@ -279,32 +298,43 @@ export class HealthyVersions {
     return [...followed.values()].filter(({ present }) => present && present.dueMs <= nowMs);
   }
 
-  /** Other workloads may not have read a shared ConfigMap yet, so one that is healthy with it suffices. */
+  /**
+   * Tracks for how long the present version of an object has been healthy. One healthy workload suffices, since the
+   * others may not have read a shared ConfigMap yet.
+   */
   #observe(each: Followed, uses: readonly Use[], nowMs: UnixMs): void {
     const snapshot = this.#ports.state.changes.snapshot(each);
-    const [use, { present, observedMs }] = [uses.find(({ isHealthy }) => isHealthy), each];
     if (snapshot === undefined) {
       each.present = undefined;
       return;
     }
+    const { present } = each;
+    const isFirstObservation = each.observedMs === undefined;
     each.observedMs ??= nowMs;
-    // Otherwise an autoscaler could keep a sound release from ever counting as healthy.
+    // A scaling does not restart the wait, or an autoscaler could keep a sound release from ever counting as healthy.
     if (present && present.dueMs < Infinity && isScaledCopy(present.snapshot, snapshot))
       present.snapshot = snapshot;
     const isSame = present?.snapshot === snapshot;
+    const use = uses.find(({ isHealthy }) => isHealthy);
     if (use === undefined) {
-      const goesOn = isSame && uses.some((one) => one.isScaling);
-      each.present = goesOn ? { ...present, dueMs: Math.max(present.dueMs, nowMs + 1) } : undefined;
-    } else if (!isSame || present.isLoaded !== use.isLoaded) {
-      const sinceMs = Math.min(
-        nowMs,
-        observedMs !== undefined ? Infinity : this.#unchangedSinceMs(each, snapshot, use),
-      );
-      each.present = { snapshot, isLoaded: use.isLoaded, sinceMs, dueMs: sinceMs + use.waitMs };
-    } else noteServed(each, present.sinceMs, use, nowMs);
+      // While the workload scales, the wait goes on but the read is put off.
+      const keepsWaiting = isSame && uses.some((one) => one.isScaling);
+      each.present = keepsWaiting
+        ? { ...present, dueMs: Math.max(present.dueMs, nowMs + 1) }
+        : undefined;
+      return;
+    }
+    if (isSame && present.isLoaded === use.isLoaded) {
+      noteServed(each, present.sinceMs, use, nowMs);
+      return;
+    }
+    const sinceMs = isFirstObservation
+      ? Math.min(nowMs, this.#unchangedSinceMs(each, snapshot, use))
+      : nowMs;
+    each.present = { snapshot, isLoaded: use.isLoaded, sinceMs, dueMs: sinceMs + use.waitMs };
   }
 
-  /** Removing a field, or scaling, leaves no time in the object. */
+  /** The times of the logged changes. Removing a field, or scaling, leaves no timestamp in the object itself. */
   #changeTimes(object: ObjectName): readonly UnixMs[] {
     return this.#ports.state.changes
       .in(object.namespace, 0)
@@ -318,7 +348,7 @@ export class HealthyVersions {
     );
   }
 
-  /** A saved change may show that a version is newer than its timestamps. */
+  /** Drops the versions that a recalled change shows to be newer than their timestamps say. */
   #dropMisdated(each: Followed): void {
     const changedMs = Math.max(
       ...this.#changeTimes(each).filter((ms) => ms < (each.observedMs ?? 0)),
@@ -330,18 +360,17 @@ export class HealthyVersions {
   async #readAll(due: readonly Followed[]): Promise<void> {
     const { cluster, clock } = this.#ports;
     for (const each of due) {
-      const [{ present }, place] = [each, placeOf(each)];
+      const { present } = each;
       if (present === undefined) continue;
+      const place = placeOf(each);
       const reply = await cluster.send({ ...place, verb: 'get' });
       const isDenied = reply.kind === 'refused' && reply.status === 403;
       present.dueMs = clock.wallMs() + (isDenied ? RETRY_MS.denied : RETRY_MS.failed);
-      // It may have been changed a moment ago.
-      if (
-        reply.kind !== 'ok' ||
+      if (reply.kind !== 'ok') continue;
+      const hasJustChanged =
         each.present !== present ||
-        snapshotOf(place.resource, Object(reply.body)) !== present.snapshot
-      )
-        continue;
+        snapshotOf(place.resource, Object(reply.body)) !== present.snapshot;
+      if (hasJustChanged) continue;
       present.dueMs = Infinity;
       each.read = { atMs: clock.wallMs(), uid: textAt(reply.body, 'metadata', 'uid') };
       const manifest = JSON.stringify(manifestOf(each.kind, reply.body));
@@ -357,7 +386,8 @@ export class HealthyVersions {
       .reduce((sum, { manifest }) => sum + manifest.length, 0);
     if (version.manifest.length > MAX_BYTES.version || bytes > MAX_BYTES.all / this.#followed.size)
       each.versions = [];
-    const [{ log }, entity] = [this.#ports, `${each.namespace}/${keyOf(each)}`];
+    const { log } = this.#ports;
+    const entity = `${each.namespace}/${keyOf(each)}`;
     if (each.versions.length > 0) log.debug('a healthy version was read', { entity });
     else log.warn('an object is too large to be kept for a revert', { entity });
   }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Any setting may have changed how data is written or who gets in, and no list of names can say which. So a waived
- * revert runs alone only in the situations of `TAKES_BACK_NOTHING_IN_USE`. Pure.
+ * Asks for approval if pods may have worked with the settings that a revert takes back. Any setting may have changed
+ * how data is written or who gets in, and no list of names can say which. So a waived revert runs without approval only
+ * in the situations of `TAKES_BACK_NOTHING_IN_USE`.
  */
 
 import { because, type Clause } from '../../../../base/domain/actions/approval-case.ts';
@@ -10,6 +11,7 @@ import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isBookkeeping } from '../../execute/shared/deploy/settings.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { isDeleted, type ObjectEdit } from './edits.ts';
 import { pathsIn } from './fields.ts';
 import { editsOf, hasStartedSince, type RevertInput, templatesOf, undoOf } from './pods.ts';
@@ -38,17 +40,17 @@ const isReversibleEdit = (edit: ObjectEdit): boolean =>
 const onlyImagesProbesResourcesOrPortsGoBack = (facts: RevertInput): boolean =>
   editsOf(facts).every(isReversibleEdit);
 
-/** With a previous pod whose container has restarted, and so has read the changed ConfigMaps. */
+/** Includes a previous pod whose container has restarted, and so has read the changed ConfigMaps. */
 const podsWithChange = (facts: RevertInput): readonly PodFacts[] => {
   const { fromMs } = undoOf(facts);
   return facts.peers.filter((pod) => hasStartedSince(pod, fromMs));
 };
 
-/** The evidence covers only the last template. The pods of one in between may have worked, and be gone. */
+/** The evidence covers only the last template. The pods of a template in between may have worked, and be gone. */
 const hadOneRollout = (facts: RevertInput): boolean => {
   const { fromMs } = undoOf(facts);
   const rollouts = facts.deploy?.changes.filter(
-    (each) => each.kind === 'Template' && each.atMs > fromMs - 1_000 && !isOwnChange(each),
+    (each) => each.kind === 'Template' && each.atMs > fromMs - ROUNDING_MS && !isOwnChange(each),
   );
   return (rollouts?.length ?? 0) <= 1 && (facts.revert?.deploy?.count ?? 1) <= 1;
 };
@@ -64,11 +66,11 @@ const exitsAtStart = (facts: RevertInput, release: ReleaseEvidence): boolean => 
   const wasNeverReady = (startupExits || failsDuringStartup) && !release.hasBeenReady;
   const allowedMs = wasNeverReady ? MAX_STARTUP_MS : AT_START_MS;
   // A sidecar that a webhook has injected reads none of the settings.
-  const own = listAt(templatesOf(facts).from, 'spec', 'containers').map((each) =>
+  const templateContainers = listAt(templatesOf(facts).from, 'spec', 'containers').map((each) =>
     textAt(each, 'name'),
   );
   const keepsRunning = podsWithChange(facts)
-    .flatMap(({ containers }) => containers.filter(({ name }) => own.includes(name)))
+    .flatMap(({ containers }) => containers.filter(({ name }) => templateContainers.includes(name)))
     .some(({ startedAtMs }) => startedAtMs !== null && facts.nowMs - startedAtMs > allowedMs);
   return fault === 'crashes' && longestRunMs <= allowedMs && !keepsRunning;
 };

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Whether a revert has helped. The failure often shows in other workloads, so the problems of the Incident decide.
- * One that has merely not helped stays: a second fault may hide its effect, and taking it back would add the first again.
+ * Follows a revert once it writes. `settle` paces the writes and waits for the rollouts; `verify` then decides whether
+ * the revert has helped. The failure often shows in other workloads, so the problems of the Incident decide.
+ *
+ * A revert that has merely not helped stays: a second fault may hide its effect, and taking it back would add the first
+ * fault again.
  */
 
 import { type IncidentProblem, problemsSchema } from '../../../../api/incident-problems.ts';
@@ -15,6 +18,7 @@ import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { podWaitOf, startObstacle } from '../../execute/shared/pod-start.ts';
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';
@@ -22,13 +26,16 @@ import { MIN_CRASHES } from './approval.ts';
 import { ifWorse, isComparisonDue } from './take-back.ts';
 
 export const INCIDENTS = { ...RECORDS, resource: 'incidents' } as const;
-/** For a mounted file to be updated, and for the detectors to see the result. */
+/** Extra time for a mounted file to be updated, and for the detectors to see the result. */
 const OVERTIME_MS = MOUNT_DELAY_MS + 120_000;
 
 export const problemsIn = (incident: unknown) =>
   problemsSchema.safeParse(at(incident, 'status', 'problems')).data ?? [];
 
-/** The Incident of a caller hands its problems over once the workload that is being reverted shows the fault itself. */
+/**
+ * Returns the problems of the workload's Incidents that are no older than `from`. The Incident of a caller hands its
+ * problems over once the reverted workload shows the fault itself.
+ */
 export const movedProblems = (incidents: readonly unknown[], workloadUid: string, from: unknown) =>
   incidents
     .filter((each) => at(each, 'spec', 'subject', 'workload', 'uid') === workloadUid)
@@ -41,41 +48,43 @@ export const movedProblems = (incidents: readonly unknown[], workloadUid: string
 
 /** A Service that is restored after its pods waits this long for the first of them. */
 const SERVICE_MS = 60_000;
-/** With their backoff, these attempts take over a minute. */
+/** A write is given up after so many denials, which take over a minute with their backoff. */
 const DENIALS = { attempts: 5, statuses: [400, 403, 422] };
 
 const isWritten = ({ record: { spec }, done }: SettleInput, { workload }: SeenWorkload): boolean =>
   spec.intents.slice(0, done).some(({ preconditions }) => preconditions.uid === workload?.ref.uid);
 
-const beforeNext = (input: SettleInput, written: readonly SeenWorkload[]): SettleResult => {
+/** Delays the write of a Service or ConfigMap until each workload that is already restored has a serving pod. */
+const settleBeforeNextWrite = (
+  input: SettleInput,
+  written: readonly SeenWorkload[],
+): SettleResult => {
   const { spec, status } = input.record;
-  const [next, actedMs] = [spec.intents[input.done], Date.parse(status?.actedAt ?? '')];
-  const isDue =
-    next?.verb !== 'restore' ||
-    !next.path.startsWith('/api/') ||
-    input.nowMs >= actedMs + SERVICE_MS ||
-    written.every(
-      ({ workload, pods, templateHash }) =>
-        workload?.observedGeneration === workload?.generation &&
-        pods.some(
-          ({ facts }) =>
-            serves(facts) &&
-            (facts.templateHash === templateHash || facts.createdAtMs > actedMs - 1_000),
-        ),
+  const next = spec.intents[input.done];
+  const actedMs = Date.parse(status?.actedAt ?? '');
+  const restoresCoreObject = next?.verb === 'restore' && next.path.startsWith('/api/');
+  if (!restoresCoreObject || input.nowMs >= actedMs + SERVICE_MS) return { kind: 'settled' };
+  const hasRestoredPod = ({ workload, pods, templateHash }: SeenWorkload): boolean =>
+    workload?.observedGeneration === workload?.generation &&
+    pods.some(
+      ({ facts }) =>
+        serves(facts) &&
+        (facts.templateHash === templateHash || facts.createdAtMs > actedMs - ROUNDING_MS),
     );
-  return isDue
+  return written.every(hasRestoredPod)
     ? { kind: 'settled' }
     : { kind: 'waiting', what: 'no restored pod is Ready', keepWaiting: true };
 };
 
-/** Half of a deploy must not stay because a webhook or a role has begun to deny the other half. */
+/** Gives up if a webhook or a role keeps denying a write, so that the deploy is not left half restored. */
 const ifDenied = ({ record: { spec, status }, done }: SettleInput): SettleResult | undefined => {
   const denials = (status?.steps ?? []).filter(
     ({ seq, httpStatus = 0 }) => seq === done && DENIALS.statuses.includes(httpStatus),
   );
   const [next] = spec.intents.slice(done).filter(({ verb }) => verb === 'restore');
   if (next === undefined || denials.length < DENIALS.attempts) return undefined;
-  const what = `the API server has denied the write to ${spec.intents[done]?.path.split('/').slice(-2).join('/')} ${denials.length} times, last with status ${denials.at(-1)?.httpStatus}: check the admission webhooks and the operator's roles, or deploy the whole previous version`;
+  const object = spec.intents[done]?.path.split('/').slice(-2).join('/');
+  const what = `the API server has denied the write to ${object} ${denials.length} times, last with status ${denials.at(-1)?.httpStatus}: check the admission webhooks and the operator's roles, or deploy the whole previous version`;
   return { kind: 'obsolete', reason: 'Refused', what };
 };
 
@@ -83,7 +92,8 @@ export const settle = (input: SettleInput): SettleResult => {
   const { record, done } = input;
   if (phaseOf(record) === 'Undoing') return { kind: 'waiting', what: 'it is being taken back' };
   const written = [input, ...(input.others ?? [])].filter((each) => isWritten(input, each));
-  if (done < record.spec.intents.length) return ifDenied(input) ?? beforeNext(input, written);
+  if (done < record.spec.intents.length)
+    return ifDenied(input) ?? settleBeforeNextWrite(input, written);
   const results = written.map((each) => settleWorkload({ ...input, ...each }));
   return (
     results.find(({ kind }) => kind === 'obsolete') ??
@@ -92,7 +102,7 @@ export const settle = (input: SettleInput): SettleResult => {
   );
 };
 
-/** Taking a revert back restarts only its first workload again. */
+/** Names the workloads that keep the restored values: taking a revert back restarts only its first workload. */
 const restartAdvice = ({ spec }: SettleInput['record']): string => {
   const names = (spec.together ?? []).flatMap(({ workload: { uid, name } }) =>
     spec.intents.some(({ verb, preconditions }) => verb === 'restart' && preconditions.uid === uid)
@@ -104,13 +114,14 @@ const restartAdvice = ({ spec }: SettleInput['record']): string => {
     : `; ${nameList(names)} keeps running with the previous values until you restart it`;
 };
 
+/** Waits for the rollout of one workload. The result `obsolete` has the revert taken back. */
 const settleWorkload = (input: SettleInput): SettleResult => {
   const { record, workload, nowMs } = input;
   const { spec, status } = record;
   const rollout = settleRollout(input);
   if (rollout.kind !== 'waiting') return rollout;
   const pods = input.pods.map(({ facts }) => facts);
-  // Taking the revert back would replace that pod.
+  // A pod is starting on its data, and taking the revert back would replace it.
   if (startingWithData(pods, nowMs) !== null) return { ...rollout, keepWaiting: true };
   const failing = input.pods
     .filter((pod) => startObstacle(pod) === null)
@@ -124,20 +135,25 @@ const settleWorkload = (input: SettleInput): SettleResult => {
     waitedMs >= durationMs(spec.limits.settle) &&
     rollout.keepWaiting !== true &&
     nowMs >= podWaitOf(record, input).untilMs;
-  // Taking it back for a further workload would bring the fault back, so that is left to an approver.
-  const before =
+  // Only the first workload counts. Taking the revert back for another would bring the fault back, so that is left to
+  // an approver.
+  const readyBefore =
     workload?.ref.uid === spec.workload.uid
       ? Math.min(spec.revert?.readyReplicas ?? 0, workload.desiredReplicas)
       : 0;
   const ready = pods.filter(serves).length;
-  if (ready < before && (crashes || (isLate && failing.length > 0))) {
-    const what = `the new pods of ${spec.workload.name} fail, and ${ready} replicas are Ready instead of ${before}${restartAdvice(record)}`;
+  const newPodsFail = crashes || (isLate && failing.length > 0);
+  if (ready < readyBefore && newPodsFail) {
+    const what = `the new pods of ${spec.workload.name} fail, and ${ready} replicas are Ready instead of ${readyBefore}${restartAdvice(record)}`;
     return { kind: 'obsolete', reason: 'Ineffective', what };
   }
   return isLate ? { kind: 'settled' } : { ...rollout, keepWaiting: true };
 };
 
-/** @param conclude decides unless the revert has made things worse */
+/**
+ * Evaluates one check. The result `ask` requests data, and the executor calls again with that in `answers`.
+ * @param conclude decides unless the revert has made things worse
+ */
 export const verify = (check: VerifyInput, conclude = verdictOn): VerifyResult => {
   const { record, answers, elapsedMs, watchedMs, windowMs } = check;
   const observedMs = Math.min(elapsedMs, watchedMs);
@@ -152,18 +168,16 @@ export const verify = (check: VerifyInput, conclude = verdictOn): VerifyResult =
     const request = { ...INCIDENTS, ...place, verb: 'get' } as const;
     return { kind: 'ask', as: 'incident', question: { kind: 'read', request } };
   }
-  const own = problemsIn(at(answers, 'incident', 'object'));
-  if (own.length === 0 && at(answers, 'incident', 'object') && answers['others'] === undefined) {
+  const incident = at(answers, 'incident', 'object');
+  const ownProblems = problemsIn(incident);
+  if (ownProblems.length === 0 && incident && answers['others'] === undefined) {
     const request = { ...INCIDENTS, namespace: record.metadata.namespace, verb: 'list' } as const;
     return { kind: 'ask', as: 'others', question: { kind: 'read', request } };
   }
+  const otherIncidents = listAt(answers, 'others', 'object', 'items');
   const problems = [
-    ...own,
-    ...movedProblems(
-      listAt(answers, 'others', 'object', 'items'),
-      record.spec.workload.uid,
-      at(answers, 'incident', 'object'),
-    ),
+    ...ownProblems,
+    ...movedProblems(otherIncidents, record.spec.workload.uid, incident),
   ];
   return (compares ? ifWorse(check, problems) : undefined) ?? conclude(check, problems);
 };

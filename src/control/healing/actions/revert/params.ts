@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** The options of a `revert` step in a HealingPolicy. */
 
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';

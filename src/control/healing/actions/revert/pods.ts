@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a revert does to the pods of each of its workloads. Pure. */
+/**
+ * Works out what a revert does to the pods of each of its workloads: whether they are restarted, get their previous
+ * template, or are scaled. Most functions take the facts of one workload; `workloadsOf` lists those of all.
+ */
 
 import {
   MAX_PODS_TO_COME,
@@ -17,6 +20,7 @@ import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Templates, Undo } from '../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { isTemplateField, type ObjectEdit, withValues } from './edits.ts';
 import type { RevertParams } from './params.ts';
@@ -24,15 +28,16 @@ import { IN_A_ROW_MS } from './scope.ts';
 
 export type RevertInput = ActionFacts<RevertParams>;
 
-/** The facts of each of its workloads. The first has chosen the variant. */
+/** Returns the facts of each workload of the revert. All use the parameters that were resolved for the first. */
 export const workloadsOf = (facts: RevertInput): readonly RevertInput[] => [
   facts,
   ...(facts.others ?? []).map((each) => ({ ...each, params: facts.params })),
 ];
 
-const isAbout = ({ object }: ObjectEdit, { workload }: ActionFacts): boolean =>
+const editsWorkload = ({ object }: ObjectEdit, { workload }: ActionFacts): boolean =>
   keyOf(object) === keyOf(workload.ref);
 
+/** Whether the revert may replace the pods of this workload merely to have them read a ConfigMap again. */
 const mayReplace = ({ params, isQuorumGroup, workload, read }: ActionFacts): boolean =>
   at(params, 'restartPods') !== false &&
   isQuorumGroup !== true &&
@@ -44,15 +49,15 @@ const mayReplace = ({ params, isQuorumGroup, workload, read }: ActionFacts): boo
 export const mayPromote = (facts: ActionFacts): boolean =>
   !(facts.workload.argo?.isUpdating || facts.workload.update.isAborted) ||
   editsOf(facts).some(
-    (each) => isAbout(each, facts) && !each.checksums && each.fields.some(isTemplateField),
+    (each) => editsWorkload(each, facts) && !each.checksums && each.fields.some(isTemplateField),
   );
 
-/** Restoring a checksum replaces pods, so it is left out where a restart is. */
+/** Returns the edits to write. Restoring a checksum replaces pods, so it is dropped where a restart is not allowed. */
 export const editsOf = (facts: ActionFacts): readonly ObjectEdit[] =>
   (facts.revert?.edits ?? []).flatMap((edit) => {
-    const own =
-      edit.checksums && [facts, ...(facts.others ?? [])].find((each) => isAbout(edit, each));
-    if (own === undefined || mayReplace({ ...own, params: facts.params })) return edit;
+    if (edit.checksums === undefined) return edit;
+    const edited = [facts, ...(facts.others ?? [])].find((each) => editsWorkload(edit, each));
+    if (edited === undefined || mayReplace({ ...edited, params: facts.params })) return edit;
     const fields = edit.fields.filter(({ path }) => path[1] === 'replicas');
     return fields.length === 0 ? [] : { ...edit, fields };
   });
@@ -61,17 +66,17 @@ export const editsOf = (facts: ActionFacts): readonly ObjectEdit[] =>
 export const liveOf = ({ revert }: ActionFacts, { object }: ObjectEdit): unknown =>
   revert?.live[revert.edits.findIndex((each) => keyOf(each.object) === keyOf(object))];
 
-const ownFields = (facts: ActionFacts) =>
-  editsOf(facts).find((each) => isAbout(each, facts))?.fields ?? [];
+const workloadFields = (facts: ActionFacts) =>
+  editsOf(facts).find((each) => editsWorkload(each, facts))?.fields ?? [];
 
 export const restoresTemplate = (facts: RevertInput): boolean =>
-  ownFields(facts).some(isTemplateField);
+  workloadFields(facts).some(isTemplateField);
 
 export const templatesOf = (facts: RevertInput): Templates => {
   const raw = at(facts.read, 'workload');
   return {
     from: at(raw, 'spec', 'template'),
-    to: at(withValues(raw, ownFields(facts), 'healthy'), 'spec', 'template'),
+    to: at(withValues(raw, workloadFields(facts), 'healthy'), 'spec', 'template'),
   };
 };
 
@@ -90,33 +95,41 @@ const withPreviousImages = (template: unknown, { fields }: ObservedChange): unkn
   return { ...Object(template), spec };
 };
 
-/** The templates since the healthy one. Of their values, the change log has only the images. */
+/**
+ * Reconstructs the templates between the healthy one and the present one, newest first. Only their images are exact,
+ * since the change log has no other values.
+ */
 const skippedOf = (facts: RevertInput): NonNullable<Undo['skipped']> => {
   const changes = (facts.deploy?.changes ?? [])
     .filter(({ kind }) => kind === 'Template')
     .toReversed();
-  const skipped = [];
   const templates = templatesOf(facts);
-  const healthy = releaseTraits(null, templates.to).images;
+  const healthyImages = releaseTraits(null, templates.to).images;
+  const hasHealthyImages = (template: unknown): boolean =>
+    healthyImages.every((each) => releaseTraits(null, template).images.includes(each));
+  if (hasHealthyImages(templates.from)) return [];
   const sinceMs = Math.min(...editsOf(facts).map(({ atMs }) => atMs)) - IN_A_ROW_MS;
+  const skipped = [];
   let { from } = templates;
-  const isHealthy = () => healthy.every((each) => releaseTraits(null, from).images.includes(each));
-  for (const [index, change] of isHealthy() ? [] : changes.entries()) {
+  for (const [index, change] of changes.entries()) {
     from = withPreviousImages(from, change);
     const fromMs = changes[index + 1]?.atMs ?? 0;
-    if (fromMs < sinceMs || isHealthy()) break;
+    if (fromMs < sinceMs || hasHealthyImages(from)) break;
     skipped.push({ from, fromMs, untilMs: change.atMs });
   }
   return skipped;
 };
 
+/** Describes the revert of one workload for the checks that it shares with `rollback`. */
 export const undoOf = (facts: RevertInput): Undo => {
   const fromMs = Math.min(...editsOf(facts).map(({ atMs }) => atMs));
   const previous = facts.deploy?.changes.findLast(
-    ({ kind, atMs }) => kind === 'Template' && atMs < fromMs - 1_000,
+    ({ kind, atMs }) => kind === 'Template' && atMs < fromMs - ROUNDING_MS,
   );
-  const older = new Set(
-    facts.peers.filter((pod) => pod.createdAtMs <= fromMs - 1_000).map((pod) => pod.templateHash),
+  const olderHashes = new Set(
+    facts.peers
+      .filter((pod) => pod.createdAtMs <= fromMs - ROUNDING_MS)
+      .map((pod) => pod.templateHash),
   );
   return {
     ...facts,
@@ -125,7 +138,7 @@ export const undoOf = (facts: RevertInput): Undo => {
     fromMs,
     skipped: skippedOf(facts),
     previousMs: previous?.atMs ?? 0,
-    isNew: ({ templateHash }) => !older.has(templateHash),
+    isNew: ({ templateHash }) => !olderHashes.has(templateHash),
   };
 };
 
@@ -135,24 +148,29 @@ export const neededByPrevious = (facts: RevertInput) =>
     editsOf(facts).every(({ object }) => keyOf(object) !== keyOf(each)),
   );
 
-/** Pods have their times in whole seconds. A container that does not run reads its configuration at every attempt. */
+/** A container that is not running counts as started, because it reads its configuration at every attempt. */
 export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =>
-  containers.some(({ startedAtMs }) => (startedAtMs ?? Infinity) > ms - 1_000);
+  containers.some(({ startedAtMs }) => (startedAtMs ?? Infinity) > ms - ROUNDING_MS);
 
-/** A program that has noticed an edit without a restart also notices its revert. */
+/**
+ * Whether a container has started with an edited ConfigMap. A program that has noticed an edit without a restart also
+ * notices its revert.
+ */
 export const needsRestart = (facts: RevertInput): boolean =>
   editsOf(facts).some(({ object, atMs, readers }) => {
     if (readers?.includes(keyOf(facts.workload.ref)) === false) return false;
     const pods = facts.peers.filter(({ deleting }) => !deleting);
-    const started = new Set(
+    const hashesWithEdit = new Set(
       pods.filter((pod) => hasStartedSince(pod, atMs)).map((pod) => pod.templateHash),
     );
-    if (object.kind !== 'ConfigMap' || started.size === 0) return false;
+    if (object.kind !== 'ConfigMap' || hashesWithEdit.size === 0) return false;
     // A restored template keeps its own pods, also those that have read the edit.
     return (
       !restoresTemplate(facts) ||
-      started.size > 1 ||
-      pods.some((pod) => pod.createdAtMs <= atMs - 1_000 && started.has(pod.templateHash))
+      hashesWithEdit.size > 1 ||
+      pods.some(
+        (pod) => pod.createdAtMs <= atMs - ROUNDING_MS && hashesWithEdit.has(pod.templateHash),
+      )
     );
   });
 
@@ -162,6 +180,7 @@ export const restarts = (facts: RevertInput): boolean =>
 export const replacesPods = (facts: RevertInput): boolean =>
   restarts(facts) || restoresTemplate(facts);
 
+/** Whether pods are replaced by pods with the same image tags. */
 export const pullsSameTags = (facts: RevertInput): boolean => {
   const { from, to } = templatesOf(facts);
   return (
@@ -170,10 +189,11 @@ export const pullsSameTags = (facts: RevertInput): boolean => {
   );
 };
 
+/** Returns the field `spec.replicas`, if the revert restores it. */
 export const scalingOf = (facts: RevertInput) =>
-  ownFields(facts).find(({ path }) => path[1] === 'replicas');
+  workloadFields(facts).find(({ path }) => path[1] === 'replicas');
 
-/** A restored ConfigMap also lets a container start that cannot at the moment. */
+/** Returns the volume claims of the pods that would start. A restored ConfigMap may also start a blocked container. */
 export const claims = (facts: RevertInput) => {
   const scaled = scalingOf(facts);
   if (scaled === undefined && !needsRestart(facts) && !restoresTemplate(facts)) return [];
@@ -189,13 +209,15 @@ export const predict = (facts: RevertInput): readonly PredictedState[] => {
   if (scaled === undefined && !replacesPods(facts)) return [present, present];
   const desiredReplicas = Number(scaled?.healthy ?? workload.desiredReplicas);
   const serving = peers.filter(serves);
-  const allowed = unavailable(workload, at(facts.read, 'workload'));
-  // The pods from before the deploy already have the template that comes back.
-  const sinceMs = (!restarts(facts) && facts.revert?.deploy?.fromMs) || 0;
-  const isWhole = editsOf(facts).every((each) => !isAbout(each, facts) || !each.isPartial);
-  const first = serving
-    .filter(({ createdAtMs }) => !isWhole || createdAtMs > sinceMs - 1_000)
-    .slice(0, Math.max(0, serving.length - desiredReplicas + allowed));
+  const maxUnavailable = unavailable(workload, at(facts.read, 'workload'));
+  // Without a restart, the pods from before the deploy stay: they already have the template that comes back.
+  const sinceMs = restarts(facts) ? 0 : facts.revert?.deploy?.fromMs || 0;
+  const restoresWholeTemplate = editsOf(facts).every(
+    (each) => !editsWorkload(each, facts) || !each.isPartial,
+  );
+  const stoppedFirst = serving
+    .filter(({ createdAtMs }) => !restoresWholeTemplate || createdAtMs > sinceMs - ROUNDING_MS)
+    .slice(0, Math.max(0, serving.length - desiredReplicas + maxUnavailable));
   const coming = Array.from({ length: Math.min(desiredReplicas, MAX_PODS_TO_COME) }, () => ({
     ...replacementOf(target),
     phase: 'Running',
@@ -204,7 +226,7 @@ export const predict = (facts: RevertInput): readonly PredictedState[] => {
     { ...present, mayStopOne: at(facts.policyParams, 'fewReplicas') === 'RequireApproval' },
     {
       desiredReplicas: Math.min(desiredReplicas, present.desiredReplicas),
-      pods: peers.filter((pod) => !first.includes(pod)),
+      pods: peers.filter((pod) => !stoppedFirst.includes(pod)),
     },
     { pods: coming, desiredReplicas },
   ];

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The checks that must pass before a revert writes, in order. An `objection` returns why the revert is refused, or
+ * `null`. The checks on whether the previous state can still run are in `way-back.ts`.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_FIELDS } from '../../../../api/revert.ts';
@@ -20,11 +24,12 @@ import type { Intent, Precondition } from '../../execute/action.ts';
 import { dataPreconditions, waitStep } from '../../execute/shared/data-safety.ts';
 import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { autoscalerOf } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
 import { hasValues, isDeleted, type ObjectEdit } from './edits.ts';
 import { pathsIn } from './fields.ts';
-import { ownedByGit, suspending } from './git.ts';
+import { ownedByGit, withSuspendIntent } from './git.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,
@@ -37,38 +42,42 @@ import {
   workloadsOf,
 } from './pods.ts';
 import { intents, writtenObjects } from './requests.ts';
-import { ofEachWorkload, stepOfOwner, wayBack } from './way-back.ts';
+import { onEveryWorkload, stepOfOwner, wayBack } from './way-back.ts';
 
 /** Field managers of programs that reconcile what they write. `manager` is the default of kubebuilder. */
 const CONTROLLERS =
   /controller|operator|^manager$|patroni|keda|flagger|scaler|kube-green|rollouts/i;
 
+/** Labels by which a selector picks a single pod. */
 const ONE_POD = /(?:^|\/)pod-(?:name|index)$/;
 
 const annotationsOf = (raw: unknown) => textsAt(raw, 'metadata', 'annotations');
 
-/** Asks about each object as it is now or, if it was deleted, as it was. */
-const ofEach =
-  (ask: (edit: ObjectEdit, raw: unknown) => string | null) =>
+/** Returns the first objection to any edited object, as the object is now or, if it was deleted, as it was. */
+const onEveryObject =
+  (objectionTo: (edit: ObjectEdit, raw: unknown) => string | null) =>
   (facts: RevertInput): string | null =>
     editsOf(facts).flatMap((edit) => {
       const { kind, namespace, name } = edit.object;
-      const clause = ask(edit, liveOf(facts, edit) ?? edit.manifest);
+      const clause = objectionTo(edit, liveOf(facts, edit) ?? edit.manifest);
       return clause === null ? [] : `${kind} ${namespace}/${name} ${clause}`;
     })[0] ?? null;
 
 const protectedBy = ({ kinds, checksums }: ObjectEdit, raw: unknown): string | null => {
-  const isFinal = [raw, at(raw, 'spec', 'template')].some((each) =>
+  const forbidsRollback = [raw, at(raw, 'spec', 'template')].some((each) =>
     isMarked(annotationsOf(each), NO_ROLLBACK),
   );
-  if (isFinal && !checksums && kinds.includes('Template'))
+  if (forbidsRollback && !checksums && kinds.includes('Template'))
     return `has the annotation \`${NO_ROLLBACK}\``;
   const labels = textsAt(raw, 'metadata', 'labels');
   const mark = protectingMark({ labels, annotations: annotationsOf(raw) });
   return mark && `has ${mark}`;
 };
 
-const controlled = ({ manager, kinds, fields }: ObjectEdit, raw: unknown): string | null => {
+const controllerObjection = (
+  { manager, kinds, fields }: ObjectEdit,
+  raw: unknown,
+): string | null => {
   const owner = controllerOf(raw);
   if (owner !== null)
     return `is controlled by ${owner.kind} ${owner.name}, which would overwrite a revert: correct it there`;
@@ -81,13 +90,14 @@ const controlled = ({ manager, kinds, fields }: ObjectEdit, raw: unknown): strin
   )
     return 'has a selector that Argo Rollouts sets, and a revert could select a previous release: correct it yourself';
   const isDownscaled = kinds.includes('Replicas') && DOWNSCALER_SAVED in annotationsOf(raw);
-  return isDownscaled || (CONTROLLERS.test(manager) && !GIT_MANAGERS.has(manager))
+  const isByController = CONTROLLERS.test(manager) && !GIT_MANAGERS.has(manager);
+  return isDownscaled || isByController
     ? 'was changed by a controller, which would change it again: check the settings of that controller'
     : null;
 };
 
-/** A scaling to zero leaves no field manager. KEDA keeps an HPA for each of its targets. */
-const autoscaled = (facts: RevertInput): string | null => {
+/** A scaling to zero leaves no field manager, so this looks for an HPA. KEDA keeps one for each of its targets. */
+const autoscalerObjection = (facts: RevertInput): string | null => {
   const { kind, namespace, name } = facts.workload.ref;
   const scaler = autoscalerOf(facts.workload.ref, listAt(facts.read, 'autoscalers'));
   return scaler !== undefined && scalingOf(facts) !== undefined
@@ -102,15 +112,22 @@ const changedSince = (facts: RevertInput): string | null => {
     return `${stale.object.kind} ${stale.object.name} was changed again, so it is left as it is`;
   if (record.spec === undefined) return null;
   const requests = (all: readonly Intent[]) => all.map(({ verb, path }) => [verb, path]);
-  return isDeepStrictEqual(
-    [requests(record.spec.intents), record.spec.revert?.objects, record.spec.revert?.digest],
-    [requests(suspending(facts, intents(facts))), writtenObjects(facts), revert?.digest],
-  )
+  const planned = {
+    requests: requests(record.spec.intents),
+    objects: record.spec.revert?.objects,
+    digest: record.spec.revert?.digest,
+  };
+  const needed = {
+    requests: requests(withSuspendIntent(facts, intents(facts))),
+    objects: writtenObjects(facts),
+    digest: revert?.digest,
+  };
+  return isDeepStrictEqual(planned, needed)
     ? null
     : 'the revert now needs other requests than those that were planned, so it is planned again';
 };
 
-/** The new image may need the changed values. */
+/** Refuses after a newer release, whose image may need the changed values. */
 const releasedSince = (facts: RevertInput): string | null => {
   const plannedMs =
     facts.history.find(({ name }) => name === facts.record.name)?.createdAtMs ?? Infinity;
@@ -118,7 +135,7 @@ const releasedSince = (facts: RevertInput): string | null => {
     deploy?.changes.some(
       (each) =>
         each.kind === 'Template' &&
-        each.atMs > plannedMs + 1_000 &&
+        each.atMs > plannedMs + ROUNDING_MS &&
         !isOwnChange(each) &&
         !isRestartOnly(each),
     ),
@@ -152,8 +169,11 @@ const alreadyRequested = ({ history, record, workload }: RevertInput): string | 
     : null;
 };
 
-/** A change that merely comes back is no decision: deploy tools write their stored values again. */
-const repeated = (facts: RevertInput): string | null => {
+/**
+ * Refuses a change whose revert was rejected or taken back. A change that merely came back is no user's decision, since
+ * deploy tools write their stored values again.
+ */
+const earlierRevertObjection = (facts: RevertInput): string | null => {
   const earlier = earlierReverts(facts).find(
     ({ phase }) => phase === 'Rejected' || phase === 'Undone',
   );
@@ -163,7 +183,8 @@ const repeated = (facts: RevertInput): string | null => {
     : `a revert of the same change had to be taken back; see HealingAction ${earlier.name}`;
 };
 
-const halfRestored = (facts: RevertInput): string | null => {
+/** A workload is often scaled to zero so that a Job can restore its volume. It must not start on a partial restore. */
+const halfWrittenClaim = (facts: RevertInput): string | null => {
   const stoppedMs =
     editsOf(facts).find(
       ({ object }) =>
@@ -184,19 +205,22 @@ const halfRestored = (facts: RevertInput): string | null => {
 const hasProblem = ({ revert }: RevertInput, state: string): boolean =>
   revert?.problems.some((each) => each.state === state) === true;
 
-/** What must hold before a change is reverted. */
+/** Restoring only checksums would change nothing. A proposal with a refusal passes, so that a later check reports it. */
+const nothingToRestore = (facts: RevertInput): string | null => {
+  if (facts.revert?.refusal) return null;
+  const restoresMoreThanChecksums = editsOf(facts).some(
+    (edit) => isDeleted(edit) || !edit.checksums || edit.kinds.includes('Replicas'),
+  );
+  if (restoresMoreThanChecksums) return null;
+  return `no other version is known with which ${facts.workload.ref.name} was healthy: undo the change from your own manifests`;
+};
+
 export const preconditions: readonly Precondition<RevertParams>[] = [
-  ofEachWorkload(notOverwritten),
+  onEveryWorkload(notOverwritten),
   {
     title: 'Does an object differ from a version with which the workload was healthy?',
     reason: 'NoWayBack',
-    objection: (facts) =>
-      facts.revert?.refusal ||
-      editsOf(facts).some(
-        (edit) => isDeleted(edit) || !edit.checksums || edit.kinds.includes('Replicas'),
-      )
-        ? null
-        : `no other version is known with which ${facts.workload.ref.name} was healthy: undo the change from your own manifests`,
+    objection: nothingToRestore,
   },
   {
     title: 'Has the failure not ended?',
@@ -211,7 +235,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     reason: 'TargetChanged',
     objection: (facts) => changedSince(facts) ?? releasedSince(facts) ?? newSuspect(facts),
   },
-  ofEachWorkload({
+  onEveryWorkload({
     title: 'Is no other revert of these workloads open?',
     reason: 'TargetBusy',
     objection: alreadyRequested,
@@ -219,16 +243,16 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   {
     title: 'Is every object free of a protecting label or annotation?',
     reason: 'Protected',
-    objection: ofEach(protectedBy),
+    objection: onEveryObject(protectedBy),
   },
-  // The owner's command for the whole deploy would stop pods too.
+  // These also apply to a refused revert: the command that a user gets instead would stop pods too.
   ...dataPreconditions((facts: RevertInput) =>
     replacesPods(facts) || facts.revert?.refusal ? withTimeToUpgrade(undoOf(facts)) : [],
-  ).map(ofEachWorkload),
-  ofEachWorkload({
+  ).map(onEveryWorkload),
+  onEveryWorkload({
     title: 'After a scaling to zero: has the last Job that wrote to each volume claim succeeded?',
     reason: 'NoWayBack',
-    objection: halfRestored,
+    objection: halfWrittenClaim,
     manualStep: (facts) => waitStep('you have checked its data', facts),
   }),
   ...wayBack,
@@ -236,7 +260,9 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     title: 'Is every object free of a controller that owns it or has made the change?',
     reason: 'OwnedByController',
     objection: (facts) =>
-      ofEach(controlled)(facts) ?? workloadsOf(facts).map(autoscaled).find(Boolean) ?? null,
+      onEveryObject(controllerObjection)(facts) ??
+      workloadsOf(facts).map(autoscalerObjection).find(Boolean) ??
+      null,
   },
   {
     title: 'Can the HealingAction name every field that is written?',
@@ -250,7 +276,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   {
     title: 'Has no revert of the same change been rejected or taken back?',
     reason: 'Recurrence',
-    objection: repeated,
+    objection: earlierRevertObjection,
   },
   // After the reasons not to go back at all, because this refusal leads to a pull request.
   {
@@ -260,7 +286,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     objection: ownedByGit,
     manualStep: stepOfOwner,
   },
-  ofEachWorkload({
+  onEveryWorkload({
     title: "Would the workload's controller roll out a restored template?",
     reason: 'TargetBusy',
     objection: (facts) =>

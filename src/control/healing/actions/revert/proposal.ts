@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns the scope of a revert into its proposal, or into the reason why there is no way back. No I/O. */
+/**
+ * Turns the scope of a revert into a proposal: the objects to restore in their order, the workloads that take part, and
+ * the doubts for an approver. If there is no way back, the proposal has a refusal instead of objects.
+ */
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
 import { because, present } from '../../../../base/domain/actions/approval-case.ts';
@@ -33,20 +36,19 @@ import {
   sharedEdits,
 } from '../../diagnose/changes/dependents.ts';
 import { isMaintenanceSwitch } from '../../execute/shared/deploy/maintenance.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { ADAPTERS } from './adapters.ts';
 import { changesAddress, decisionsIn, nameOf, pathsOf } from './changed-objects.ts';
-import { changesOwnWorkload, hasNewImage, isSame, matters, type Scope } from './scope.ts';
+import { changesWorkload, hasNewImage, isSameChange, needsUndo, type Scope } from './scope.ts';
 
 const MAX_SUMMARY = 400;
 
-/** A new chart version in the labels of pods, or a checksum, changes nothing by itself. */
+/** Whether a change could cause a fault by itself. A new chart version in the pods' labels, or a checksum, cannot. */
 const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
-  if (change.kind === 'Replicas' && !matters(change))
-    return (
-      scope.isSuspect(change) &&
-      addedReplicas(change) < 0 &&
-      (change.origin !== undefined || change.manager.endsWith('-apply'))
-    );
+  if (change.kind === 'Replicas' && !needsUndo(change)) {
+    const isFromManifest = change.origin !== undefined || change.manager.endsWith('-apply');
+    return scope.isSuspect(change) && addedReplicas(change) < 0 && isFromManifest;
+  }
   const isCosmetic =
     change.kind === 'Template' &&
     change.fields.length > 0 &&
@@ -54,7 +56,7 @@ const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
       /metadata\.(labels.*(chart|version)$|annotations.*checksum)/.test(path),
     ) &&
     scope.context.symptoms.every(({ outage }) => outage?.service === undefined);
-  return matters(change) && !isCosmetic;
+  return needsUndo(change) && !isCosmetic;
 };
 
 const isTarget = ({ context }: Scope, { ref }: WorkloadFacts): boolean =>
@@ -63,40 +65,38 @@ const isTarget = ({ context }: Scope, { ref }: WorkloadFacts): boolean =>
 /** Another reader of a restored ConfigMap is restarted if it has started with the edit, and a restart costs it nothing. */
 const isRestarted = (scope: Scope, workload: WorkloadFacts): boolean => {
   const reaching = scope.reaching(workload);
+  const goesBack = (change: ObservedChange): boolean =>
+    scope.changes.some((each) => isSameChange(each, change));
   const edit = reaching.find(
-    (each) =>
-      each.loadedMs !== undefined &&
-      matters(each) &&
-      scope.changes.some((one) => isSame(one, each)),
+    (each) => each.loadedMs !== undefined && needsUndo(each) && goesBack(each),
   );
+  if (edit === undefined) return false;
+  const existedBefore = (workload.createdAtMs ?? 0) < edit.atMs - ROUNDING_MS;
+  const keepsLaterRelease = reaching.some(
+    (each) =>
+      each.kind === 'Template' && needsUndo(each) && each.atMs > edit.atMs && !goesBack(each),
+  );
+  if (!existedBefore || keepsLaterRelease) return false;
   return (
-    edit !== undefined &&
-    (workload.createdAtMs ?? 0) < edit.atMs - 1_000 &&
-    !reaching.some(
-      (each) =>
-        each.kind === 'Template' &&
-        matters(each) &&
-        each.atMs > edit.atMs &&
-        !scope.changes.some((one) => isSame(one, each)),
-    ) &&
-    (scope.isAtFault(workload) ||
-      workload.readyReplicas === 0 ||
-      workload.rollout?.strategy === 'RollingUpdate')
+    scope.isAtFault(workload) ||
+    workload.readyReplicas === 0 ||
+    workload.rollout?.strategy === 'RollingUpdate'
   );
 };
 
+/** Warns of pods outside the revert that read a restored ConfigMap. */
 const otherReaders = (
   scope: Scope,
   { object, mayBePruned }: ChangedObject,
   workloads: readonly WorkloadFacts[],
 ) => {
   if (object.kind !== 'ConfigMap' || mayBePruned) return false;
-  const own = new Set(
+  const revertedPods = new Set(
     workloads.flatMap((each) => scope.podsOf(each).map(({ facts }) => facts.uid)),
   );
   const others = scope.context.state
     .pods(object.namespace)
-    .filter((pod) => !own.has(pod.facts.uid) && configMapsOf([pod]).includes(object.name))
+    .filter((pod) => !revertedPods.has(pod.facts.uid) && configMapsOf([pod]).includes(object.name))
     .map(({ facts }) => facts.name);
   return (
     others.length > 0 &&
@@ -112,21 +112,25 @@ const withdrawnPages = ({ context }: Scope): string | false => {
   );
 };
 
-/** Open connections outlast a wrong port, but a proxy follows the Service at once. */
+/** Whether a wrong port of a Service fails requests. Open connections outlast it, but a proxy follows at once. */
 const cutsOffRequests = ({ context: { state, symptoms }, first }: Scope, service = ''): boolean =>
   symptoms.some(({ detector }) => detector === 'ErrorRate') ||
   state.routes
     .in(first.ref.namespace)
     .some(({ backends }) => backends.some((each) => each.service === service));
 
-/** Like the check `CannotStart` of a rollback. A registry that does not respond fails the previous image too. */
+/**
+ * Whether Kubernetes reports a reason for the outage to which exactly the suspect leads, like the check `CannotStart`
+ * of a rollback. An image must be missing: a registry that does not respond fails the previous image too.
+ */
 const isNamedByKubernetes = (scope: Scope): boolean => {
   const { suspect, first, context } = scope;
-  const isExact = ({ reason, service, doubt }: Outage): boolean =>
-    doubt === undefined &&
-    (reason === 'ConfigMissing' ||
-      (reason === 'ImageUnavailable' && context.cause?.release?.isImageMissing === true) ||
-      (['ServicePort', 'RouteBackend'].includes(reason) && cutsOffRequests(scope, service)));
+  const isExact = ({ reason, service, doubt }: Outage): boolean => {
+    if (doubt !== undefined) return false;
+    if (reason === 'ConfigMissing') return true;
+    if (reason === 'ImageUnavailable') return context.cause?.release?.isImageMissing === true;
+    return ['ServicePort', 'RouteBackend'].includes(reason) && cutsOffRequests(scope, service);
+  };
   return (
     suspect.check === 'LeadsToReason' &&
     context.symptoms.some(
@@ -138,10 +142,10 @@ const isNamedByKubernetes = (scope: Scope): boolean => {
 const failingIn = ({ suspect, context }: Scope) => blamedIn(context.weighed, suspect);
 
 /** The refusal for the workloads that would stay, and have come to depend on what goes back. */
-const forDependents = (scope: Scope, nowMs: UnixMs) => {
+const refusalForDependents = (scope: Scope, nowMs: UnixMs) => {
   const { state, versions } = scope.context;
   const goingBack = scope.changes
-    .filter((each) => each.kind === 'Template' && matters(each))
+    .filter((each) => each.kind === 'Template' && needsUndo(each))
     .map(({ object }) => keyOf(object));
   const dependents = dependentsOf(sharedEdits(scope.changes), [...failingIn(scope), ...goingBack], {
     changes: state.changes,
@@ -161,7 +165,33 @@ const forDependents = (scope: Scope, nowMs: UnixMs) => {
   return refusal && { refusal, dependents, ownsDependents };
 };
 
-/** Why the revert is refused, although each object could be restored. */
+/** Whether the deploy has given a workload a new image, and a new pod has run on a writable volume. */
+const mayHaveConvertedData = (scope: Scope, workload: WorkloadFacts): boolean =>
+  scope.changes.some((each) => changesWorkload(each, workload) && hasNewImage(each)) &&
+  scope
+    .podsOf(workload)
+    .some(
+      ({ facts }) =>
+        facts.writableVolume &&
+        facts.phase !== 'Pending' &&
+        facts.createdAtMs > scope.suspected.fromMs - ROUNDING_MS,
+    );
+
+const isWorkloadDeletion = ({ context }: Scope, change: ObservedChange): boolean =>
+  change.kind === 'Template' &&
+  isRemoval(change) &&
+  context.state.changes.snapshot(change.object) === undefined;
+
+const hasCrashedSinceDeploy = (scope: Scope): boolean =>
+  scope
+    .podsOf(scope.first)
+    .flatMap(({ facts }) => facts.containers)
+    .some(({ lastTermination }) => (lastTermination?.finishedAtMs ?? 0) > scope.suspected.fromMs);
+
+/**
+ * Says why the revert is refused as a whole, even if each object could be restored.
+ * @param left the changes of the undone deploys that would stay
+ */
 const obstacleIn = (
   scope: Scope,
   workloads: readonly WorkloadFacts[],
@@ -171,67 +201,61 @@ const obstacleIn = (
   if (foreign)
     return `${foreign.ref.kind} ${foreign.ref.name} would have to go back too, and is no target of the policy`;
   const database = workloads.find(
-    (each) =>
-      each !== scope.first &&
-      scope.changes.some((one) => changesOwnWorkload(one, each) && hasNewImage(one)) &&
-      scope
-        .podsOf(each)
-        .some(
-          ({ facts }) =>
-            facts.writableVolume &&
-            facts.phase !== 'Pending' &&
-            facts.createdAtMs > scope.suspected.fromMs - 1_000,
-        ),
+    (each) => each !== scope.first && mayHaveConvertedData(scope, each),
   );
   if (database)
     return `${database.ref.name} would have to go back too, and its new image may have converted the data on its volume`;
-  const deleted = left.find(
-    (each) =>
-      each.kind === 'Template' &&
-      isRemoval(each) &&
-      scope.context.state.changes.snapshot(each.object) === undefined &&
-      (scope.isSuspect(each) ||
-        workloads.some((one) => scope.needs(one).hosts.has(each.object.name))),
-  );
+  const isNeeded = (change: ObservedChange): boolean =>
+    scope.isSuspect(change) ||
+    workloads.some((each) => scope.needs(each).hosts.has(change.object.name));
+  const deleted = left.find((each) => isWorkloadDeletion(scope, each) && isNeeded(each));
   if (deleted) return `${nameOf(deleted)} was deleted, and a revert creates no workload`;
-  const isCrashing = scope
-    .podsOf(scope.first)
-    .some(({ facts }) =>
-      facts.containers.some(
-        ({ lastTermination }) => (lastTermination?.finishedAtMs ?? 0) > scope.suspected.fromMs,
-      ),
-    );
   const maintenance = scope.changes
     .flatMap(({ fields }) => fields)
     .find(({ path, how }) => how !== 'removed' && isMaintenanceSwitch(path));
-  return maintenance && !isCrashing
+  return maintenance && !hasCrashedSinceDeploy(scope)
     ? `${maintenance.path} looks like the switch of a maintenance mode, so the failures are taken as intended`
     : undefined;
 };
 
-/** New pods must find their configuration, and the suspect's are the most urgent. A Service that has changed with its pods keeps the present ones until then. */
+/**
+ * New pods must find their configuration, so that goes first, and the suspect's pods are the most urgent. A Service
+ * that has changed together with its pods goes last, so that it selects the present pods until then.
+ */
+const WRITE_ORDER = {
+  suspectConfiguration: 0,
+  configuration: 1,
+  firstWorkload: 2,
+  otherWorkload: 3,
+  serviceAfterPods: 4,
+} as const;
+
 const inOrder = (scope: Scope, objects: readonly ChangedObject[]): readonly ChangedObject[] => {
   const followsPods = scope.suspect.change.kind !== 'Service' && scope.changes.some(changesAddress);
   const rankOf = ({ object }: ChangedObject): number => {
     if (object.kind !== 'ConfigMap' && object.kind !== 'Service')
-      return changesOwnWorkload({ object }, scope.first) ? 2 : 3;
-    if (keyOf(object) === keyOf(scope.suspect.change.object)) return 0;
-    return object.kind === 'Service' && followsPods ? 4 : 1;
+      return changesWorkload({ object }, scope.first)
+        ? WRITE_ORDER.firstWorkload
+        : WRITE_ORDER.otherWorkload;
+    if (keyOf(object) === keyOf(scope.suspect.change.object))
+      return WRITE_ORDER.suspectConfiguration;
+    return object.kind === 'Service' && followsPods
+      ? WRITE_ORDER.serviceAfterPods
+      : WRITE_ORDER.configuration;
   };
   return objects.toSorted((a, b) => rankOf(a) - rankOf(b));
 };
 
-const described = (scope: Scope): Pick<RevertProposal, 'summary' | 'deploy'> => {
-  const [first = scope.suspected, last = first] = [scope.deploys[0], scope.deploys.at(-1)];
-  const [{ manager, origin, toMs }, count] = [last, scope.deploys.length];
-  const changes = scope.changes.filter((each) => matters(each) || scope.isSuspect(each));
+const describeDeploy = (scope: Scope): Pick<RevertProposal, 'summary' | 'deploy'> => {
+  const first = scope.deploys[0] ?? scope.suspected;
+  const last = scope.deploys.at(-1) ?? first;
+  const { manager, origin, toMs } = last;
+  const count = scope.deploys.length;
+  const changes = scope.changes.filter((each) => needsUndo(each) || scope.isSuspect(each));
   const summary = changes.map(changeText).join(' and ').slice(0, MAX_SUMMARY);
   // `kubectl scale` has the same field manager as a server-side apply.
-  if (
-    !isDeployTool(manager) ||
-    (manager === 'kubectl' && changes.every(({ kind }) => kind === 'Replicas'))
-  )
-    return { summary };
+  const isScaledByHand = manager === 'kubectl' && changes.every(({ kind }) => kind === 'Replicas');
+  if (!isDeployTool(manager) || isScaledByHand) return { summary };
   const lead = `${count > 1 ? `${count} deploys` : 'the deploy'} ${origin ? 'of' : 'by'} ${deployName(last)}`;
   return {
     deploy: { manager, origin, fromMs: first.fromMs, toMs, count },
@@ -240,7 +264,23 @@ const described = (scope: Scope): Pick<RevertProposal, 'summary' | 'deploy'> => 
   };
 };
 
-/** Returns `undefined` if there is nothing to undo, or someone is already at it. @param rows the suspects of the Incident */
+/** A workload that would only be restarted, or get its checksums back, is left out if it is protected or no target. */
+const takesPart = (
+  scope: Scope,
+  workload: WorkloadFacts,
+  restorable: readonly ChangedObject[],
+): boolean => {
+  if (workload === scope.first) return true;
+  const changed = restorable.find((each) => changesWorkload(each, workload));
+  if (changed && !changed.checksums) return true;
+  if (!isTarget(scope, workload) || protectingMark(workload) !== null) return false;
+  return changed !== undefined || isRestarted(scope, workload);
+};
+
+/**
+ * Returns `undefined` if there is nothing to undo, or if someone has changed a suspect again.
+ * @param rows the suspects of the Incident
+ */
 export const proposalFor = (
   scope: Scope,
   rows: readonly IncidentChange[],
@@ -250,30 +290,22 @@ export const proposalFor = (
   const decisions = decisionsIn(scope);
   const causes = scope.changes.filter((each) => changesBehaviour(scope, each));
   if (causes.length === 0 || decisions.some(({ isOutdated }) => isOutdated)) return undefined;
-  const found = decisions.flatMap(({ changed }) => changed ?? []);
-  const workloads = [...scope.workloads].filter((each) => {
-    const own = found.find((one) => changesOwnWorkload(one, each));
-    if (each === scope.first || (own && !own.checksums)) return true;
-    return (
-      isTarget(scope, each) &&
-      protectingMark(each) === null &&
-      (own !== undefined || isRestarted(scope, each))
-    );
-  });
-  const objects = found.filter(
-    (each) => !each.checksums || workloads.some((one) => changesOwnWorkload(each, one)),
+  const restorable = decisions.flatMap(({ changed }) => changed ?? []);
+  const workloads = [...scope.workloads].filter((each) => takesPart(scope, each, restorable));
+  const objects = restorable.filter(
+    (each) => !each.checksums || workloads.some((one) => changesWorkload(each, one)),
   );
-  const keys = new Set(objects.map(({ object }) => keyOf(object)));
+  const restoredKeys = new Set(objects.map(({ object }) => keyOf(object)));
   const left = scope.deploys
     .flatMap(({ changes }) => changes)
-    .filter((each) => matters(each) && !keys.has(keyOf(each.object)));
-  const count = new Set([...keys, ...workloads.slice(1).map(({ ref }) => keyOf(ref))]).size;
-  const texts = described(scope);
+    .filter((each) => needsUndo(each) && !restoredKeys.has(keyOf(each.object)));
+  const count = new Set([...restoredKeys, ...workloads.slice(1).map(({ ref }) => keyOf(ref))]).size;
+  const texts = describeDeploy(scope);
   const refusal = decisions.find((each) => each.refusal)?.refusal;
-  if (refusal === undefined && !causes.some(({ object }) => keys.has(keyOf(object))))
+  if (refusal === undefined && !causes.some(({ object }) => restoredKeys.has(keyOf(object))))
     return undefined;
-  const harmful = forDependents(scope, nowMs);
-  if (harmful) return { ...texts, objects: [], doubts: [], ...harmful };
+  const dependentsRefusal = refusalForDependents(scope, nowMs);
+  if (dependentsRefusal) return { ...texts, objects: [], doubts: [], ...dependentsRefusal };
   const obstacle =
     count > MAX_REVERTED
       ? `${count} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`
@@ -297,7 +329,7 @@ export const proposalFor = (
       ),
       ...decisions.flatMap(({ doubts = [] }) => doubts),
       ...rows
-        .filter((each) => !keys.has(keyOf(each)))
+        .filter((each) => !restoredKeys.has(keyOf(each)))
         .filter(({ type, operation }) => type !== 'ConfigMap' || operation !== 'Created')
         .map((each) =>
           because('OtherCause', `it may also be because ${changeClause({ ...each, fields: [] })}`),

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Offers a revert to the planner. For each suspect change of an Incident it finds the `Scope`, builds the proposal, and
+ * returns the first that is not refused. Taking back an earlier revert that made things worse comes before that.
+ */
+
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../../api/policy-target.ts';
 import {
@@ -18,18 +23,22 @@ import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { planOn, wasTried } from '../../plan/candidates.ts';
 import type { CandidatePlan, ChangeContext, PlanInput, Remedy } from '../../plan/remedy.ts';
 import { proposalFor } from './proposal.ts';
-import { matters, Scope } from './scope.ts';
+import { needsUndo, Scope } from './scope.ts';
 import { takeBackFor } from './take-back.ts';
 import { awaitedBy, isForRollback, isStalled, rulesOutRollback } from './timing.ts';
 
-/** A workload without pods is represented by a caller's, or else is its own target. */
+/**
+ * Picks the watched container that a plan names. A workload without pods is represented by a pod of a failing caller,
+ * or else by itself.
+ */
 const targetFor = (
   { state, symptoms, targets }: ChangeContext,
   policy: HealingPolicy,
   facts: WorkloadFacts,
 ): Plan['target'] => {
-  const [watched, workload] = [new Set(targets.containers), facts.ref];
-  const found = [workload.uid, ...symptoms.map(subjectKey)]
+  const watched = new Set(targets.containers);
+  const workload = facts.ref;
+  const watchedContainer = [workload.uid, ...symptoms.map(subjectKey)]
     .flatMap((uid) => state.podsOf(uid))
     .filter((pod) => !pod.facts.deleting)
     .flatMap(({ facts: { namespace, name, uid, containers } }) =>
@@ -38,10 +47,10 @@ const targetFor = (
     .find(({ pod, container }) => watched.has(containerKey(pod.uid, container)));
   const { namespace, name, uid } = workload;
   const [container = ''] = selectingTarget(policy, facts)?.containers ?? [];
-  return { workload, ...(found ?? { pod: { namespace, name, uid }, container }) };
+  return { workload, ...(watchedContainer ?? { pod: { namespace, name, uid }, container }) };
 };
 
-/** One plan for each workload, joined. */
+/** Returns the plan for the first workload, with the plans for the others in `together`. */
 const planFor = (
   problem: PlanInput,
   step: PlanStep,
@@ -74,15 +83,21 @@ const planFor = (
   return plan ? [{ ...plan, ...(together.length > 0 && { together }) }] : [];
 };
 
-/** A process that started after a release may have no previous pods to compare it with, and then proposes no rollback. */
-const isRecalled = (
+/**
+ * Whether the release is older than this process. Such a process may have no previous pods to compare the release with,
+ * and then proposes no rollback.
+ */
+const predatesProcess = (
   { releaseVerdict, nowMs }: PlanInput,
   { context, first, suspect }: Scope,
 ): boolean =>
   releaseVerdict === undefined &&
   context.state.changes.unknown(first.ref, suspect.change.atMs, nowMs).includes('Template');
 
-/** The revert may belong to another Incident, and a poll may not show who restored a ConfigMap. */
+/**
+ * Whether a revert has already restored the suspect. This reads all HealingActions: the revert may belong to another
+ * Incident, and a poll may not show who restored a ConfigMap.
+ */
 const isUndone = ({ context: { state }, suspect: { change }, deploys }: Scope): boolean =>
   state
     .actions(change.object.namespace)
@@ -101,15 +116,13 @@ const candidatesFor = (
   const { nowMs } = problem;
   const rows = scope.context.suspectRows.filter(({ type }) => type !== 'Flag');
   const revert = proposalFor(scope, rows, nowMs);
-  if (
-    revert === undefined ||
-    isUndone(scope) ||
-    (!isRule &&
-      isForRollback(scope, revert, problem.policy) &&
-      !isRecalled(problem, scope) &&
-      !isStalled(scope, problem))
-  )
-    return [];
+  if (revert === undefined || isUndone(scope)) return [];
+  const isLeftToRollback =
+    !isRule &&
+    isForRollback(scope, revert, problem.policy) &&
+    !predatesProcess(problem, scope) &&
+    !isStalled(scope, problem);
+  if (isLeftToRollback) return [];
   const waitsUntil = awaitedBy(scope, revert, nowMs);
   return planFor(problem, step, { ...revert, ...(waitsUntil && { waitsUntil }) }, scope.first).map(
     (plan) => ({
@@ -134,21 +147,26 @@ const takingBack = (
   return first ? planFor(problem, step, revert, first) : [];
 };
 
-/** An alert may be pending for longer than a change stays a suspect, so a rule takes the last one before its trigger. */
+/**
+ * A rule reverts the last change before its trigger, since an alert may be pending for longer than a change stays a
+ * suspect.
+ */
 const proposeForRule = (problem: PlanInput, step: PlanStep): readonly CandidatePlan[] => {
   const { changes: context } = problem;
   const evidence = context?.symptoms[0];
   if (!context || !evidence) return [];
-  const back = takingBack(problem, step, context);
-  if (back.length > 0) return back;
+  const takeBackPlans = takingBack(problem, step, context);
+  if (takeBackPlans.length > 0) return takeBackPlans;
   const workload = healableIn(context.targets).find(({ ref }) => ref.uid === subjectKey(evidence));
   const [last] = context.weighed
     .filter((each) => each.workload.uid === workload?.ref.uid)
-    .filter(({ change }) => matters(change) || (isOwnChange(change) && change.kind !== 'Replicas'))
+    .filter(
+      ({ change }) => needsUndo(change) || (isOwnChange(change) && change.kind !== 'Replicas'),
+    )
     .filter(({ change }) => change.atMs >= beganAtMs(evidence) - BEFORE_MS.listed)
     .sort((a, b) => b.change.atMs - a.change.atMs);
   // A later change may be the fix.
-  if (!workload || !last || !matters(last.change) || last.change.atMs > beganAtMs(evidence))
+  if (!workload || !last || !needsUndo(last.change) || last.change.atMs > beganAtMs(evidence))
     return [];
   return candidatesFor(problem, step, new Scope(context, last, [last], workload), true);
 };
@@ -160,29 +178,32 @@ export const proposal: Omit<Remedy, 'id'> = {
   propose: (problem, [step]) => {
     const { changes: context, suspects = [] } = problem;
     if (context === undefined) return [];
-    const back = takingBack(problem, step, context);
+    const takeBackPlans = takingBack(problem, step, context);
     // A revert that has made things worse looks like a bad release, of which a rollback would undo only a part.
-    if (back.length > 0)
-      return back.map((plan) => ({
+    if (takeBackPlans.length > 0)
+      return takeBackPlans.map((plan) => ({
         ...plan,
         ranking: { isExclusive: true, needsNoVerdict: true },
       }));
     const refused: CandidatePlan[] = [];
     for (const suspect of suspects) {
-      // A change that came after a revert, such as a value that a deploy wrote again, has not been tried.
-      // Nor has one whose revert was cut short by another deploy.
-      const records = (problem.records ?? []).filter(
-        ({ actedAtMs, phase, reason }) =>
-          !(phase === 'Failed' && reason === 'TargetChanged') &&
-          !(suspect.change.atMs > (actedAtMs ?? Infinity)),
-      );
+      const records = (problem.records ?? []).filter(({ actedAtMs, phase, reason }) => {
+        // Neither counts as an attempt: a revert that another deploy interrupted, or one from before this change.
+        const wasInterrupted = phase === 'Failed' && reason === 'TargetChanged';
+        const precedesChange = suspect.change.atMs > (actedAtMs ?? Infinity);
+        return !wasInterrupted && !precedesChange;
+      });
       const workload = healableIn(context.targets).find(
         ({ ref }) => ref.name === suspect.workload.name,
       );
       if (workload === undefined || wasTried({ ...problem, records }, step)) continue;
-      const found = candidatesFor(problem, step, new Scope(context, suspect, suspects, workload));
-      if (found.some(({ revert }) => !revert?.refusal)) return found;
-      refused.push(...found);
+      const candidates = candidatesFor(
+        problem,
+        step,
+        new Scope(context, suspect, suspects, workload),
+      );
+      if (candidates.some(({ revert }) => !revert?.refusal)) return candidates;
+      refused.push(...candidates);
     }
     return refused.slice(0, 1);
   },

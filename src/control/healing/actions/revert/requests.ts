@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The writes of a revert: for each object its values and then its field managers, and at last the restarts. */
+/**
+ * Builds the writes of a revert, and the probes that show whether each write is done. An intent is the recorded form of
+ * a write, and has one of these verbs:
+ * - `restore` writes the healthy values of an object, and `reapply` writes the changed values again.
+ * - `handBack` returns the written fields to their previous field managers.
+ * - `restart` replaces the pods of a workload, and `restartAgain` does so after the revert was taken back.
+ * - `promote` has an Argo Rollout skip its steps.
+ * - `keep` is the undo of a write that needs none.
+ */
 
 import type { WrittenObject } from '../../../../api/revert.ts';
 import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
@@ -48,12 +56,12 @@ const targetOf = (object: ObjectName, raw: unknown): Pick<Intent, 'path' | 'prec
 const numbered = (all: readonly Omit<Intent, 'seq'>[]): readonly Intent[] =>
   all.map((each, seq) => ({ ...each, seq }));
 
-const ofObjects = (facts: RevertInput, verbs: readonly string[]) =>
+const objectIntents = (facts: RevertInput, verbs: readonly string[]) =>
   editsOf(facts).flatMap((edit) =>
     verbs.map((verb) => ({ verb, ...targetOf(edit.object, liveOf(facts, edit)) })),
   );
 
-const toWorkload = (verb: string, { workload, read }: RevertInput, body: unknown) => ({
+const workloadIntent = (verb: string, { workload, read }: RevertInput, body: unknown) => ({
   verb,
   ...targetOf(workload.ref, at(read, 'workload')),
   body: JSON.stringify(body),
@@ -62,23 +70,26 @@ const toWorkload = (verb: string, { workload, read }: RevertInput, body: unknown
 const imagesOf = (template: unknown): string => releaseTraits(null, template).images.join();
 
 /** Without a promotion, an Argo Rollout would wait at each pause while the bad pods serve. */
-const afterObjects = (facts: RevertInput) =>
+const rolloutIntents = (facts: RevertInput) =>
   workloadsOf(facts).flatMap((each) => [
-    ...(restarts(each) ? [toWorkload('restart', each, facts.record.name)] : []),
+    ...(restarts(each) ? [workloadIntent('restart', each, facts.record.name)] : []),
     ...(each.workload.argo && replacesPods(each) && mayPromote(each)
-      ? [toWorkload('promote', each, { images: imagesOf(templatesOf(each).to) })]
+      ? [workloadIntent('promote', each, { images: imagesOf(templatesOf(each).to) })]
       : []),
   ]);
 
 export const intents = (facts: RevertInput): readonly Intent[] =>
-  numbered([...ofObjects(facts, ['restore', 'handBack']), ...afterObjects(facts)]);
+  numbered([...objectIntents(facts, ['restore', 'handBack']), ...rolloutIntents(facts)]);
 
-/** They are sent from the last done write down. The pods must start after the values are back, so `restartAgain` comes last. */
+/**
+ * The intents that take a revert back, which are sent from the last done write down. `restartAgain` comes last, since
+ * the pods must start after the values are back.
+ */
 export const undoIntents = (facts: RevertInput): readonly Intent[] =>
   numbered([
-    ...ofObjects(facts, ['handBack', 'reapply']),
-    ...afterObjects(facts).map((each) => ({ ...each, verb: 'keep' })),
-    ...(restarts(facts) ? [toWorkload('restartAgain', facts, facts.record.name)] : []),
+    ...objectIntents(facts, ['handBack', 'reapply']),
+    ...rolloutIntents(facts).map((each) => ({ ...each, verb: 'keep' })),
+    ...(restarts(facts) ? [workloadIntent('restartAgain', facts, facts.record.name)] : []),
   ]);
 
 export const writtenObjects = (facts: RevertInput): WrittenObject[] => {
@@ -140,16 +151,19 @@ const probeRestart: Requests['probe'] = ({ verb, body = '""' }, workload) => {
   return verb === 'keep' || isRestarted === (verb === 'restart') ? 'done' : 'notDone';
 };
 
-/** The controller clears `promoteFull` when it first sees a template. A release that came meanwhile keeps its steps. */
+/**
+ * The Rollout's controller clears `promoteFull` when it first sees a template, so this waits until it has. A release
+ * that came meanwhile is not promoted.
+ */
 const probePromotion = (
   { body = '{}' }: Intent,
   rollout: unknown,
   edit: ObjectEdit | undefined,
 ): ProbeResult => {
-  const isOurs =
+  const hasRestoredTemplate =
     imagesOf(at(rollout, 'spec', 'template')) === JSON.parse(body).images &&
     (edit === undefined || hasValues(withoutAnnotations(edit), 'healthy', rollout));
-  if (!isOurs) return 'done';
+  if (!hasRestoredTemplate) return 'done';
   const { currentPodHash, stableRS, promoteFull, observedGeneration } = Object(
     at(rollout, 'status'),
   );
@@ -157,7 +171,7 @@ const probePromotion = (
   return promoteFull === true || stableRS === currentPodHash ? 'done' : 'notDone';
 };
 
-/** A restart adds an annotation to a template that may have had none. */
+/** Leaves the pod annotations out of a comparison: a restart adds one to a template that may have had none. */
 const withoutAnnotations = (edit: ObjectEdit): ObjectEdit => ({
   ...edit,
   fields: edit.fields.filter(
@@ -167,18 +181,21 @@ const withoutAnnotations = (edit: ObjectEdit): ObjectEdit => ({
 
 const probeValues = (intent: Intent, object: unknown, edit: ObjectEdit): ProbeResult => {
   if (intent.verb === 'handBack') return probeHandBack(withOwners(intent, edit), object);
-  // What someone has edited since the revert is theirs.
-  if (intent.verb === 'reapply')
-    return hasValues(withoutAnnotations(edit), 'healthy', object) &&
-      !hasValues(edit, 'changed', object)
-      ? 'notDone'
-      : 'done';
+  if (intent.verb === 'reapply') {
+    // Values that someone has edited since the revert are left alone.
+    const isStillReverted =
+      hasValues(withoutAnnotations(edit), 'healthy', object) && !hasValues(edit, 'changed', object);
+    return isStillReverted ? 'notDone' : 'done';
+  }
   if (hasValues(edit, 'healthy', object)) return 'done';
   if (hasValues(edit, 'changed', object)) return 'notDone';
   return isRedeployed(edit, object) ? 'redeployed' : 'conflict';
 };
 
-/** The owner's own rollback writes the healthy values, and may still need the restarts. */
+/**
+ * Lists the objects of the deploy, each with a test for a newer deploy. The deploy tool's own rollback does not count
+ * as one: it writes the healthy values, and may still need the restarts.
+ */
 export const deployedIn = ({ edits, deploy }: Reversal): NonNullable<Action['deployed']> =>
   edits
     .filter(({ manager }) => manager === deploy?.manager)
@@ -203,6 +220,7 @@ const VALUE_VERBS = ['restore', 'handBack', 'reapply'];
 const editAt = (edits: readonly ObjectEdit[], { path }: Intent): ObjectEdit | undefined =>
   edits.find(({ object }) => targetOf(object, null).path === path);
 
+/** For a `restore`, returns the object and a test of whether the replaced values are back. */
 export const replacedBy =
   ({ edits }: Reversal): NonNullable<Action['replaced']> =>
   (intent) => {
@@ -218,11 +236,12 @@ export const replacedBy =
 
 /** The intents name no values, so their requests are built from the edits. */
 export const requestsWith = (edits: readonly ObjectEdit[]): Requests => ({
-  request: (intent, { namespace, workload: own }, sending) => {
+  request: (intent, { namespace, workload: firstWorkload }, sending) => {
     if (intent.verb === 'evict') return eviction({ namespace, name: evictedBy(intent) }, sending);
-    const [edit, writesValues] = [editAt(edits, intent), VALUE_VERBS.includes(intent.verb)];
+    const edit = editAt(edits, intent);
+    const writesValues = VALUE_VERBS.includes(intent.verb);
     if (edit && writesValues) return { ...requestFor(intent, edit, sending), isConfidential: true };
-    const workload = writesValues ? { ...own, namespace } : workloadAt(intent, namespace);
+    const workload = writesValues ? { ...firstWorkload, namespace } : workloadAt(intent, namespace);
     if (intent.verb === 'promote')
       return {
         ...patch(workload, { status: { promoteFull: true } }, sending),

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Reports a reverted value that is written again, as the next deploy does. Until a container starts with it nothing
- * fails, so no trigger would.
+ * Reports when a reverted value is written again, as the next deploy does. Nothing fails until a container starts with
+ * that value, so no trigger would fire. The report is an Event and `status.changeReturned` of the HealingAction.
  */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { WrittenField } from '../../../../api/revert.ts';
 import { timeText } from '../../../../base/domain/runtime/clock.ts';
@@ -17,20 +18,22 @@ import { type StoreOptions, ValueStore } from './value-store.ts';
 
 const SWEEP_MS = 10_000;
 const MAX_FIELDS_TEXT = 400;
+const MAX_MESSAGE = 1024;
 
 type Ports = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'events' | 'leadership'>;
 
 const fieldsOf = ({ spec }: HealingAction): readonly WrittenField[] =>
   spec.revert?.fields?.filter(({ path }) => !checksumAt(path)) ?? [];
 
+/** Whether a revert has ended with all its writes done, and no return has been reported yet. */
 const isInEffect = (record: HealingAction): boolean =>
   record.spec.revert?.fields !== undefined &&
   ['Succeeded', 'Inconclusive', 'Failed'].includes(phaseOf(record)) &&
   record.status?.doneAt?.length === record.spec.intents.length &&
   record.status.changeReturned === undefined;
 
-/** Returns false if it has to be tried again. */
-const check = async (
+/** Reads the objects of one revert, and reports the values that are back. Returns false if it has to be tried again. */
+const reportReturnedValues = async (
   ports: Ports,
   options: StoreOptions,
   record: HealingAction,
@@ -51,7 +54,7 @@ const check = async (
   const message =
     `the change to ${fieldsText(returned, MAX_FIELDS_TEXT)} came back after HealingAction ${name} had reverted it, so ${workload.name} may fail again, at the latest when its pods restart: unless that is intended, correct the manifest and deploy it`.slice(
       0,
-      1024,
+      MAX_MESSAGE,
     );
   const changeReturned = { time: timeText(ports.clock.wallMs()), message };
   const reply = await ports.cluster.send({
@@ -77,7 +80,7 @@ const check = async (
 /** Returns a source of tasks. An object is read only when the log of changes has seen a new version of it. */
 export const returnedValueTasks = (ports: Ports, options: StoreOptions) => {
   const { state, clock, leadership } = ports;
-  const checks = new Map<string, { readonly versions?: string; readonly dueMs: number }>();
+  const lastChecks = new Map<string, { readonly versions?: string; readonly dueMs: number }>();
   return (): readonly Task[] => {
     if (!options.revertSecret) return [];
     const records = new Map(
@@ -86,9 +89,10 @@ export const returnedValueTasks = (ports: Ports, options: StoreOptions) => {
         .filter(isInEffect)
         .map((each) => [each.metadata.uid, each]),
     );
-    for (const uid of checks.keys()) if (!records.has(uid)) checks.delete(uid);
+    for (const uid of lastChecks.keys()) if (!records.has(uid)) lastChecks.delete(uid);
     return [...records].flatMap(([uid, record]) => {
-      const [{ namespace }, last] = [record.metadata, checks.get(uid)];
+      const { namespace } = record.metadata;
+      const last = lastChecks.get(uid);
       if (clock.monoMs() < (last?.dueMs ?? -Infinity) || leadership.epoch(namespace) === null)
         return [];
       const run = async (): Promise<void> => {
@@ -98,13 +102,14 @@ export const returnedValueTasks = (ports: Ports, options: StoreOptions) => {
             fieldsOf(record).map((each) => state.changes.snapshot({ ...each, namespace })),
           ),
         ].join();
-        // Uninstalling a workload deletes its objects again.
-        const exists = state
+        // Uninstalling a workload deletes its objects, which must not be reported as a deletion that came back.
+        const workloadExists = state
           .workloads(namespace)
           .some(({ ref }) => ref.uid === record.spec.workload.uid);
         const isDone =
-          versions === last?.versions || (exists && (await check(ports, options, record)));
-        checks.set(uid, { dueMs, ...(isDone && { versions }) });
+          versions === last?.versions ||
+          (workloadExists && (await reportReturnedValues(ports, options, record)));
+        lastChecks.set(uid, { dueMs, ...(isDone && { versions }) });
       };
       return { namespace, run };
     });

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Keeps what is needed to undo a recent deploy in the operator's Secret: the changes of its namespace, and the healthy
- * versions. A bad deploy can overload the API server, so that both replicas lose the Lease and exit just then.
+ * Saves what is needed to undo a recent deploy in the operator's Secret, and loads it in the next leader: the changes
+ * of each namespace, and the healthy versions. Memory is not enough, because a bad deploy can overload the API server,
+ * so that both replicas lose the Lease and exit just then.
  */
+
 import { isActingMode } from '../../../../api/healing-policy.ts';
 import { isEdit, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import type { SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
@@ -11,27 +13,28 @@ import type { Task } from '../../../../base/domain/runtime/tasks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { ScopedChange } from '../../../../kubernetes/objects/changes/snapshot.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { type HealthyVersions, type KnownVersions, revertStepOf } from './healthy-versions.ts';
 import { historyShare, MAX_JSON_BYTES, packed, type Stored } from './secret-shares.ts';
 import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.ts';
 
-/** A fault may show long after its change, by when the new version looks healthy too. */
+/** How long an edit is kept once its new version looks healthy too: a fault may show long after its change. */
 const RECENT_MS = 3_600_000;
 /** The other parts of a deploy, such as new objects, may be this much older than its first edit. */
 const LEAD_MS = 300_000;
 /** After nothing was due, after a write, after a failure, and between two checks for displaced entries. */
 const PAUSE_MS = { idle: 1_000, written: 3_000, failed: 10_000, check: 60_000 } as const;
-/** For one write, since compressing blocks the thread that renews the Lease. */
+/** The most namespaces in one write, since compressing blocks the thread that renews the Lease. */
 const MAX_NAMESPACES = 16;
 
 type Ports = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'leadership' | 'log'>;
 
 interface Saved extends Stored {
-  /** The next namespace of that name may be another tenant's. */
+  /** A later namespace of the same name may belong to another tenant. */
   readonly namespaceUid: string | undefined;
   readonly changes: readonly ScopedChange[];
-  /** A hook that has migrated data may be gone when the fault shows. */
+  /** A hook Job that has migrated data may be gone when the fault shows. */
   readonly jobs?: readonly SeenJob[];
   readonly objects: readonly KnownVersions[];
 }
@@ -43,13 +46,13 @@ interface RecentEdit {
   readonly expiresMs: UnixMs;
 }
 
-/** An autoscaler would cause a write every few seconds. */
-const isScaling = ({ kind, fields, manager }: ObservedChange): boolean =>
+/** Scalings by an autoscaler are not saved, since they would cause a write every few seconds. */
+const isAutoscaling = ({ kind, fields, manager }: ObservedChange): boolean =>
   kind === 'Replicas' &&
   fields[0]?.to !== '0' &&
   /^$|^kube-controller-manager$|keda|scaler/.test(manager);
 
-/** Leaves out the last objects until it fits. An undo that needs one of them is refused. */
+/** Drops objects from the end until the entry fits. A revert that needs a dropped object is refused. */
 const fitted = (saved: Saved, maxBytes: number): Saved | undefined => {
   let length = 0;
   const objects = saved.objects.filter(({ versions }) => {
@@ -67,7 +70,7 @@ export class SavedDeploys {
   readonly #ports: Ports;
   readonly #options: StoreOptions;
   readonly #versions: HealthyVersions;
-  /** For each namespace whose entry was loaded: the digest that it was last saved for. */
+  /** For each namespace whose entry was loaded: the digest of what was last saved. */
   readonly #savedFor = new Map<string, string>();
   #dueMs = -Infinity;
   #checkMs = -Infinity;
@@ -78,7 +81,7 @@ export class SavedDeploys {
     this.#versions = versions;
   }
 
-  /** Only the leader runs these, so a standby loads the entries when it takes over. */
+  /** Only the leader runs these tasks, so a standby loads the entries when it takes over. */
   tasks(watched: readonly WatchedPolicy[]): readonly Task[] {
     const { clock, leadership } = this.#ports;
     if (clock.monoMs() < this.#dueMs) return [];
@@ -146,12 +149,16 @@ export class SavedDeploys {
     return 'written';
   }
 
-  /** A hook may follow the edits. Only its images count, so that the Jobs of a work queue cause one write. */
+  /**
+   * Changes whenever the entry has to be saved again. It covers the Jobs that followed the edits, but only by their
+   * images, so that the many Jobs of a work queue cause one write.
+   */
   #digest(namespace: string, edits: readonly RecentEdit[]): string {
     const images = this.#ports.state.changes.jobs
       .in(namespace)
       .filter(
-        ({ createdMs }) => edits.length > 0 && edits.every(({ atMs }) => createdMs >= atMs - 1_000),
+        ({ createdMs }) =>
+          edits.length > 0 && edits.every(({ atMs }) => createdMs >= atMs - ROUNDING_MS),
       )
       .flatMap((job) => job.images);
     return JSON.stringify([...edits, ...new Set(images.sort())]);
@@ -162,7 +169,7 @@ export class SavedDeploys {
     const nowMs = clock.wallMs();
     return state.changes
       .in(namespace, nowMs - KEPT_MS)
-      .filter((each) => isEdit(each) && !isScaling(each))
+      .filter((each) => isEdit(each) && !isAutoscaling(each))
       .filter(({ object, atMs }) => this.#versions.before(object, atMs))
       .map(({ object, atMs }) => ({
         key: keyOf(object),
@@ -172,16 +179,19 @@ export class SavedDeploys {
       .filter(({ expiresMs }) => expiresMs > nowMs);
   }
 
-  /** The unchanged objects come last: the deploy may be about to change them, or may have since they were polled. */
+  /**
+   * Edited objects come first, since `fitted` drops from the end. Unchanged objects are saved too: the deploy may be
+   * about to change them, or may have done so since they were polled.
+   */
   #entryOf(namespace: string, edits: readonly RecentEdit[]): Saved {
     const { state, clock } = this.#ports;
     const editedMs = new Map(edits.map(({ key, atMs }) => [key, atMs]));
-    const msOf = ({ object }: KnownVersions): number => editedMs.get(keyOf(object)) ?? 0;
+    const editedMsOf = ({ object }: KnownVersions): number => editedMs.get(keyOf(object)) ?? 0;
     const objects = this.#versions
       .in(namespace)
-      .filter((each) => msOf(each) > 0 || state.changes.snapshot(each.object) !== undefined)
-      .map((each) => (msOf(each) > 0 ? each : { ...each, versions: each.versions.slice(-1) }))
-      .sort((a, b) => msOf(b) - msOf(a));
+      .filter((each) => editedMsOf(each) > 0 || state.changes.snapshot(each.object) !== undefined)
+      .map((each) => (editedMsOf(each) > 0 ? each : { ...each, versions: each.versions.slice(-1) }))
+      .sort((a, b) => editedMsOf(b) - editedMsOf(a));
     return {
       storedMs: clock.wallMs(),
       expiresMs: Math.max(...edits.map(({ expiresMs }) => expiresMs)),

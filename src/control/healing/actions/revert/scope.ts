@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds what has to go back with a suspect change, so that the result is a state that has run: its deploy, the deploys
- * before and after it that were never healthy, and the workloads that take part. An edit by hand is a deploy of one
- * change. No I/O.
+ * Finds what has to go back together with a suspect change, so that the result is a state that has run before: the
+ * suspect's deploy, the deploys before and after it that were never healthy, and the workloads that take part. An edit
+ * by hand counts as a deploy of one change.
+ *
+ * The constructor of `Scope` starts from the suspect, and adds deploys and workloads until nothing more is added.
  */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -29,27 +31,31 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import type { ChangeContext } from '../../plan/remedy.ts';
 
-/** A deploy that is older than this has been lived with, even if it never counted as healthy. */
+/** A deploy that is this much older than the suspect is left alone, even if it never counted as healthy. */
 export const IN_A_ROW_MS = 3_600_000;
 
-/** A restart, an ordinary scaling or a new object can stay when what came with it is undone. A new NetworkPolicy suggests a quarantine. */
-export const matters = (change: ObservedChange): boolean =>
+/**
+ * Whether a change has to go back with its deploy. A restart, an ordinary scaling or a new object can stay. A new
+ * NetworkPolicy is the exception, because it suggests a quarantine.
+ */
+export const needsUndo = (change: ObservedChange): boolean =>
   (isEdit(change) || change.kind === 'NetworkPolicy') &&
   !isOwnChange(change) &&
   !isRestartOnly(change) &&
   !['Flag', 'Node'].includes(change.kind) &&
   (change.kind !== 'Replicas' || change.fields[0]?.to === '0');
 
-/** It ends a scaling to zero. A write to the scale subresource may have no known manager. */
+/** Whether a change ends a scaling to zero. Its manager is ignored, since a write to `scale` may have none. */
 const isScaledBack = ({ kind, fields }: ObservedChange): boolean =>
   kind === 'Replicas' && fields[0]?.from === '0';
 
-export const isSame = (a: ObservedChange, b: ObservedChange): boolean =>
+export const isSameChange = (a: ObservedChange, b: ObservedChange): boolean =>
   a.atMs === b.atMs && changesSamePart(a, b);
 
-export const changesOwnWorkload = (
+export const changesWorkload = (
   { object }: Pick<ObservedChange, 'object'>,
   { ref }: WorkloadFacts,
 ): boolean => keyOf(object) === keyOf(ref);
@@ -72,16 +78,23 @@ export class Scope {
   readonly log: readonly ObservedChange[];
   /** The first deploy with a suspect. */
   readonly suspected: Deploy;
-  /** Those that are undone, the oldest first. */
+  /** The deploys that are undone, the oldest first. */
   deploys: readonly Deploy[];
-  /** Those that go back, restarts and scalings among them, the oldest first. */
+  /** The changes that reach the workloads in scope, restarts and scalings among them, the oldest first. */
   changes: readonly ObservedChange[] = [];
   readonly workloads = new Set<WorkloadFacts>();
-  /** For these, what another tool changed at the same moment goes back too: a pipeline may run `apply`, then `set image`. */
+  /**
+   * The first workload, and those that share a changed ConfigMap or Service. For these, what another tool changed at
+   * the same moment goes back too: a pipeline may run `apply`, then `set image`.
+   */
   readonly #sharing = new Set<WorkloadFacts>();
+  /** The deploys that may join the scope: those of the suspect's deployer, and later releases by hand. */
   readonly #series: readonly Deploy[];
+  /** The changes that reach a workload. */
   readonly reaching = oncePer(({ ref }: WorkloadFacts) => this.context.state.changes.of(ref, 0));
+  /** The ConfigMaps that a workload's pods read now. */
   readonly reads = oncePer((workload: WorkloadFacts) => configMapsOf(this.podsOf(workload)));
+  /** The ConfigMaps and hosts that a workload needed before the suspected deploy. */
   readonly needs = oncePer(({ ref }: WorkloadFacts) =>
     needsOf(this.context.versions, ref, this.suspected.fromMs),
   );
@@ -97,24 +110,24 @@ export class Scope {
     this.suspects = suspects;
     this.first = first;
     this.log = context.state.changes.in(first.ref.namespace, 0).toSorted((a, b) => a.atMs - b.atMs);
-    const all = deploysIn(this.log, context.versions);
+    const allDeploys = deploysIn(this.log, context.versions);
     const { manager, atMs, earliestMs = atMs } = suspect.change;
-    const changes = this.log.filter((each) => isSame(each, suspect.change));
-    const own = all.find((each) => each.changes.some((one) => changes.includes(one))) ?? {
-      manager,
-      fromMs: earliestMs,
-      toMs: atMs,
-      changes,
-    };
-    this.#series = [
-      ...(all.includes(own) ? all.filter((each) => isSameDeployer(each, own)) : [own]),
-      ...this.#laterByHand().map(alone),
-    ].sort((a, b) => a.fromMs - b.fromMs);
+    const changes = this.log.filter((each) => isSameChange(each, suspect.change));
+    const knownDeploy = allDeploys.find((each) =>
+      each.changes.some((one) => changes.includes(one)),
+    );
+    const suspectDeploy = knownDeploy ?? { manager, fromMs: earliestMs, toMs: atMs, changes };
+    const bySameDeployer = knownDeploy
+      ? allDeploys.filter((each) => isSameDeployer(each, knownDeploy))
+      : [suspectDeploy];
+    this.#series = [...bySameDeployer, ...this.#laterByHand().map(alone)].sort(
+      (a, b) => a.fromMs - b.fromMs,
+    );
     this.deploys = this.#series.filter((each) => each.changes.some((one) => this.isSuspect(one)));
-    this.suspected = this.deploys[0] ?? own;
+    this.suspected = this.deploys[0] ?? suspectDeploy;
     this.#sharing.add(first);
     this.workloads.add(first);
-    for (const each of this.#all()) if (this.isAtFault(each)) this.workloads.add(each);
+    for (const each of this.#otherWorkloads()) if (this.isAtFault(each)) this.workloads.add(each);
     while (this.#grow());
   }
 
@@ -123,14 +136,15 @@ export class Scope {
   }
 
   isSuspect(change: ObservedChange): boolean {
-    return this.suspects.some((each) => isSame(each.change, change));
+    return this.suspects.some((each) => isSameChange(each.change, change));
   }
 
+  /** Whether a change belongs to one of the deploys that are undone. */
   isDeployed(change: ObservedChange): boolean {
     return this.deploys.some(({ changes }) => changes.includes(change));
   }
 
-  /** It has a symptom, a suspect change reaches it, or the diagnosis names it. */
+  /** Whether a workload has a symptom, is reached by a suspect change, or is named by the diagnosis. */
   isAtFault({ ref }: WorkloadFacts): boolean {
     const { symptoms, weighed } = this.context;
     return (
@@ -141,8 +155,9 @@ export class Scope {
     );
   }
 
+  /** Whether a change reaches a workload now, or would once the workload is back at its previous version. */
   uses(workload: WorkloadFacts, change: ObservedChange): boolean {
-    if (this.reaching(workload).some((each) => isSame(each, change))) return true;
+    if (this.reaching(workload).some((each) => isSameChange(each, change))) return true;
     const { name } = change.object;
     if (change.kind === 'Service')
       return this.isDeployed(change) && this.needs(workload).hosts.has(name);
@@ -153,30 +168,26 @@ export class Scope {
     );
   }
 
-  /** Its object has not been healthy since, and it has not been undone. */
+  /** Whether the object has not been healthy since this change, and the change has not been undone. */
   isUnproven(change: ObservedChange): boolean {
     const healthy = this.context.versions.before(change.object, this.suspected.fromMs);
-    return (
-      matters(change) &&
-      healthy !== undefined &&
-      change.atMs > (healthy.againMs ?? healthy.sinceMs) + 1_000 &&
-      !this.log.some(
-        (each) =>
-          (isOwnChange(each) || isScaledBack(each)) &&
-          changesSamePart(each, change) &&
-          each.atMs > change.atMs,
-      )
-    );
+    if (!needsUndo(change) || healthy === undefined) return false;
+    const followsHealthy = change.atMs > (healthy.againMs ?? healthy.sinceMs) + ROUNDING_MS;
+    const undoesChange = (each: ObservedChange): boolean =>
+      (isOwnChange(each) || isScaledBack(each)) &&
+      changesSamePart(each, change) &&
+      each.atMs > change.atMs;
+    return followsHealthy && !this.log.some(undoesChange);
   }
 
-  /** The revision from before the suspect has been deleted, so no rollback leads to it. */
+  /** Whether the revision from before the suspect has been deleted, so that no rollback leads to it. */
   lacksHistory(): boolean {
     const { ref, revisionHistoryLimit = Infinity } = this.first;
     const kept = this.context.state.replicaSetCount(ref.uid) || revisionHistoryLimit + 1;
     return this.suspect.change.kind === 'Template' && kept <= this.#templatesSince().length;
   }
 
-  /** Under Flux or Argo CD, a rollback undoes only the last revision. */
+  /** Whether a restart followed a release from Git. A rollback would then undo only that restart. */
   isBehindRestart(): boolean {
     return (
       GIT_MANAGERS.has(this.suspect.change.manager) &&
@@ -188,44 +199,44 @@ export class Scope {
     return this.log.filter(
       (each) =>
         each.kind === 'Template' &&
-        changesOwnWorkload(each, this.first) &&
+        changesWorkload(each, this.first) &&
         each.atMs >= this.suspect.change.atMs,
     );
   }
 
-  /** Further releases by hand are left to `rollback`, if that can go past them. */
+  /** Later releases by hand join the revert only if `rollback` lacks the history to go past them. */
   #laterByHand(): readonly ObservedChange[] {
     return (this.lacksHistory() ? this.#templatesSince().slice(1) : []).filter(
-      (each) => matters(each) && each.manager !== '' && !isDeployTool(each.manager),
+      (each) => needsUndo(each) && each.manager !== '' && !isDeployTool(each.manager),
     );
   }
 
-  #all(): readonly WorkloadFacts[] {
+  #otherWorkloads(): readonly WorkloadFacts[] {
     const { state } = this.context;
     return state
       .workloads(this.first.ref.namespace)
       .filter(({ ref }) => ref.uid !== this.first.ref.uid);
   }
 
-  /** Returns whether there is more to add. */
+  /** Adds the workloads and deploys that the present scope draws in. Returns whether it has added any. */
   #grow(): boolean {
     const size = (): number => this.deploys.length + this.workloads.size + this.#sharing.size;
     const before = size();
-    const near = this.log.filter(
+    const nearbyChanges = this.log.filter(
       (each) => !isOwnChange(each) && (this.isDeployed(each) || isDuring(each, this.suspected)),
     );
-    this.changes = near.filter((change) =>
+    this.changes = nearbyChanges.filter((change) =>
       [...(this.isDeployed(change) ? this.workloads : this.#sharing)].some((each) =>
         this.uses(each, change),
       ),
     );
     const shared = this.changes.filter(
-      (each) => matters(each) && ['ConfigMap', 'Service'].includes(each.kind),
+      (each) => needsUndo(each) && ['ConfigMap', 'Service'].includes(each.kind),
     );
-    for (const workload of this.#all()) {
-      const isChanged = near.some(
+    for (const workload of this.#otherWorkloads()) {
+      const isChanged = nearbyChanges.some(
         (each) =>
-          changesOwnWorkload(each, workload) ||
+          changesWorkload(each, workload) ||
           (each.kind === 'ConfigMap' && this.reads(workload).includes(each.object.name)),
       );
       if (!isChanged) continue;
@@ -238,7 +249,10 @@ export class Scope {
     return size() > before;
   }
 
-  /** A callee that was deployed at the same moment may answer differently, and show no fault itself. */
+  /**
+   * Whether this is a callee that may have caused failing or slow requests. A callee that was deployed at the same
+   * moment may respond differently, and show no fault itself.
+   */
   #mayBeCause(workload: WorkloadFacts): boolean {
     const { state, weighed } = this.context;
     if (!this.context.symptoms.some(showsInRequests) || this.suspect.change.kind === 'Service')
@@ -248,7 +262,7 @@ export class Scope {
     if (
       pod?.facts.writableVolume &&
       this.log.some(
-        (each) => changesOwnWorkload(each, workload) && hasNewImage(each) && this.isDeployed(each),
+        (each) => changesWorkload(each, workload) && hasNewImage(each) && this.isDeployed(each),
       )
     )
       return false;
@@ -258,35 +272,40 @@ export class Scope {
     );
   }
 
+  /**
+   * Whether another deploy of the series goes back too: a later deploy if it changes a workload at fault, and an
+   * earlier deploy if it is recent and was never healthy.
+   */
   #isInRow({ fromMs, changes }: Deploy): boolean {
     const members = [...this.workloads];
     if (fromMs >= this.suspected.fromMs)
       return changes.some(
         (change) =>
-          matters(change) &&
+          needsUndo(change) &&
           members.some((each) => this.isAtFault(each) && this.uses(each, change)),
       );
-    const own = changes.filter((change) => members.some((each) => this.uses(each, change)));
+    const usedChanges = changes.filter((change) => members.some((each) => this.uses(each, change)));
     // An earlier edit of a ConfigMap that goes back anyway is weighed key by key, unless more came with it: a new
     // image may be recorded as healthy a moment before its settings, and must not stay without them.
     const isCovered = (change: ObservedChange): boolean =>
-      own.every((each) => each.kind === 'ConfigMap' || !matters(each)) &&
+      usedChanges.every((each) => each.kind === 'ConfigMap' || !needsUndo(each)) &&
       this.changes.some((each) => changesSamePart(each, change));
     return (
       fromMs >= this.suspected.fromMs - IN_A_ROW_MS &&
-      own.some((each) => !isCovered(each) && this.isUnproven(each)) &&
-      !this.#mayStay(own)
+      usedChanges.some((each) => !isCovered(each) && this.isUnproven(each)) &&
+      !this.#mayStay(usedChanges)
     );
   }
 
   /** An earlier deploy that worked stays, unless a restored object goes back past it, which would leave half of it. */
   #mayStay(changes: readonly ObservedChange[]): boolean {
-    const [{ versions, symptoms }, { fromMs }] = [this.context, this.suspected];
+    const { versions, symptoms } = this.context;
+    const { fromMs } = this.suspected;
     return (
       symptoms.every((each) => beganAtMs(each) >= fromMs - AFTER_MS.clocks) &&
-      changes.filter(matters).every((each) => versions.hasServed(each, fromMs)) &&
+      changes.filter(needsUndo).every((each) => versions.hasServed(each, fromMs)) &&
       !this.changes.some(
-        (each) => matters(each) && changes.some((one) => changesSamePart(each, one)),
+        (each) => needsUndo(each) && changes.some((one) => changesSamePart(each, one)),
       )
     );
   }

@@ -1,22 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The entries of the operator's Secret, and how namespaces share its 1 MiB. An open request is never displaced, and
- * history gets the space that is left. Pure.
+ * Packs the entries of the operator's Secret, and shares its 1 MiB among namespaces. An entry is either an open
+ * request, with the values of a revert that has not ended, or history, which has an expiry. An open request is never
+ * displaced, and history gets the space that is left.
  */
+
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isRecord, parseJson } from '../../../../base/domain/runtime/json.ts';
 
-/**
- * In base64, of which a Secret can hold a third more. Once open requests take more than `shared`, those of a namespace
- * may take only `small`, so that no tenant can crowd out the others. `namespace` also limits the history of each.
- */
-const MAX_BYTES = { all: 2 ** 20, shared: 2 ** 19, namespace: 2 ** 17, small: 2 ** 14 } as const;
-/** Of one entry before compression, which limits the work of reading it. */
+/** Measured in base64, although a Secret limits only the decoded size, so a margin remains. */
+const MAX_BYTES = {
+  all: 2 ** 20,
+  /** Once all open requests take more than this, each namespace is held to `small`, so none crowds out the others. */
+  shared: 2 ** 19,
+  /** For the open requests of one namespace, and likewise for its history. */
+  namespace: 2 ** 17,
+  small: 2 ** 14,
+} as const;
+/** The size of one entry before compression, which limits the work of reading it. */
 export const MAX_JSON_BYTES = 2 ** 20;
-/** Earlier versions of the plugin read only entries that are not compressed. */
+/** Entries up to this size are not compressed, since earlier versions of the plugin read only those. */
 const PLAIN_BYTES = 2 ** 12;
-/** Unlike gzip, it finds the copies of a large file: both sides, and the annotation of `kubectl apply`. */
+/**
+ * How a compressed entry begins. Unlike gzip, zstd finds the copies of a large file: both of its versions, and the
+ * annotation of `kubectl apply`.
+ */
 const ZSTD_IN_BASE64 = 'KLUv';
 
 export interface Stored {
@@ -25,6 +34,7 @@ export interface Stored {
   readonly expiresMs?: UnixMs;
 }
 
+/** The owner, size and age of one entry. */
 export interface Slot {
   readonly namespace: string;
   readonly name: string;
@@ -33,14 +43,14 @@ export interface Slot {
   readonly expiresMs: UnixMs | undefined;
 }
 
-/** `undefined`: it is larger than `MAX_JSON_BYTES`. */
+/** Returns `undefined` if the entry is larger than `MAX_JSON_BYTES`. */
 export const packed = (entry: Stored): string | undefined => {
   const json = Buffer.from(JSON.stringify(entry));
   if (json.length > MAX_JSON_BYTES) return undefined;
   return (json.length > PLAIN_BYTES ? zstdCompressSync(json) : json).toString('base64');
 };
 
-/** `undefined`: it is missing or damaged. */
+/** Returns `undefined` if the entry is missing or damaged. */
 export const unpacked = <T extends Stored>(text = ''): Partial<T> | undefined => {
   try {
     const bytes = Buffer.from(text, 'base64');
@@ -61,15 +71,17 @@ const bytesOf = (slots: readonly Slot[]): number =>
 /** How large another open request of a namespace may be. */
 export const spaceForRequest = (slots: readonly Slot[], namespace: string): number => {
   const open = slots.filter((each) => !isHistory(each));
-  const [all, own] = [bytesOf(open), bytesOf(open.filter((each) => each.namespace === namespace))];
-  return Math.max(
-    0,
-    Math.min(MAX_BYTES.namespace - own, MAX_BYTES.shared - all),
-    Math.min(MAX_BYTES.small - own, MAX_BYTES.all - all),
-  );
+  const usedByAll = bytesOf(open);
+  const usedByNamespace = bytesOf(open.filter((each) => each.namespace === namespace));
+  const usualSpace = Math.min(MAX_BYTES.namespace - usedByNamespace, MAX_BYTES.shared - usedByAll);
+  const crowdedSpace = Math.min(MAX_BYTES.small - usedByNamespace, MAX_BYTES.all - usedByAll);
+  return Math.max(0, usualSpace, crowdedSpace);
 };
 
-/** The history that each namespace can keep, whatever the others store. @param writers those that are about to have some */
+/**
+ * Returns how much history each namespace can keep, whatever the others store.
+ * @param writers the namespaces that are about to store history
+ */
 export const historyShare = (slots: readonly Slot[], writers: readonly string[]): number => {
   const sharing = new Set([...slots.filter(isHistory).map((each) => each.namespace), ...writers]);
   const free = MAX_BYTES.all - bytesOf(slots.filter((each) => !isHistory(each)));

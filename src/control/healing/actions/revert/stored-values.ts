@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The life of a revert's values: stored before its record, loaded to drive it, and kept as history for a day. */
+/**
+ * Manages the values of a revert in the operator's Secret. `storeValues` saves them before the HealingAction is
+ * created, `withStoredValues` loads them to carry it out, and `valuePruning` keeps them as history for a day.
+ */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { ManualRemedy } from '../../../../base/domain/actions/verdict.ts';
@@ -21,9 +24,9 @@ import { MAX_JSON_BYTES, packed, type Slot, spaceForRequest } from './secret-sha
 import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.ts';
 import { stepOfOwner } from './way-back.ts';
 
-/** Also the time for the watch to show a new record. */
+/** The time between two prunings, and the time that the watch gets to show the HealingAction of a new entry. */
 const PRUNE_MS = 60_000;
-/** After this time any shard deletes an entry, since a deleted namespace has none. */
+/** After this time any shard deletes an entry, since no shard owns a deleted namespace. */
 const ORPHANED_MS = 30 * 86_400_000;
 const RETRY_MS = 5_000;
 /** History and other namespaces' requests are written to the same Secret. */
@@ -42,7 +45,10 @@ const refused = (facts: RevertInput, why: string): Refusal & { readonly remedy?:
 
 const kibOf = (base64Length: number): string => `${((0.75 * base64Length) / 1024).toFixed(1)} KiB`;
 
-/** A request that nobody can approve would only keep its readers from the owner's command. */
+/**
+ * Refuses a revert of more objects than the installed admission policies check. Nobody could approve that request, and
+ * it would only keep users from running the deploy tool's own undo.
+ */
 const uncheckedObjects = async (
   ports: Ports,
   { operatorNamespace }: StoreOptions,
@@ -72,7 +78,8 @@ const put = async (
   const store = await ValueStore.require(ports, options);
   if (store.kind === 'unknown') return { reason: 'FactMissing', message: store.missing };
   const { live: _, digest: __, problems: ___, key, ...reversal } = facts.revert;
-  const [{ namespace }, { name }] = [facts.workload.ref, facts.record];
+  const { namespace } = facts.workload.ref;
+  const { name } = facts.record;
   const entry = { ...reversal, edits: editsOf(facts), storedMs: facts.nowMs };
   const bytes = packed(entry)?.length;
   if (bytes === undefined)
@@ -104,7 +111,10 @@ export const storeValues = async (
 export const needsValues = ({ withValues }: Action, record: HealingAction): boolean =>
   withValues !== undefined && record.spec.mode !== 'DryRun' && phaseOf(record) !== 'Verifying';
 
-/** Returns the action with the values of a record; `null` if they cannot be read. If they are lost, it ends the record. */
+/**
+ * Returns the action with the stored values of a HealingAction, or `null` after a pause if they cannot be read. If the
+ * values are lost, it also ends the HealingAction.
+ */
 export const withStoredValues = async (
   ports: DriverPorts,
   options: StoreOptions,
@@ -131,16 +141,21 @@ export const withStoredValues = async (
 
 type PruningPorts = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'leadership'>;
 
-/** `undefined`: it belongs to an open request, or may. */
+/** Returns when an entry expires: 0 for at once, and `undefined` if it belongs to an open request, or may. */
 const expiryOf = (
   { state, clock, leadership }: PruningPorts,
   { namespace, name, storedMs, expiresMs }: Slot,
 ): number | undefined => {
-  const isOurs = leadership.epoch(namespace) !== null;
-  if (name === DEPLOYS) return isOurs && !state.namespace(namespace) ? 0 : (expiresMs ?? 0);
+  const leadsNamespace = leadership.epoch(namespace) !== null;
+  if (name === DEPLOYS) {
+    const isNamespaceGone = leadsNamespace && !state.namespace(namespace);
+    return isNamespaceGone ? 0 : (expiresMs ?? 0);
+  }
   const record = state.actions(namespace).find(({ metadata }) => metadata.name === name);
-  if (record === undefined)
-    return clock.wallMs() - storedMs < (isOurs ? PRUNE_MS : ORPHANED_MS) ? expiresMs : 0;
+  if (record === undefined) {
+    const graceMs = leadsNamespace ? PRUNE_MS : ORPHANED_MS;
+    return clock.wallMs() - storedMs < graceMs ? expiresMs : 0;
+  }
   if (isOpen(record)) return undefined;
   return (Date.parse(record.status?.finishedAt ?? '') || storedMs) + KEPT_MS;
 };

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The previous version may fail more requests than the deploy did, as when a program has migrated its data by itself.
- * A second revert then writes the values of the deploy again. That brings the first fault back, so it always asks. Pure.
+ * Handles a revert that has made things worse. The previous version may fail more requests than the deploy did, as when
+ * a program has migrated its data by itself.
+ *
+ * `ifWorse` detects that during verification. `takeBackFor` then proposes a second revert, and `takenBack` gives it the
+ * values of the deploy. That brings the first fault back, so it always needs approval.
  */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import type { RevertProposal } from '../../../../base/domain/actions/revert.ts';
@@ -24,14 +28,21 @@ import type { VerifyInput, VerifyResult } from '../../execute/action.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { placeOf } from './adapters.ts';
 import { isDeleted, type ObjectEdit, type Reversal } from './edits.ts';
-import { matters } from './scope.ts';
+import { needsUndo } from './scope.ts';
 
-/** The time before the first write that is compared, the least time afterwards, and the most: a later rise is another fault. */
-const WINDOW_MS = { before: 30_000, least: 20_000, most: 180_000 } as const;
-/** The rise in the share of failed requests, and the same in standard errors. */
+const WINDOW_MS = {
+  /** The time before the first write that is compared. */
+  before: 30_000,
+  /** The shortest time that is observed afterwards. */
+  least: 20_000,
+  /** A rise after this time is another fault. */
+  most: 180_000,
+} as const;
+/** The least rise in the share of failed requests, as a difference and in standard errors. */
 const MIN_RISE = { share: 0.1, errors: 3 } as const;
 const MIN_REQUESTS = 10;
 const MAX_WORKLOADS = 24;
+/** For how long after a revert taking it back is offered. */
 const OFFERED_MS = 3_600_000;
 
 const workloadsIn = ({ spec }: HealingAction) =>
@@ -44,26 +55,30 @@ const objectsIn = (record: HealingAction) => [
 
 const actedMsOf = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedAt ?? '');
 
-/** A recent change that is no part of the undone deploy may be what fails. The revert's own writes may lack a field manager. */
+/**
+ * Whether a recent change outside the undone deploy may be what fails. Changes to the revert's own objects count only
+ * after it has finished, since its writes may lack a field manager.
+ */
 const isBesideOtherChange = (
   record: HealingAction,
   changes: readonly ObservedChange[],
 ): boolean => {
-  const own = objectsIn(record).map(keyOf);
+  const revertedKeys = objectsIn(record).map(keyOf);
   const plannedMs = Date.parse(record.metadata.creationTimestamp);
   const isUndone = ({ object, atMs }: ObservedChange): boolean =>
-    own.includes(keyOf(object)) && atMs < plannedMs;
+    revertedKeys.includes(keyOf(object)) && atMs < plannedMs;
   const deployed = deploysIn(changes).flatMap((each) =>
     each.changes.some(isUndone) ? each.changes : [],
   );
   const sinceMsOf = (change: ObservedChange): UnixMs => {
-    if (own.includes(keyOf(change.object))) return Date.parse(record.status?.finishedAt ?? '');
+    if (revertedKeys.includes(keyOf(change.object)))
+      return Date.parse(record.status?.finishedAt ?? '');
     // The comparison is sound if an unrelated change had its whole effect before it.
     return deployed.includes(change) ? plannedMs : plannedMs - MOUNT_DELAY_MS - WINDOW_MS.before;
   };
   return changes.some((change) => {
     const { kind, atMs, earliestMs = atMs } = change;
-    return (matters(change) || kind === 'Flag') && earliestMs >= sinceMsOf(change);
+    return (needsUndo(change) || kind === 'Flag') && earliestMs >= sinceMsOf(change);
   });
 };
 
@@ -75,6 +90,7 @@ const sumOf = (steps: readonly ComparedStep[], fromMs: UnixMs, toMs: UnixMs): Ou
 
 const shareOf = ({ bad, total }: Outcomes): number => bad / total;
 
+/** A z-test for two proportions. */
 const isWorse = (before: Outcomes, after: Outcomes): boolean => {
   const pooled = (before.bad + after.bad) / (before.total + after.total);
   const error = Math.sqrt(pooled * (1 - pooled) * (1 / before.total + 1 / after.total));
@@ -84,7 +100,7 @@ const isWorse = (before: Outcomes, after: Outcomes): boolean => {
   );
 };
 
-/** Without new pods, the changed values of a mounted file may still be spreading. */
+/** When the revert has taken effect. Without new pods, the values of a mounted file need time to spread. */
 const effectiveMsOf = ({ spec, status }: HealingAction): UnixMs => {
   const { objects = [] } = spec.revert ?? {};
   const isMounted =
@@ -99,7 +115,7 @@ export const isComparisonDue = ({ record, nowMs }: VerifyInput): boolean => {
 };
 
 /** The parts of an object, in `managedFields`, that a deploy writes and no controller does. */
-const DEPLOYED = [
+const DEPLOYED_PARTS = [
   ['f:data'],
   ['f:binaryData'],
   ['f:spec', 'f:template'],
@@ -107,7 +123,10 @@ const DEPLOYED = [
   ['f:spec', 'f:selector'],
 ];
 
-/** After another deploy or edit, the failures say nothing about the revert. Fields that were handed back keep their time. */
+/**
+ * Returns `result` unless another deploy or edit has followed the revert, after which the failures say nothing about
+ * it. Fields that were handed back keep their time, and so do not count.
+ */
 const unlessChangedSince = (
   { record, answers }: VerifyInput,
   result: VerifyResult,
@@ -121,11 +140,35 @@ const unlessChangedSince = (
       (each) =>
         at(each, 'manager') !== FIELD_MANAGER &&
         (timeAt(each, 'time') ?? 0) > actedMsOf(record) &&
-        DEPLOYED.some((path) => at(each, 'fieldsV1', ...path)),
+        DEPLOYED_PARTS.some((path) => at(each, 'fieldsV1', ...path)),
     );
     if (isChanged) return undefined;
   }
   return result;
+};
+
+/**
+ * Compares the failed requests before a revert (`actedMs`) and since it took effect (`effectiveMs`). Returns both sums
+ * if the share has risen at once and stayed up.
+ */
+const lastingRise = (steps: readonly ComparedStep[], actedMs: UnixMs, effectiveMs: UnixMs) => {
+  const halfWindowMs = WINDOW_MS.least / 2;
+  const untilMs = Math.max(effectiveMs, ...steps.map(({ toMs }) => toMs));
+  const before = sumOf(steps, actedMs - WINDOW_MS.before, actedMs);
+  const after = sumOf(steps, effectiveMs, untilMs);
+  // After a quick revert, `before` includes requests from before the fault.
+  const justBefore = sumOf(steps, actedMs - halfWindowMs, actedMs);
+  if (justBefore.total >= MIN_REQUESTS && shareOf(after) - shareOf(justBefore) < MIN_RISE.share)
+    return undefined;
+  const justAfter = sumOf(steps, effectiveMs, effectiveMs + halfWindowMs);
+  if (justAfter.total >= MIN_REQUESTS && justAfter.bad === 0) return undefined;
+  // Neither a rise after a recovery counts, nor a rise that has passed.
+  const isSteady = [effectiveMs, untilMs - halfWindowMs].every(
+    (ms) => shareOf(sumOf(steps, ms, ms + WINDOW_MS.least)) > shareOf(before),
+  );
+  if (untilMs - effectiveMs < WINDOW_MS.least || !isSteady || !isWorse(before, after))
+    return undefined;
+  return { before, after };
 };
 
 /** Ends a revert after which more requests fail. `undefined`: they do not, or that is not known. */
@@ -135,7 +178,8 @@ export const ifWorse = (
 ): VerifyResult | undefined => {
   const { record, answers, nowMs } = check;
   if (isBesideOtherChange(record, check.changes?.() ?? [])) return undefined;
-  const [actedMs, fromMs] = [actedMsOf(record), effectiveMsOf(record)];
+  const actedMs = actedMsOf(record);
+  const fromMs = effectiveMsOf(record);
   const sinceMs = actedMs - WINDOW_MS.before;
   const uids = new Set([
     ...workloadsIn(record).map(({ uid }) => uid),
@@ -159,19 +203,9 @@ export const ifWorse = (
     const sides = [sumOf(answer.steps, sinceMs, actedMs), sumOf(answer.steps, fromMs, nowMs)];
     if (sides.every(({ total }) => total > 0)) steps.push(...answer.steps);
   }
-  const untilMs = Math.max(fromMs, ...steps.map(({ toMs }) => toMs));
-  const [before, after] = [sumOf(steps, sinceMs, actedMs), sumOf(steps, fromMs, untilMs)];
-  // Neither a rise after a recovery counts, nor one that has passed.
-  const isSteady = [fromMs, untilMs - WINDOW_MS.least / 2].every(
-    (ms) => shareOf(sumOf(steps, ms, ms + WINDOW_MS.least)) > shareOf(before),
-  );
-  // After a quick revert, the time before it includes requests from before the fault.
-  const last = sumOf(steps, actedMs - WINDOW_MS.least / 2, actedMs);
-  if (last.total >= MIN_REQUESTS && shareOf(after) - shareOf(last) < MIN_RISE.share)
-    return undefined;
-  const first = sumOf(steps, fromMs, fromMs + WINDOW_MS.least / 2);
-  if (first.total >= MIN_REQUESTS && first.bad === 0) return undefined;
-  if (untilMs - fromMs < WINDOW_MS.least || !isSteady || !isWorse(before, after)) return undefined;
+  const rise = lastingRise(steps, actedMs, fromMs);
+  if (rise === undefined) return undefined;
+  const { before, after } = rise;
   const worsened = {
     beforePercent: Math.round(100 * shareOf(before)),
     afterPercent: Math.round(100 * shareOf(after)),
@@ -186,19 +220,18 @@ export const ifWorse = (
 };
 
 /** A node or a dependency may have failed during the rollout. A caller's own errors may well come from the revert. */
-const hasOtherCause = (record: HealingAction, found?: Cause | null): boolean => {
-  if (!found?.isConfirmed) return false;
-  const { kind, party } = found;
+const hasOtherCause = (record: HealingAction, cause?: Cause | null): boolean => {
+  if (!cause?.isConfirmed) return false;
+  const { kind, party } = cause;
+  if (kind === 'Node' || kind === 'Zone' || kind === 'Dns') return true;
   const isOutside = workloadsIn(record).every(({ uid }) => uid !== party.workload?.uid);
-  return (
-    kind === 'Node' ||
-    kind === 'Zone' ||
-    kind === 'Dns' ||
-    (isOutside && (kind === 'Unavailable' || kind === 'Crash'))
-  );
+  return isOutside && (kind === 'Unavailable' || kind === 'Crash');
 };
 
-/** The failures may have got an Incident of their own, so all reverts of the namespace are considered. */
+/**
+ * Proposes to take back the last revert that made things worse. The new failures may have an Incident of their own, so
+ * all reverts of the namespace are considered.
+ */
 export const takeBackFor = ({
   changes,
   incident,
@@ -207,22 +240,26 @@ export const takeBackFor = ({
 }: PlanInput): RevertProposal | undefined => {
   const records = (incident && changes?.state.actions(incident.metadata.namespace)) ?? [];
   const failing = new Set(changes?.symptoms.map(subjectKey));
-  const wasAsked = ({ metadata }: HealingAction): boolean =>
+  const wasOffered = ({ metadata }: HealingAction): boolean =>
     records.some(
       (each) =>
         each.spec.revert?.takesBack === metadata.name &&
         !['Blocked', 'Expired'].includes(phaseOf(each)),
     );
+  const concernsIncident = (revert: HealingAction): boolean =>
+    revert.spec.incidentRef.name === incident?.metadata.name ||
+    workloadsIn(revert).some(({ uid }) => failing.has(uid));
+  const isOnlyExplanation = (revert: HealingAction): boolean =>
+    suspects.every(({ change }) => isOwnChange(change) || change.atMs < actedMsOf(revert)) &&
+    !isBesideOtherChange(revert, changes?.state.changes.in(revert.metadata.namespace, 0) ?? []) &&
+    !hasOtherCause(revert, changes?.cause);
   const record = records.findLast(
     (each) =>
       each.status?.verification?.worsened &&
       nowMs - actedMsOf(each) < OFFERED_MS &&
-      (each.spec.incidentRef.name === incident?.metadata.name ||
-        workloadsIn(each).some(({ uid }) => failing.has(uid))) &&
-      suspects.every(({ change }) => isOwnChange(change) || change.atMs < actedMsOf(each)) &&
-      !isBesideOtherChange(each, changes?.state.changes.in(each.metadata.namespace, 0) ?? []) &&
-      !hasOtherCause(each, changes?.cause) &&
-      !wasAsked(each),
+      concernsIncident(each) &&
+      isOnlyExplanation(each) &&
+      !wasOffered(each),
   );
   if (record === undefined) return undefined;
   const { name } = record.metadata;
@@ -241,7 +278,9 @@ export const takeBackFor = ({
   };
 };
 
-/** A restart has added an annotation to a template that may have had none. */
+/**
+ * Splits the pod annotations into single fields, since a restart has added one to a template that may have had none.
+ */
 const byAnnotation = (field: ObjectEdit['fields'][number]): ObjectEdit['fields'] =>
   field.path.join('.') === 'spec.template.metadata.annotations'
     ? Object.keys(field.healthy ?? field.changed ?? {}).map((key) => ({
@@ -251,7 +290,7 @@ const byAnnotation = (field: ObjectEdit['fields'][number]): ObjectEdit['fields']
       }))
     : [field];
 
-/** Swaps the sides of a stored revert. An object that it has created again stays. */
+/** Swaps the sides of a stored revert. An object that the revert has created again stays. */
 export const takenBack = (
   { objects: _, ...texts }: RevertProposal,
   done: Reversal | undefined,

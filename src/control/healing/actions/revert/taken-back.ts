@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a revert would take back that only an approver can judge, however the new pods have fared. Pure. */
+/**
+ * Lists the risks of a revert that only an approver can judge, however the new pods have fared: sensitive settings that
+ * would go back, and a migration in a pod's log.
+ */
 
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { loggedMigrationWarning } from '../../execute/shared/deploy/migration.ts';

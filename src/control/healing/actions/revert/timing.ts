@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When it is too early to ask for a revert, and when a rollback is the better way back. No I/O. */
+/**
+ * Decides when a revert is offered. `awaitedBy` delays it while the fault may still end by itself. `isForRollback`
+ * leaves a lone template change to `rollback`. `isStalled` and `rulesOutRollback` say when a revert need not wait for
+ * the verdict on the release.
+ */
 
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
@@ -21,12 +25,13 @@ import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/faults/cases.ts';
+import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { MIN_CRASHES } from './approval.ts';
 import { revertStepOf } from './healthy-versions.ts';
-import { changesOwnWorkload, hasNewImage, matters, type Scope, showsInRequests } from './scope.ts';
+import { changesWorkload, hasNewImage, needsUndo, type Scope, showsInRequests } from './scope.ts';
 
-/** A poll of the ConfigMaps is due by then. */
+/** Within this time of a deploy, the ConfigMaps have been polled again. */
 const POLL_MS = 90_000;
 /** Most doubts end by themselves within this time, and so do the exits of pods that wait for one another. */
 const DOUBT_MS = 60_000;
@@ -35,9 +40,13 @@ const VERDICT_MS = 75_000;
 /** What a new pod gets to become Ready, if no other pod shows how long that takes. */
 const START_MS = { unknown: 120_000, margin: 30_000 } as const;
 
-const lastMsOf = ({ deploys, suspected }: Scope): UnixMs => (deploys.at(-1) ?? suspected).toMs;
+/** When the last of the undone deploys ended. */
+const lastDeployMs = ({ deploys, suspected }: Scope): UnixMs => (deploys.at(-1) ?? suspected).toMs;
 
-/** Returns since when the pods of a deploy have served; -Infinity if they fail, and Infinity while they may yet start. */
+/**
+ * Returns, for each pod created since `fromMs`, when it became Ready: -Infinity if the pod fails, and Infinity while it
+ * may yet start.
+ */
 const servingSinceMs = (
   scope: Scope,
   workload: WorkloadFacts,
@@ -50,7 +59,7 @@ const servingSinceMs = (
   );
   const startMs = Math.min(START_MS.unknown, ...tookMs) * 2 + START_MS.margin;
   return pods
-    .filter(({ facts }) => facts.createdAtMs > fromMs - 1_000)
+    .filter(({ facts }) => facts.createdAtMs > fromMs - ROUNDING_MS)
     .map(({ facts: { containers, createdAtMs, startsUntilMs = 0 }, readySinceMs }) => {
       if (containers.some(({ restartCount }) => restartCount >= MIN_CRASHES)) return -Infinity;
       if (readySinceMs !== null) return readySinceMs;
@@ -62,15 +71,23 @@ const servingSinceMs = (
     });
 };
 
-/** A detector fires for a while after its fault. Only failed requests say when they were last seen. */
-const outlasts = ({ context: { symptoms } }: Scope, sinceMs: UnixMs, nowMs: UnixMs): boolean => {
+/**
+ * Whether the symptoms are known to have gone on after `sinceMs`. A detector fires for a while after its fault has
+ * ended, and only failed requests say when they were last seen.
+ */
+const symptomsOutlast = (
+  { context: { symptoms } }: Scope,
+  sinceMs: UnixMs,
+  nowMs: UnixMs,
+): boolean => {
   const knownMs = outlastedMs(symptoms);
   return sinceMs < (Number.isFinite(knownMs) ? knownMs : nowMs - RECOVERY_LAG_MS - START_MS.margin);
 };
 
-/** The last deploy has nothing new, and ends by bringing back values that had been undone. */
+/** Whether the last deploy has nothing new, and ends by bringing back values that had been undone. */
 const isRepeat = ({ log, deploys }: Scope): boolean => {
-  const changes = (deploys.length > 1 && deploys.at(-1)?.changes) || [];
+  if (deploys.length <= 1) return false;
+  const changes = deploys.at(-1)?.changes ?? [];
   const last = log.findLast((each) => changes.includes(each));
   const before =
     last && log.findLast((each) => changesSamePart(each, last) && each.atMs < last.atMs);
@@ -82,13 +99,16 @@ const isRepeat = ({ log, deploys }: Scope): boolean => {
 const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const last = scope.deploys.at(-1) ?? scope.suspected;
   if (scope.deploys.length === 1 || last.fromMs <= onsetMs) return false;
-  const times = [...scope.workloads].flatMap((each) =>
+  const servingTimesMs = [...scope.workloads].flatMap((each) =>
     servingSinceMs(scope, each, last.fromMs, nowMs),
   );
-  return !times.includes(-Infinity) && !outlasts(scope, Math.max(last.toMs, ...times), nowMs);
+  return (
+    !servingTimesMs.includes(-Infinity) &&
+    !symptomsOutlast(scope, Math.max(last.toMs, ...servingTimesMs), nowMs)
+  );
 };
 
-const stopsFirst = ({ rollout, desiredReplicas }: WorkloadFacts): boolean =>
+const stopsPodsFirst = ({ rollout, desiredReplicas }: WorkloadFacts): boolean =>
   rollout === null ? desiredReplicas === 1 : rollout.strategy === 'Recreate';
 
 /** Requests fail during any rollout that stops its pods first. */
@@ -99,19 +119,18 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
     .filter(({ kind }) => kind === 'Template');
   return state.workloads(scope.first.ref.namespace).some((workload) => {
     const { ref } = workload;
-    if (!stopsFirst(workload) || !templates.some((each) => changesOwnWorkload(each, workload)))
+    if (!stopsPodsFirst(workload) || !templates.some((each) => changesWorkload(each, workload)))
       return false;
-    const explainsAll = symptoms.every((each) =>
-      subjectKey(each) === ref.uid
-        ? isReportedByCallers(each) ||
-          (each.outage !== undefined && each.outage.service === undefined)
-        : showsInRequests(each),
-    );
+    const explainsAll = symptoms.every((each) => {
+      if (subjectKey(each) !== ref.uid) return showsInRequests(each);
+      const isPodOutage = each.outage !== undefined && each.outage.service === undefined;
+      return isReportedByCallers(each) || isPodOutage;
+    });
     const sinceMs = Math.min(...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs));
     return (
       explainsAll &&
       onsetMs <= sinceMs &&
-      !outlasts(scope, Math.min(sinceMs, lastMsOf(scope) + START_MS.unknown), nowMs)
+      !symptomsOutlast(scope, Math.min(sinceMs, lastDeployMs(scope) + START_MS.unknown), nowMs)
     );
   });
 };
@@ -123,15 +142,15 @@ const mayBeUndone = (scope: Scope, nowMs: UnixMs): boolean =>
     const actedMs = Date.parse(status?.actedAt ?? '');
     const rolledOutMs = Date.parse(status?.verification?.startedAt ?? '') || Infinity;
     return (
-      actedMs > lastMsOf(scope) &&
+      actedMs > lastDeployMs(scope) &&
       scope.suspected.changes.some(({ object }) =>
         spec.revert?.fields?.some((each) => keyOf(each) === keyOf(object)),
       ) &&
-      !outlasts(scope, Math.min(rolledOutMs, actedMs + DOUBT_MS), nowMs)
+      !symptomsOutlast(scope, Math.min(rolledOutMs, actedMs + DOUBT_MS), nowMs)
     );
   });
 
-/** Returns what has to happen first, as a clause. */
+/** Returns what has to happen before the revert is submitted, as a clause; `undefined` if nothing has to. */
 export const awaitedBy = (
   scope: Scope,
   { deploy }: RevertProposal,
@@ -155,11 +174,11 @@ export const awaitedBy = (
   if (mayBeUndone(scope, nowMs))
     return 'it is clear that the symptoms outlast the revert of its other part';
   const isRelease = suspect.change.kind === 'Template' && suspect.change.operation === 'Updated';
-  const hasTime = ({ isStarting, facts }: ObservedPod) =>
+  const isStillStarting = ({ isStarting, facts }: ObservedPod) =>
     isStarting &&
-    facts.createdAtMs < lastMsOf(scope) + DOUBT_MS &&
+    facts.createdAtMs < lastDeployMs(scope) + DOUBT_MS &&
     nowMs < (facts.startsUntilMs ?? 0);
-  if (isRelease && scope.podsOf(first).some(hasTime))
+  if (isRelease && scope.podsOf(first).some(isStillStarting))
     return `the new pods of ${first.ref.name} have had their time to start`;
   const isDoubted = isRelease && suspect.verdict !== 'Likely' && nowMs < onsetMs + DOUBT_MS;
   return isDoubted || mayBeRolloutGap(scope, onsetMs, nowMs)
@@ -179,7 +198,10 @@ const isLongAfter = ({ context: { symptoms } }: Scope, releasedMs: UnixMs): bool
     (each) => each.outage === undefined && beganAtMs(each) > releasedMs + BEFORE_MS.usual,
   );
 
-/** `minHealthy` keeps a rollback from stopping one of one or two pods while some requests work, but the policy lets a revert ask. */
+/**
+ * Whether only a revert could stop a pod. `minHealthy` keeps a rollback from stopping one of one or two pods while some
+ * requests work, but `fewReplicas` lets a revert ask.
+ */
 const needsFewReplicas = ({ first, context }: Scope, policy: HealingPolicy): boolean =>
   Object(revertStepOf(policy)?.params).fewReplicas === 'RequireApproval' &&
   policy.spec.safety.minHealthy === DEFAULT_MIN_HEALTHY &&
@@ -193,42 +215,43 @@ const needsFewReplicas = ({ first, context }: Scope, policy: HealingPolicy): boo
       (each.measures['errorShare'] ?? 0) < FAILS_ALL,
   );
 
-/** One new template alone is left to `rollback`, unless that cannot see a fault that came with it, or cannot go back. */
+/**
+ * Whether the revert would only restore one template, which is left to `rollback`. The exception is a recent release
+ * whose fault a rollback cannot see, or that it cannot undo.
+ */
 export const isForRollback = (
   scope: Scope,
   { objects }: RevertProposal,
   policy: HealingPolicy,
 ): boolean => {
-  const [only, ...others] = scope.changes.filter(matters);
-  return (
-    only?.kind === 'Template' &&
-    only.operation === 'Updated' &&
-    others.length === 0 &&
-    objects.every(
-      (each) =>
-        changesOwnWorkload(each, scope.first) &&
-        each.kinds.length === 1 &&
-        each.keptPaths.length === 0,
-    ) &&
-    ((mayBeRolledBack(scope) &&
-      !scope.lacksHistory() &&
-      !scope.isBehindRestart() &&
-      !needsFewReplicas(scope, policy)) ||
-      isLongAfter(scope, only.atMs))
+  const [only, ...others] = scope.changes.filter(needsUndo);
+  if (only?.kind !== 'Template' || only.operation !== 'Updated' || others.length > 0) return false;
+  const restoresOnlyTemplate = objects.every(
+    (each) =>
+      changesWorkload(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,
   );
+  if (!restoresOnlyTemplate) return false;
+  const rollbackCanHelp =
+    mayBeRolledBack(scope) &&
+    !scope.lacksHistory() &&
+    !scope.isBehindRestart() &&
+    !needsFewReplicas(scope, policy);
+  return rollbackCanHelp || isLongAfter(scope, only.atMs);
 };
 
 const isVerdictOverdue = (scope: Scope, nowMs: UnixMs): boolean =>
   nowMs >=
-  Math.max(lastMsOf(scope), Math.min(...scope.context.symptoms.map(beganAtMs))) + VERDICT_MS;
+  Math.max(lastDeployMs(scope), Math.min(...scope.context.symptoms.map(beganAtMs))) + VERDICT_MS;
 
-/** A new image may be migrating data, or waiting for that. With the same images that is unlikely. */
+/** Whether the new pods fail although no image changed. A new image might be migrating data, or waiting for that. */
 const failsWithSameImages = (scope: Scope, nowMs: UnixMs): boolean => {
   const { first, changes, suspected } = scope;
   const pods = scope
     .podsOf(first)
     .map(({ facts }) => facts)
-    .filter(({ deleting, createdAtMs }) => !deleting && createdAtMs > suspected.fromMs - 1_000);
+    .filter(
+      ({ deleting, createdAtMs }) => !deleting && createdAtMs > suspected.fromMs - ROUNDING_MS,
+    );
   return (
     !changes.some(hasNewImage) &&
     isVerdictOverdue(scope, nowMs) &&
@@ -240,7 +263,10 @@ const failsWithSameImages = (scope: Scope, nowMs: UnixMs): boolean => {
   );
 };
 
-/** An image may still be pushed, which is worth waiting for while previous pods serve. */
+/**
+ * Whether a missing object or image keeps the new pods from starting. An image may still be pushed, which is worth
+ * waiting for while previous pods serve.
+ */
 const cannotStart = ({ first, suspect, context }: Scope): boolean =>
   suspect.check === 'LeadsToReason' &&
   context.symptoms.some(
@@ -251,19 +277,24 @@ const cannotStart = ({ first, suspect, context }: Scope): boolean =>
   );
 
 /**
- * An automatic rollback gives new pods minutes to start, and an approver may end that wait. Under Git a revert could
- * open a pull request, which needs a confirmed cause.
+ * Whether a revert is offered while an automatic rollback still waits. That rollback gives new pods minutes to start,
+ * and an approver may end the wait.
  */
-export const isStalled = (scope: Scope, { mode, releaseVerdict, nowMs }: PlanInput): boolean =>
-  mode === 'Auto' &&
-  (releaseVerdict ?? 'Pending') === 'Pending' &&
-  scope.changes.some(
-    (each) => each.kind === 'Template' && changesOwnWorkload(each, scope.first) && matters(each),
-  ) &&
-  !scope.changes.some(({ manager }) => GIT_MANAGERS.has(manager)) &&
-  (cannotStart(scope) || (releaseVerdict === 'Pending' && failsWithSameImages(scope, nowMs)));
+export const isStalled = (scope: Scope, { mode, releaseVerdict, nowMs }: PlanInput): boolean => {
+  if (mode !== 'Auto' || (releaseVerdict ?? 'Pending') !== 'Pending') return false;
+  const hasRelease = scope.changes.some(
+    (each) => each.kind === 'Template' && changesWorkload(each, scope.first) && needsUndo(each),
+  );
+  // Under Git a revert could open a pull request, which needs a confirmed cause.
+  const isFromGit = scope.changes.some(({ manager }) => GIT_MANAGERS.has(manager));
+  if (!hasRelease || isFromGit) return false;
+  return cannotStart(scope) || (releaseVerdict === 'Pending' && failsWithSameImages(scope, nowMs));
+};
 
-/** The verdict on a release is not waited for if none would lead to a rollback, as while its settings would stay. */
+/**
+ * Whether the verdict on the release is not worth waiting for, because no verdict would lead to a rollback. That is so,
+ * for example, if a rollback would leave the changed settings in place.
+ */
 export const rulesOutRollback = (
   scope: Scope,
   { objects }: RevertProposal,
@@ -272,22 +303,23 @@ export const rulesOutRollback = (
   const { first, context } = scope;
   const hasSettings =
     objects.some(({ object, keptPaths }) => object.kind === 'ConfigMap' || keptPaths.length > 0) &&
-    scope.changes.some((each) => changesOwnWorkload(each, first) && matters(each));
-  const isFailing = context.symptoms.some(({ detector }) => detector === 'ErrorRate');
+    scope.changes.some((each) => changesWorkload(each, first) && needsUndo(each));
+  const failsRequests = context.symptoms.some(({ detector }) => detector === 'ErrorRate');
+  if (failsRequests) {
+    // A verdict that comes later still leads to the automatic rollback.
+    const isOverdue =
+      objects.length > 1 && nowMs >= Math.min(...context.symptoms.map(beganAtMs)) + DOUBT_MS;
+    return hasSettings || isOverdue || scope.deploys.length > 1 || !mayBeRolledBack(scope);
+  }
   const isCrashing = scope
     .podsOf(first)
     .some(
       ({ facts }) =>
         !facts.ready && facts.containers.some(({ restartCount }) => restartCount >= MIN_CRASHES),
     );
-  // A verdict that comes later still leads to the automatic rollback.
-  const isOverdue =
-    objects.length > 1 && nowMs >= Math.min(...context.symptoms.map(beganAtMs)) + DOUBT_MS;
   // A ConfigMap that the template no longer reads may still exist, and then a rollback is enough.
   const isDue = objects.some(({ mayBePruned }) => mayBePruned)
     ? isVerdictOverdue(scope, nowMs)
-    : nowMs >= lastMsOf(scope) + DOUBT_MS;
-  return isFailing
-    ? hasSettings || isOverdue || scope.deploys.length > 1 || !mayBeRolledBack(scope)
-    : hasSettings && isCrashing && isDue;
+    : nowMs >= lastDeployMs(scope) + DOUBT_MS;
+  return hasSettings && isCrashing && isDue;
 };

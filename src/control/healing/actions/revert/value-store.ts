@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The operator's own Secret, which holds both values of each revert, and the previous values of recent deploys. The next
- * leader continues from it, and no custom resource has to hold a password. It is the only Secret that the operator reads
- * or writes.
+ * Reads and writes the operator's own Secret, which has the changed and healthy values of each revert, and the previous
+ * values of recent deploys. The next leader continues from the Secret, and no custom resource has to contain a
+ * password. It is the only Secret that the operator reads or writes.
  */
 
 import { type Fact, unknown } from '../../../../base/domain/actions/fact.ts';
@@ -56,7 +56,7 @@ export const storedEntry = (data: Data, record: RecordName): Entry | undefined =
   return Array.isArray(entry?.edits) ? (entry as Entry) : undefined;
 };
 
-/** One version of the Secret. A write fails if there is a newer one. */
+/** One version of the Secret, as it was read. A write fails if there is a newer version. */
 export class ValueStore {
   readonly key: string;
   readonly #data: Data;
@@ -77,7 +77,7 @@ export class ValueStore {
       });
   }
 
-  /** A known `null`: there is no Secret. */
+  /** The value is `null` if the Secret is known not to exist. */
   static async read(ports: ReadPorts, options: StoreOptions): Promise<Fact<ValueStore | null>> {
     if (!options.revertSecret)
       return { kind: 'known', value: null, observedAtMs: 0, source: '--revert-secret' };
@@ -86,6 +86,7 @@ export class ValueStore {
     return { ...read, value: read.value ? new ValueStore(ports, options, read.value) : null };
   }
 
+  /** Like `read`, but a missing Secret counts as unknown. */
   static async require(ports: ReadPorts, options: StoreOptions): Promise<Fact<ValueStore>> {
     const read = await ValueStore.read(ports, options);
     if (read.kind === 'unknown') return read;
@@ -94,6 +95,7 @@ export class ValueStore {
       : { ...read, value: read.value };
   }
 
+  /** Identifies the values of a revert, so that the same change is recognized when it comes back. */
   digest({ edits }: Reversal): string {
     const values = edits
       .filter(({ checksums }) => !checksums)
@@ -115,9 +117,9 @@ export class ValueStore {
   }
 
   /**
-   * Sets entries, deletes those that are `undefined`, and displaces history to make room.
-   * @param key the one that the digests of a new request were made with
-   * @returns `null` if it is done
+   * Sets entries, deletes those that are `undefined`, and displaces history to make space.
+   * @param key the key with which the digests of a new request were made
+   * @returns why the write failed; `null` if it is done
    */
   async update(
     updates: readonly (RecordName & { readonly entry: Stored | undefined })[],

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether the previous state can still run, and what its owner does if it cannot. Pure. */
+/**
+ * The preconditions on whether a revert can lead back to a working state, and the manual step that a user gets if it
+ * cannot. The "owner" is the tool that made the deploy, such as Helm.
+ */
 
 import type { ManualStep } from '../../../../api/replication.ts';
 import { MAX_REVERTED } from '../../../../base/domain/actions/revert.ts';
@@ -38,22 +41,29 @@ import { writtenObjects } from './requests.ts';
 
 type Check = Precondition<RevertParams>;
 
+/** The most restart commands that fit into a manual step. */
+const MAX_RESTARTS = 4;
+
+/** Returns the deploy tool's own undo, or the advice to fix forward if that undo would break dependent workloads. */
 export const stepOfOwner = ({ revert, workload, deploy }: RevertInput): ManualStep | undefined => {
   const span = revert?.deploy;
   if (revert?.dependents?.length && !(span && revert.ownsDependents))
     return forwardStep(revert.dependents);
   if (span === undefined) return undefined;
-  const own = deploy?.changes.filter((each) => isSameDeployer(each, span) && isDuring(each, span));
-  return withRestart(undoStep(span, workload.ref.namespace, span.count > 1), own ?? []);
+  const deployed = deploy?.changes.filter(
+    (each) => isSameDeployer(each, span) && isDuring(each, span),
+  );
+  return withRestart(undoStep(span, workload.ref.namespace, span.count > 1), deployed ?? []);
 };
 
 /** Makes a check of one workload cover all of them. */
-export const ofEachWorkload = ({ objection, manualStep, ...check }: Check): Check => ({
+export const onEveryWorkload = ({ objection, manualStep, ...check }: Check): Check => ({
   ...check,
   objection: (facts) => workloadsOf(facts).flatMap((each) => objection(each) ?? [])[0] ?? null,
   manualStep: (facts) => manualStep?.(workloadsOf(facts).find(objection) ?? facts),
 });
 
+/** Names what may have migrated data for the new version. */
 const migration = (facts: RevertInput): string | undefined => {
   const { revert, deploy } = facts;
   if (revert?.refusal) return deploy?.migration && `Job ${deploy.migration}`;
@@ -61,7 +71,10 @@ const migration = (facts: RevertInput): string | undefined => {
   return migrationOf(undo) ?? upgradedMember(undo) ?? skippedUpgrade(undo);
 };
 
-/** The request may be older than the wait. The previous pods that still serve may have a fault of their own. */
+/**
+ * Refuses if the pods wait for something that the change does not explain; the request may be older than that wait. It
+ * passes while previous pods serve, since those may have a fault of their own.
+ */
 const unrelatedWait = (facts: RevertInput): string | null => {
   const wait = sharedWaitOf(workloadsOf(facts).flatMap(({ peers }) => peers));
   if (wait === null || facts.peers.some(({ ready }) => ready)) return null;
@@ -77,48 +90,49 @@ const unrelatedWait = (facts: RevertInput): string | null => {
     : `${facts.revert?.summary}, but ${wait.text}, which that does not explain`;
 };
 
-/** A ConfigMap or a Service may lead to another server or user. */
-const onlyImages = (facts: RevertInput): string | null => {
+/**
+ * Refuses if logins fail and the previous templates would use the same credentials. It passes if a ConfigMap or a
+ * Service goes back, which may lead to another server or user.
+ */
+const sameCredentials = (facts: RevertInput): string | null => {
   const editsOnlyTemplates = editsOf(facts).every(({ kinds }) => kinds.includes('Template'));
   if (!editsOnlyTemplates || !restoresTemplate(facts) || facts.revert?.takesBack) return null;
   const clauses = workloadsOf(facts).map((each) => refusedLogin(undoOf(each), facts));
   return clauses.includes(null) ? null : `${workloadText(facts.workload.ref)} ${clauses[0]}`;
 };
 
-const immutable = (facts: RevertInput) =>
+const immutableObject = (facts: RevertInput) =>
   editsOf(facts).find((each) => at(liveOf(facts, each), 'immutable') === true)?.object;
 
-/** Every deploy tool fails on it as well, until it is deleted. */
-const replacing = (facts: RevertInput): ManualStep => {
-  const { namespace, name } = immutable(facts) ?? facts.workload.ref;
-  const [own, place] = [stepOfOwner(facts), `-n ${namespace}`];
+/** The manual step for an immutable ConfigMap. Every deploy tool fails on it as well, until it is deleted. */
+const replaceConfigMapStep = (facts: RevertInput): ManualStep => {
+  const { namespace, name } = immutableObject(facts) ?? facts.workload.ref;
+  const ownerStep = stepOfOwner(facts);
+  const place = `-n ${namespace}`;
   const restarts = workloadsOf(facts).map(({ workload: { ref } }) =>
     isUndoneByAbort(ref.kind)
       ? `kubectl argo rollouts restart ${ref.name} ${place}`
       : `kubectl rollout restart ${ref.kind.toLowerCase()}/${ref.name} ${place}`,
   );
   const deploy =
-    facts.revert?.deploy?.origin && own
-      ? `kubectl delete configmap/${name} ${place} && ${own.command}`
+    facts.revert?.deploy?.origin && ownerStep
+      ? `kubectl delete configmap/${name} ${place} && ${ownerStep.command}`
       : `kubectl replace --force ${place} -f PREVIOUS_CONFIGMAP`;
   return {
     purpose: `replace ConfigMap ${name} with its previous version, and restart the pods that read it`,
     command: [deploy, ...restarts.slice(0, MAX_RESTARTS)].join(' && '),
-    loses: own?.loses ?? 'the changed values',
+    loses: ownerStep?.loses ?? 'the changed values',
   };
 };
 
-/** So many commands fit into a manual step. */
-const MAX_RESTARTS = 4;
-
 export const wayBack: readonly Check[] = [
-  ofEachWorkload({
+  onEveryWorkload({
     title: 'Has no migration run with an image that would be replaced?',
     reason: 'NoWayBack',
     objection: (facts) => {
-      const what = migration(facts);
-      return what
-        ? `${facts.revert?.summary}, but ${what} may have migrated the data, so the previous version may not work any more: deploy a fix`
+      const migrator = migration(facts);
+      return migrator
+        ? `${facts.revert?.summary}, but ${migrator} may have migrated the data, so the previous version may not work any more: deploy a fix`
         : null;
     },
     manualStep: (facts) =>
@@ -149,11 +163,11 @@ export const wayBack: readonly Check[] = [
     objection: unrelatedWait,
   },
   moreThanRestart,
-  ofEachWorkload(previousLimitSuffices(undoOf)),
+  onEveryWorkload(previousLimitSuffices(undoOf)),
   {
     title: 'If logins are refused: could what goes back change that?',
     reason: 'NoWayBack',
-    objection: onlyImages,
+    objection: sameCredentials,
     manualStep: stepOfOwner,
   },
   {
@@ -162,11 +176,14 @@ export const wayBack: readonly Check[] = [
     objection: (facts) => {
       const { refusal, summary, deploy } = facts.revert ?? {};
       if (refusal === undefined) return null;
-      return `${summary}, but ${refusal}. To go back, ${deploy ? undoWhole(stepOfOwner(facts)) : 'undo the change from your own manifests'}`;
+      const advice = deploy
+        ? undoWhole(stepOfOwner(facts))
+        : 'undo the change from your own manifests';
+      return `${summary}, but ${refusal}. To go back, ${advice}`;
     },
     manualStep: stepOfOwner,
   },
-  ofEachWorkload({
+  onEveryWorkload({
     title:
       'Does everything that only a previous template refers to still exist, or is it restored?',
     reason: 'NoWayBack',
@@ -189,11 +206,11 @@ export const wayBack: readonly Check[] = [
     title: 'Is no ConfigMap immutable?',
     reason: 'NoWayBack',
     objection: (facts) => {
-      const object = immutable(facts);
+      const object = immutableObject(facts);
       return object
-        ? `ConfigMap ${object.namespace}/${object.name} is immutable, and Homeostat deletes no ConfigMap: \`${replacing(facts).command}\``
+        ? `ConfigMap ${object.namespace}/${object.name} is immutable, and Homeostat deletes no ConfigMap: \`${replaceConfigMapStep(facts).command}\``
         : null;
     },
-    manualStep: replacing,
+    manualStep: replaceConfigMapStep,
   },
 ];

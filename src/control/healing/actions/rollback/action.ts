@@ -1,4 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The action `rollback`: returns a workload to the pod template that it had before a bad rollout, or aborts the update
+ * of an Argo Rollout. The planner calls `propose`, and the executor calls the other members.
+ *
+ * `planRollback` in `diagnose/release` picks the revisions: `from` is the current one, and `to` the one to restore.
+ * Where there is no such plan, it returns the reason as a string. `preconditions.ts` may refuse, `risksWith` says why
+ * an approver is needed, and `intents` lists the writes.
+ */
 
 import {
   because,
@@ -56,7 +64,11 @@ import { verify } from './verify.ts';
 /** The most intents that a record stores; further pods are evicted while the rollback settles. */
 const MAX_INTENTS = 8;
 
-const writeTo = ({ kind, namespace, name, uid }: WorkloadRef, raw: unknown, subresource = '') => {
+const writeTarget = (
+  { kind, namespace, name, uid }: WorkloadRef,
+  raw: unknown,
+  subresource = '',
+) => {
   const { group, version, resource } = collectionOf(kind);
   return {
     seq: 0,
@@ -65,7 +77,7 @@ const writeTo = ({ kind, namespace, name, uid }: WorkloadRef, raw: unknown, subr
   };
 };
 
-/** The workload, or the Deployment that has a Rollout's template. */
+/** Returns the object that an intent writes: the workload, or the Deployment that has a Rollout's template. */
 const placeOf = ({ path }: Intent, { namespace, workload }: IntentTarget) => {
   const [resource, name = ''] = path.split('/').slice(6);
   return isUndoneByAbort(workload.kind) && resource === DEPLOYMENTS.resource
@@ -79,16 +91,17 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
   const { ref, argo } = facts.workload;
   const { kind } = ref;
   const body = JSON.stringify([...plan.changes, ...fluxChanges(facts)]);
-  const ofStatus = writeTo(ref, plan.raw, '/status');
-  if (plan.isAbort) return [{ ...ofStatus, verb: 'abort', body }];
+  const statusWrite = writeTarget(ref, plan.raw, '/status');
+  if (plan.isAbort) return [{ ...statusWrite, verb: 'abort', body }];
   const holder = { ...ref, ...argo?.workloadRef, uid: textAt(plan.holder, 'metadata', 'uid') };
-  const patch = { ...writeTo(argo ? holder : ref, plan.holder), verb: 'revert', body };
+  const patch = { ...writeTarget(argo ? holder : ref, plan.holder), verb: 'revert', body };
   const patches = [
     suspendIntent(suspendable(facts)),
     patch,
     handBack(patch, plan.holder),
-    argo ? { ...ofStatus, ...promotion(plan) } : null,
+    argo ? { ...statusWrite, ...promotion(plan) } : null,
   ].filter((each) => each !== null);
+  // A StatefulSet does not replace a pod that never became Ready, so such pods are evicted.
   const stuck = hasOrdinals(kind) ? stuckPods(facts.workload, facts.peers, plan.to.hash) : [];
   return [...patches, ...stuck.map((target) => evict({ target }, 0))]
     .slice(0, MAX_INTENTS)
@@ -108,20 +121,23 @@ const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): Clause | null =>
   return verdict === 'Cause' || verdict === 'Pending' ? null : { reason, text };
 };
 
-/** The check of the timing leaves some slack, within which only a diagnosis tells the cause of a fault from its fix. */
-const mayBeResponse = (facts: ActionFacts<RollbackParams>): string | null => {
+/**
+ * Warns that the release may be the fix of the problem, and not its cause. The check of the timing leaves some slack,
+ * within which only a diagnosis can tell the two apart.
+ */
+const mayBeFixOfProblem = (facts: ActionFacts<RollbackParams>): string | null => {
   const plan = planRollback(facts);
-  return typeof plan !== 'string' &&
-    plan.from.createdAtMs > (facts.sinceMs ?? 0) &&
-    verdictOn(facts).verdict !== 'Cause'
+  if (typeof plan === 'string') return null;
+  const followsProblem = plan.from.createdAtMs > (facts.sinceMs ?? 0);
+  return followsProblem && verdictOn(facts).verdict !== 'Cause'
     ? `the problem may have begun before revision ${plan.from.number}, which could be its fix`
     : null;
 };
 
-/** A rule needs no cause, but the pods that it starts need the registry. */
+/** A rule of the policy needs no confirmed cause, but the pods that it starts still need the registry. */
 const doubtAboutRule = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { check, text } = verdictOn(facts);
-  return because('NoContrast', check === 'CannotPull' ? text : mayBeResponse(facts));
+  return because('NoContrast', check === 'CannotPull' ? text : mayBeFixOfProblem(facts));
 };
 
 const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Clauses => [
@@ -202,12 +218,14 @@ export const rollback: Action<'rollback', RollbackParams> = {
     if (intent.verb === 'suspend') return probeSuspend(intent, object);
     if (intent.verb === 'handBack') return probeHandBack(intent, object);
     if (intent.verb === 'promote') return probePromotion(intent, object);
-    // The API server adds its defaults to the strategy.
+    // The update strategy is not compared, because the API server adds its defaults to it.
     const changes = (JSON.parse(intent.body ?? '[]') as readonly PatchOperation[]).filter(
       ({ path }) => !path.startsWith('/spec/updateStrategy/'),
     );
-    const isSame = textAt(object, 'metadata', 'uid') === intent.preconditions.uid;
-    return isSame && changes.every((change) => hasChange(object, change)) ? 'done' : 'notDone';
+    const isSameObject = textAt(object, 'metadata', 'uid') === intent.preconditions.uid;
+    return isSameObject && changes.every((change) => hasChange(object, change))
+      ? 'done'
+      : 'notDone';
   },
   settle,
   verify,

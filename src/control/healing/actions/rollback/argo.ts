@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the rollback of an Argo Rollout needs beyond that of a Deployment. */
+/**
+ * What the rollback of an Argo Rollout needs beyond that of a Deployment. An update in progress is aborted. After a
+ * finished update, the previous template is written and then promoted, so that it skips the Rollout's steps. The
+ * "holder" is the object with the template: the Rollout, or the Deployment of its `workloadRef`.
+ */
+
 import { because, type Clause } from '../../../../base/domain/actions/approval-case.ts';
 import type { ApiRequest } from '../../../../base/domain/cluster/cluster.ts';
 import { protectingMark } from '../../../../base/domain/cluster/marks.ts';
@@ -17,27 +22,30 @@ import type {
   SettleResult,
 } from '../../execute/action.ts';
 
-/** Says why it needs approval. Earlier versions only aborted, so `Auto` alone is no consent to more. */
+/**
+ * Says why the rollback of a Rollout needs approval. Earlier versions of Homeostat only aborted, so mode Auto alone is
+ * no consent to more.
+ */
 export const argoDoubt = (facts: ActionFacts): Clause | null => {
   const { argo, ref } = facts.workload;
-  const plan = argo && planRollback(facts);
-  if (typeof plan !== 'object') return null;
+  if (!argo) return null;
+  const plan = planRollback(facts);
+  if (typeof plan === 'string') return null;
   const consent = at(facts.policyParams, 'argoRollouts');
-  // Such a policy was written for versions that aborted at once.
+  // A policy that names the Rollout without this option was written for versions that aborted at once.
   if (plan.isAbort && facts.isNamedTarget && consent === undefined) return null;
-  if (argo?.analysis)
+  if (argo.analysis)
     return because('ArgoAnalysis', `${argo.analysis} is deciding on this update of ${ref.name}`);
   if (plan.isGuess)
     return because(
       'PreviousUnproven',
       `revision ${plan.to.number} of ${ref.name} is not known to have been the stable one`,
     );
-  return plan.isAbort || consent === 'Allow'
-    ? null
-    : because(
-        'ArgoRollout',
-        `the update of ${ref.name} is promoted, and the step does not set \`rollback.argoRollouts: Allow\``,
-      );
+  if (plan.isAbort || consent === 'Allow') return null;
+  return because(
+    'ArgoRollout',
+    `the update of ${ref.name} is promoted, and the step does not set \`rollback.argoRollouts: Allow\``,
+  );
 };
 
 /** Says why the Deployment of a `workloadRef` must not be written. The guards have only seen the Rollout. */
@@ -50,13 +58,11 @@ export const holderBlocked = (
   const lead = `gets its template from Deployment ${textAt(metadata, 'name')}`;
   if (textAt(raw, 'status', 'workloadObservedGeneration') !== String(at(metadata, 'generation')))
     return `${lead}, and has not seen its last change yet`;
-  if (
-    protectingMark({
-      labels: textsAt(metadata, 'labels'),
-      annotations: textsAt(metadata, 'annotations'),
-    }) !== null
-  )
-    return `${lead}, which is protected: revert the template yourself`;
+  const protection = protectingMark({
+    labels: textsAt(metadata, 'labels'),
+    annotations: textsAt(metadata, 'annotations'),
+  });
+  if (protection !== null) return `${lead}, which is protected: revert the template yourself`;
   const owner = controllerOf(holder);
   if (owner !== null)
     return `${lead}, which ${owner.kind} ${owner.name} controls: revert the release there`;
@@ -72,13 +78,13 @@ export const holderBlocked = (
     : null;
 };
 
-/** Without it the previous template would go through the steps, and wait at each pause while the bad one serves. */
+/** Without a promotion, the previous template would wait at each pause of the steps while the bad pods serve. */
 export const promotion = ({ to }: RollbackPlan): Pick<Intent, 'verb' | 'body'> => ({
   verb: 'promote',
   body: JSON.stringify({ status: { currentPodHash: to.hash, promoteFull: true } }),
 });
 
-const promotedBy = ({ body }: Intent): string =>
+const promotedHash = ({ body }: Intent): string =>
   textAt(parseJson(body), 'status', 'currentPodHash');
 
 export const promotionRequest = (
@@ -96,17 +102,17 @@ export const promotionRequest = (
   body: { metadata: preconditions, status: { promoteFull: true } },
 });
 
-/** A release that was deployed meanwhile must go through its steps. */
+/** Reports a conflict if another release was deployed meanwhile, which must go through its steps. */
 export const probePromotion = (intent: Intent, rollout: unknown): ProbeResult => {
   const { currentPodHash, stableRS, promoteFull, abort } = Object(at(rollout, 'status'));
-  if (currentPodHash !== promotedBy(intent) || abort === true) return 'conflict';
+  if (currentPodHash !== promotedHash(intent) || abort === true) return 'conflict';
   if (promoteFull === true || stableRS === currentPodHash) return 'done';
   const generation = String(at(rollout, 'metadata', 'generation'));
   return textAt(rollout, 'status', 'observedGeneration') === generation ? 'notDone' : 'unknown';
 };
 
-/** The controller clears `promoteFull` when it first sees a template. */
+/** Waits until Argo Rollouts has seen the restored template, since it clears `promoteFull` at that moment. */
 export const settleBeforePromotion = (intent: Intent, { workload }: SettleInput): SettleResult =>
-  workload?.argo?.isUpdating || workload?.argo?.current === promotedBy(intent)
+  workload?.argo?.isUpdating || workload?.argo?.current === promotedHash(intent)
     ? { kind: 'settled' }
     : { kind: 'waiting', what: 'Argo Rollouts has not seen the change' };

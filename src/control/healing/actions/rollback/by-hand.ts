@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How a user makes the rollback that Homeostat does not. Pure. */
+/** Words the commands with which a user can roll back when Homeostat does not. */
+
 import type { ManualStep } from '../../../../api/replication.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { templateCommand } from '../../../../kubernetes/objects/helm-fields.ts';
@@ -12,14 +13,16 @@ import { lastManagerOf } from './other-half.ts';
 
 /** `undefined` unless Helm has made the release. */
 export const helmRollback = (plan: RollbackPlan): ManualStep | undefined => {
-  const [{ holder, from, to, isAbort }, manager] = [plan, lastManagerOf(plan)];
+  const { holder, from, to, isAbort } = plan;
+  const manager = lastManagerOf(plan);
   return !isAbort && originOf(holder, manager)?.kind === 'Helm'
     ? ownerStep(holder, manager, from.number - to.number > 1)
     : undefined;
 };
 
 export const manualRollback = (plan: RollbackPlan, ref: WorkloadRef): string => {
-  const [{ holder, to, isAbort }, helm] = [plan, helmRollback(plan)];
+  const { holder, to, isAbort } = plan;
+  const helm = helmRollback(plan);
   if (isAbort)
     return `${FIX_NOW.abort}: \`kubectl argo rollouts abort ${ref.name} -n ${ref.namespace}\``;
   if (helm) return `${FIX_NOW.rollBack}, ${undoWhole(helm)}`;

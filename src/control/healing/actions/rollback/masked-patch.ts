@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A recorded patch has no values of variables, arguments and confidential annotations; they are read from the revision when it is sent.
- * It names that revision in a `test` that always fails. So the API server refuses the masked patch from whoever sends
- * it as it is, such as an earlier release that takes over, and an outdated CRD cannot drop the name.
+ * Keeps secrets out of the patch that a HealingAction records. The values of variables, arguments and confidential
+ * annotations are masked, and are read from the revision again when the patch is sent.
+ *
+ * The masked patch names that revision in a JSON Patch `test` that always fails. So the API server refuses the patch if
+ * it is sent still masked, as by an earlier release that takes over. And unlike a new field, the name cannot be dropped
+ * by an outdated CRD.
  */
 
 import { MASK } from '../../../../base/domain/text/redaction/rule.ts';
@@ -31,6 +34,7 @@ const VALUES_FROM = '/valuesFromRevision';
 
 const isReference = ({ path }: PatchOperation): boolean => path === VALUES_FROM;
 
+/** Puts a template where the paths of the patch expect it. */
 const asWorkload = (template: unknown, changeCause: string) => ({
   metadata: { annotations: { [CHANGE_CAUSE]: changeCause } },
   spec: { template },
@@ -53,7 +57,10 @@ export const maskedPatch = (patch: Patch, to: Revision): Patch => {
     : [...result, { op: 'test', path: VALUES_FROM, value: to.hash }];
 };
 
-/** It does not mask again to compare: the release that wrote the record may have masked other values. */
+/**
+ * Whether `recorded` is `plain` with some values masked. Masking `plain` again would not do: the release that wrote the
+ * record may have masked other values.
+ */
 const isMaskOf = (recorded: unknown, plain: unknown): boolean =>
   difference(recorded, plain).every(({ path, value }) => {
     const shown = valueAt(recorded, path);
@@ -65,7 +72,7 @@ const isMaskOf = (recorded: unknown, plain: unknown): boolean =>
     );
   });
 
-/** Of a patch whose revision is gone or was edited, only the failing test is left. */
+/** Fills the masked values in. If the revision is gone or was edited, only the failing `test` is returned. */
 const unmaskedPatch = (patch: Patch, revisions: readonly Revision[]): Patch => {
   const references = patch.filter(isReference);
   const to = revisions.find(({ hash }) => hash === references[0]?.value);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds what else belongs to the deploy of a release: a rollback restores only the template. Pure.
+ * A rollback restores only the pod template. This file finds the "other half" of the deploy, which would stay: an
+ * edited ConfigMap or Secret, another suspect object, or a migration of data.
  */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
@@ -33,6 +34,7 @@ import { migrationOf, skippedMigration } from '../../execute/shared/deploy/migra
 
 type Facts = Omit<VerdictFacts, 'deploy'> & Pick<ActionFacts, 'deploy'>;
 
+/** The field manager that last wrote the template. */
 export const lastManagerOf = ({ holder }: RollbackPlan): string =>
   textAt(
     managersOf(holder, 'template').toSorted(
@@ -42,16 +44,16 @@ export const lastManagerOf = ({ holder }: RollbackPlan): string =>
   );
 
 /** The writes of the template that the rollback undoes, the newest first. */
-const releasesOf = (plan: RollbackPlan, { deploy }: Facts): readonly Write[] => {
-  return [plan.from, ...skippedBy(plan)].map(
-    ({ createdAtMs }) =>
-      deploy?.changes.findLast(
-        ({ kind, atMs, manager }) =>
-          kind === 'Template' && manager !== '' && Math.abs(atMs - createdAtMs) <= DEPLOY_MS.usual,
-      ) ?? { manager: lastManagerOf(plan), atMs: createdAtMs },
-  );
-};
+const releasesOf = (plan: RollbackPlan, { deploy }: Facts): readonly Write[] =>
+  [plan.from, ...skippedBy(plan)].map(({ createdAtMs }) => {
+    const logged = deploy?.changes.findLast(
+      ({ kind, atMs, manager }) =>
+        kind === 'Template' && manager !== '' && Math.abs(atMs - createdAtMs) <= DEPLOY_MS.usual,
+    );
+    return logged ?? { manager: lastManagerOf(plan), atMs: createdAtMs };
+  });
 
+/** Names a pod annotation with the checksum of a `kind` of object, if it differs between the two revisions. */
 export const changedChecksum = ({ from, to }: RollbackPlan, kind: string): string | undefined => {
   const before = textsAt(to.template, 'metadata', 'annotations');
   return Object.entries(textsAt(from.template, 'metadata', 'annotations')).find(
@@ -59,9 +61,10 @@ export const changedChecksum = ({ from, to }: RollbackPlan, kind: string): strin
   )?.[0];
 };
 
+/** The ConfigMaps and Secrets that a revision reads. */
 export const usedBy = ({ template }: RollbackPlan['to']) => usesOf([configurationOf(template)]);
 
-/** The new pods have both changes, so nothing in them tells the two apart. */
+/** Names a ConfigMap that was edited with the release. The new pods have both changes, so either may be the cause. */
 const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined => {
   const { changes = [], suspects = [] } = facts.deploy ?? {};
   const releases = releasesOf(plan, facts);
@@ -72,23 +75,28 @@ const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined =
   // A pipeline may apply the ConfigMap, and then run `kubectl set image`.
   const isSimultaneous = ({ atMs }: Write): boolean =>
     releases.some((each) => Math.abs(each.atMs - atMs) <= DEPLOY_MS.usual);
-  const found = usedBy(plan.to).find((use) => {
-    const own = changes.filter(({ object }) => keyOf(object) === keyOf(use));
+  const edited = usedBy(plan.to).find((use) => {
+    const objectChanges = changes.filter(({ object }) => keyOf(object) === keyOf(use));
     const isRead = ({ path }: { readonly path: string }): boolean =>
       use.keys.length === 0 || ['', ...use.keys].includes(path.replace(/^\w+\.?/, ''));
-    const logged = own.filter(({ fields }) => fields.some(isRead));
+    const logged = objectChanges
+      .filter(({ fields }) => fields.some(isRead))
+      .filter((each) => belongsToDeploy(each, DEPLOY_MS.usual));
     const suspected = suspects
       .filter((row) => keyOf(row) === keyOf(use) && row.operation !== 'Deleted')
-      .map(writeOf);
-    return [
-      ...logged.filter((each) => belongsToDeploy(each, DEPLOY_MS.usual)),
-      ...suspected.filter((each) => isSimultaneous(each) || belongsToDeploy(each, DEPLOY_MS.slow)),
-    ].some(({ atMs }) => !own.some((each) => isOwnChange(each) && each.atMs >= atMs));
+      .map(writeOf)
+      .filter((each) => isSimultaneous(each) || belongsToDeploy(each, DEPLOY_MS.slow));
+    const isReverted = ({ atMs }: Write): boolean =>
+      objectChanges.some((each) => isOwnChange(each) && each.atMs >= atMs);
+    return [...logged, ...suspected].some((each) => !isReverted(each));
   });
-  return found && `ConfigMap ${found.name}`;
+  return edited && `ConfigMap ${edited.name}`;
 };
 
-/** A checksum also changes with a label, so alone it counts only if pods would start with what it covers. */
+/**
+ * Names a changed checksum of an object that the operator cannot read. A checksum also changes with a label, so it
+ * counts only if the rollback would start pods that read such an object.
+ */
 const unreadConfiguration = (
   plan: RollbackPlan,
   { deploy, peers, workload }: Facts,
@@ -99,12 +107,13 @@ const unreadConfiguration = (
   const shared = usedBy(plan.to).filter((each) => present.includes(keyOf(each)));
   const uses = (kind: string): boolean => shared.some((each) => each.kind === kind);
   const isUnread = uses('ConfigMap') ? deploy?.knowsConfigMaps !== true : uses('Secret');
-  const name =
-    (uses('Secret') && changedChecksum(plan, 'Secret')) ||
-    (isUnread && changedChecksum(plan, 'ConfigMap'));
+  const secretChecksum = uses('Secret') ? changedChecksum(plan, 'Secret') : undefined;
+  const configMapChecksum = isUnread ? changedChecksum(plan, 'ConfigMap') : undefined;
+  const name = secretChecksum ?? configMapChecksum;
   return name ? `its configuration (\`${name}\`)` : undefined;
 };
 
+/** Names a suspect of the Incident, outside this workload, that the same deploy has changed. */
 const otherSuspect = (plan: RollbackPlan, facts: Facts): string | undefined => {
   const { ref, argo } = facts.workload;
   const row = facts.deploy?.suspects
@@ -119,6 +128,7 @@ const otherSuspect = (plan: RollbackPlan, facts: Facts): string | undefined => {
   return row && `${row.kind} ${row.name}`;
 };
 
+/** Returns how the deploy tool, such as Helm, undoes the whole deploy. */
 export const stepOfOwner = (facts: Facts) => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return undefined;
@@ -135,13 +145,19 @@ export const neededByPrevious = (facts: Facts) => {
   return typeof plan === 'string' ? [] : onlyOfPrevious(templatesOf(plan));
 };
 
-/** A release that has not run has migrated nothing, and nor have the same containers before a restart. */
+/**
+ * Keeps only the skipped releases whose containers differ from the current ones. It is for a current release that has
+ * not run, and so has migrated nothing; nor have the same containers before a restart.
+ */
 const earlierReleases = (undo: Undo): Undo => ({
   ...undo,
   skipped: undo.skipped?.filter(({ from }) => couldBeCause(from, undo.from)) ?? [],
 });
 
-/** Names a Job or an init container. While only previous pods serve, a rollback exposes shared data to nothing new. */
+/**
+ * Names a Job or an init container that may have migrated data. While only previous pods serve there is none to name,
+ * since a rollback then exposes the data to nothing new.
+ */
 const migrationStep = ({ to }: RollbackPlan, undo: Undo, hasRun: boolean): string | undefined => {
   const serving = undo.peers.filter(serves);
   if (serving.length > 0 && serving.every(({ templateHash }) => templateHash === to.hash))
@@ -149,15 +165,13 @@ const migrationStep = ({ to }: RollbackPlan, undo: Undo, hasRun: boolean): strin
   return hasRun ? migrationOf(undo) : skippedMigration(earlierReleases(undo));
 };
 
-/** The same, or a new image that has run on a volume claim. */
+/** Names what may have migrated data: a Job, an init container, or a new image that has run on a volume claim. */
 export const migrationIn = (plan: RollbackPlan, undo: Undo, hasRun = true): string | undefined => {
   if (plan.isAbort) return undefined;
-  return (
-    migrationStep(plan, undo, hasRun) ??
-    (hasRun
-      ? (upgradedMember(undo) ?? skippedUpgrade(undo))
-      : skippedUpgrade(earlierReleases(undo)))
-  );
+  const step = migrationStep(plan, undo, hasRun);
+  if (step !== undefined) return step;
+  if (!hasRun) return skippedUpgrade(earlierReleases(undo));
+  return upgradedMember(undo) ?? skippedUpgrade(undo);
 };
 
 /** Names a migration after which the rollback needs approval at least. */
@@ -172,11 +186,11 @@ export const migrationBefore = (facts: ActionFacts & Facts): string | undefined 
   if (typeof plan === 'string') return undefined;
   const migration = possibleMigration(plan, facts);
   if (!migration || at(facts.policyParams, 'afterMigration') !== undefined) return migration;
-  // That the last image has converted its files is only a guess, which the approver is warned of.
-  const [found, undo] = [verdictOn(facts), undoOf(plan, facts)];
-  return found.verdict === 'Cause' && skippedBy(plan).length === 0
-    ? undefined
-    : (migrationStep(plan, undo, !hasNotRun(found)) ?? skippedUpgrade(earlierReleases(undo)));
+  const verdict = verdictOn(facts);
+  if (verdict.verdict === 'Cause' && skippedBy(plan).length === 0) return undefined;
+  // That the last image has converted its files is only a guess, so it leads to a warning and not to a refusal.
+  const undo = undoOf(plan, facts);
+  return migrationStep(plan, undo, !hasNotRun(verdict)) ?? skippedUpgrade(earlierReleases(undo));
 };
 
 /** Names what the rollback would leave of its deploy, and may be the cause. `isSetting`: pods read it when they start. */
@@ -184,15 +198,17 @@ export const leftOfDeploy = (
   plan: RollbackPlan,
   facts: Facts,
 ): { readonly name: string; readonly isSetting: boolean } | undefined => {
-  const found = verdictOn(facts);
+  const verdict = verdictOn(facts);
   // An abort leaves the template to its owner.
-  if (plan.isAbort || hasNotRun(found)) return undefined;
+  if (plan.isAbort || hasNotRun(verdict)) return undefined;
   const setting = editedConfigMap(plan, facts) ?? unreadConfiguration(plan, facts);
-  const name = setting ?? (found.verdict === 'Cause' ? undefined : otherSuspect(plan, facts));
-  return name === undefined ? undefined : { name, isSetting: setting !== undefined };
+  if (setting !== undefined) return { name: setting, isSetting: true };
+  if (verdict.verdict === 'Cause') return undefined;
+  const suspect = otherSuspect(plan, facts);
+  return suspect === undefined ? undefined : { name: suspect, isSetting: false };
 };
 
-/** The same as a clause about the workload. */
+/** Words `leftOfDeploy` as a clause about the workload. */
 export const otherHalf = (plan: RollbackPlan, facts: Facts): string | null => {
   const left = leftOfDeploy(plan, facts);
   return left === undefined

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The rollback of half of a deploy, where nothing can undo all of it. Its pods start with the new settings, which may be
- * the fault. If they had exactly the previous template, `helm rollback` would restore the settings and restart no pod.
- * So they keep the new checksum annotations, which also say truly what they have read. Pure.
+ * Handles a rollback that undoes only half of a deploy: the template goes back, but the changed settings stay, because
+ * no `revert` can undo them.
+ *
+ * The restored pods then start with the new settings, which may be the fault. If the pods had exactly the previous
+ * template, a later `helm rollback` would restore the settings and restart no pod. So the restored template keeps the
+ * new checksum annotations, which also say truly what its pods have read.
  */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
@@ -31,13 +34,13 @@ const checksumsToKeep = (plan: RollbackPlan, facts: Facts) => {
   );
 };
 
-/** Without a checksum that the last two revisions share, the newer cannot be the result of such a rollback. */
+/** Whether both revisions have a checksum in common. If not, the newer cannot be the result of a partial rollback. */
 export const sharesChecksum = ({ from, to }: RollbackPlan): boolean =>
   Object.entries(annotationsOf(from)).some(
     ([name, value]) => checksumOf(name) !== undefined && annotationsOf(to)[name] === value,
   );
 
-/** The plan as it is written. With a kept checksum it leads to a new revision, which no pod has yet. */
+/** Returns the plan with the kept checksums. With any, it leads to a new revision, which no pod has yet. */
 export const writtenPlan = (facts: ActionFacts): RollbackPlan | string => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return plan;
@@ -53,9 +56,13 @@ export const writtenPlan = (facts: ActionFacts): RollbackPlan | string => {
   return { ...plan, changes, to: { ...plan.to, template, hash: `${plan.to.hash}+` } };
 };
 
-/** Says why half of the deploy is not offered. An Argo Rollout is promoted by the hash of an existing revision. */
+/**
+ * Refuses a partial rollback if `revert` can undo the whole deploy, or if the deploy tool's undo would not replace the
+ * pods afterwards.
+ */
 export const whyNotHalf = (plan: RollbackPlan, facts: Facts): string | null => {
   const kept = checksumsToKeep(plan, facts);
+  // An Argo Rollout cannot keep a checksum, because it is promoted by the hash of an existing revision.
   const isRecoverable = kept === undefined || (kept.length > 0 && !facts.workload.argo);
   // The chart can limit `revert` to other namespaces, and then grants no access to these ConfigMaps.
   const canRevert =
@@ -63,15 +70,18 @@ export const whyNotHalf = (plan: RollbackPlan, facts: Facts): string | null => {
   return isRecoverable && !canRevert ? null : otherHalf(plan, facts);
 };
 
-/** The previous pods may have gone, or an edit come to light, while the request waited. */
+/**
+ * Refuses a recorded patch that overwrites a checksum which now has to be kept. The previous pods may have gone, or an
+ * edit may have come to light, while the request waited.
+ */
 export const dropsChecksum = (plan: RollbackPlan, facts: Facts): string | null => {
   const recorded = facts.record.spec?.intents.find(({ verb }) => verb === 'revert');
   const patch: readonly PatchOperation[] = JSON.parse(recorded?.body ?? '[]');
-  const isDropped = checksumsToKeep(plan, facts)?.some(([name]) =>
-    patch.some(({ path }) =>
-      `/spec/template/metadata/annotations/${name.replace('/', '~1')}/`.startsWith(`${path}/`),
-    ),
-  );
+  const isPatched = (annotation: string): boolean => {
+    const pointer = `/spec/template/metadata/annotations/${annotation.replace('/', '~1')}/`;
+    return patch.some(({ path }) => pointer.startsWith(`${path}/`));
+  };
+  const isDropped = checksumsToKeep(plan, facts)?.some(([name]) => isPatched(name));
   return isDropped
     ? 'would now start pods with the new configuration, so the rollback is planned again'
     : null;

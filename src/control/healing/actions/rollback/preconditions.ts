@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The options of a `rollback` step, and the checks that must pass before it writes, in order. A check returns `null`,
+ * or why it refuses as a clause that follows the name of the workload.
+ */
 
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
@@ -119,19 +123,19 @@ export const rollbackParams = z
 export type RollbackParams = z.output<typeof rollbackParams>;
 type Facts = ActionFacts<RollbackParams>;
 
-const sentence = ({ workload: { ref } }: Facts, clause: string | null): string | null =>
+const aboutWorkload = ({ workload: { ref } }: Facts, clause: string | null): string | null =>
   clause === null ? null : `${ref.kind} ${ref.namespace}/${ref.name} ${clause}`;
 
 /** Wraps a check that needs the rollback plan; it fails with the reason if there is no plan. */
-const withPlan = (ask: (plan: RollbackPlan, facts: Facts) => string | null) => (facts: Facts) => {
+const withPlan = (check: (plan: RollbackPlan, facts: Facts) => string | null) => (facts: Facts) => {
   const plan = planRollback(facts);
-  return sentence(facts, typeof plan === 'string' ? plan : ask(plan, facts));
+  return aboutWorkload(facts, typeof plan === 'string' ? plan : check(plan, facts));
 };
 
 const controllerBlocked = ({ workload, read }: Facts): string | null => {
   const { generation, observedGeneration, update, ref } = workload;
-  const isSame = at(read, 'workload', 'metadata', 'generation') === generation;
-  if (!isSame || !(observedGeneration >= generation))
+  const isReadCurrent = at(read, 'workload', 'metadata', 'generation') === generation;
+  if (!isReadCurrent || !(observedGeneration >= generation))
     return 'has a change that its controller has not seen yet';
   if (update.mode === 'Paused') return 'is paused: resume it first';
   return update.mode === 'OnDelete'
@@ -139,7 +143,7 @@ const controllerBlocked = ({ workload, read }: Facts): string | null => {
     : null;
 };
 
-/** A template that comes back from Git may be a bot's doing, and so nobody's decision. */
+/** Words the refusal for a template that is back after an undo. If it came from Git, a bot may have committed it. */
 const returnText = ({ holder, from, to }: RollbackPlan): string => {
   const tool = gitToolOf(holder, 'template');
   return tool !== null && from.isReused && from.createdAtMs > to.createdAtMs
@@ -147,24 +151,30 @@ const returnText = ({ holder, from, to }: RollbackPlan): string => {
     : `was already rolled back, or returned to the template of revision ${from.number}: the operator does not override that decision`;
 };
 
+/**
+ * Refuses a rollback that would override an earlier decision or fix, only restart the pods, or be too large to record.
+ */
 const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
   const { from, to, changes } = plan;
-  const isAgain = isReleasedAgain(plan, facts) || cameBack(plan, facts) !== null;
-  if ((from.isReused || wasRolledBack(from, facts)) && !isAgain) return returnText(plan);
+  const isDeployedAgain = isReleasedAgain(plan, facts) || cameBack(plan, facts) !== null;
+  if ((from.isReused || wasRolledBack(from, facts)) && !isDeployedAgain) return returnText(plan);
   if (!from.isReused && isMadeByRevert(plan, facts))
     return `got revision ${from.number} from a fix by Homeostat, so a rollback would bring the earlier fault back`;
   if (!plan.isAbort && !couldBeCause(from.template, to.template)) {
     return `had the same containers before, so a rollback would only restart them: ${afterRestart(from.template)}`;
   }
-  return JSON.stringify(maskedPatch([...changes, ...fluxChanges(facts)], to)).length > MAX_PATCH
-    ? (otherHalf(plan, facts) ??
-        `has a template change that is too large to record in a HealingAction: use ${templateCommand('kubectl rollout undo', plan.holder)}`)
-    : null;
+  const recordedPatch = JSON.stringify(maskedPatch([...changes, ...fluxChanges(facts)], to));
+  if (recordedPatch.length <= MAX_PATCH) return null;
+  return (
+    otherHalf(plan, facts) ??
+    `has a template change that is too large to record in a HealingAction: use ${templateCommand('kubectl rollout undo', plan.holder)}`
+  );
 };
 
 /** Where a rollback cannot go further back, it must not replace serving pods with pods that never start. */
 const neverRolledOut = (plan: RollbackPlan, facts: Facts): string | null => {
-  const [{ to }, { workload }] = [plan, facts];
+  const { to } = plan;
+  const { workload } = facts;
   if (workload.argo || workload.update.partition > 0) return null;
   const older = servedInstead(plan, facts);
   if (older === undefined) return null;
@@ -178,12 +188,10 @@ const neverRolledOut = (plan: RollbackPlan, facts: Facts): string | null => {
 const annotationsOf = (object: unknown) => textsAt(object, 'metadata', 'annotations');
 
 const optedOut = ({ raw, holder, from, to, revisions }: RollbackPlan): string | null => {
-  const left = [from, ...revisions.filter(({ number }) => number > to.number)];
-  return [raw, holder, ...left.map(({ template }) => template)].some((each) =>
-    isMarked(annotationsOf(each), NO_ROLLBACK),
-  )
-    ? `has the annotation \`${NO_ROLLBACK}\``
-    : null;
+  const undone = [from, ...revisions.filter(({ number }) => number > to.number)];
+  const objects = [raw, holder, ...undone.map(({ template }) => template)];
+  const isOptedOut = objects.some((each) => isMarked(annotationsOf(each), NO_ROLLBACK));
+  return isOptedOut ? `has the annotation \`${NO_ROLLBACK}\`` : null;
 };
 
 /** A rollback restores only the template, not the data or anything else that was released with it. */
@@ -195,13 +203,13 @@ const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
       claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
   );
   const slowerMs = facts.release?.slowerStartMs;
-  const sign = slowerMs
+  const slowStartNote = slowerMs
     ? `: its pods took ${humanDuration(slowerMs)} longer to start than before, as a conversion would, so check that the previous image can still read it`
     : '';
   if (hasRunOnClaim)
     return because(
       'Migration',
-      `has persistent data that revision ${from.number} may have changed${sign}`,
+      `has persistent data that revision ${from.number} may have changed${slowStartNote}`,
     );
   const migration = possibleMigration(plan, facts);
   if (migration)
@@ -210,12 +218,13 @@ const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
       `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`,
     );
   if (leftOfDeploy(plan, facts) !== undefined) return null;
-  const sum = Object.entries(annotationsOf(from.template)).find(
+  const checksum = Object.entries(annotationsOf(from.template)).find(
     ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
   );
   return because(
     'PartialUndo',
-    sum && `also has a changed configuration (\`${sum[0]}\`), which would not be reverted`,
+    checksum &&
+      `also has a changed configuration (\`${checksum[0]}\`), which would not be reverted`,
   );
 };
 
@@ -230,7 +239,7 @@ export const leftBehind = (facts: Facts): readonly Clause[] => {
     because('PartialUndo', halfWarning(plan, facts)),
   ]);
   return present([
-    note(sentence(facts, clauses.map(({ text }) => text).join(', and ') || null)),
+    note(aboutWorkload(facts, clauses.map(({ text }) => text).join(', and ') || null)),
     ...clauses.map(({ reason }) => reason && named(reason)),
   ]);
 };
@@ -246,7 +255,8 @@ const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): 
       .join(', '),
   );
   const images = now === before ? '' : ` (${now}, previously ${before})`;
-  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${isSuspendable(facts.workload.ref.kind) && hasApplications(tool) ? 'Suspend or ' : ''}Override${trackedText(argoNameOf(holder), '. ')}`;
+  const maySuspend = isSuspendable(facts.workload.ref.kind) && hasApplications(tool);
+  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${maySuspend ? 'Suspend or ' : ''}Override${trackedText(argoNameOf(holder), '. ')}`;
 };
 
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
@@ -273,7 +283,7 @@ const evidenceToCome = (facts: Facts): string | null => {
 };
 
 /** An owning operator would rewrite the template at once, and knows what else belongs to a release. */
-const controlled = ({ read }: Facts): string | null => {
+const controllerObjection = ({ read }: Facts): string | null => {
   const owner = controllerOf(at(read, 'workload'));
   return owner === null
     ? null
@@ -289,23 +299,23 @@ const replacedPods = (facts: Facts) => {
       );
 };
 
-/** The owner's command stops the same pods, and undoes the same release. */
-const stepIfHalf = (facts: Facts) => {
+/**
+ * Returns the deploy tool's undo where the template alone is not enough. That command stops the same pods and undoes
+ * the same release, so it is not offered where either is unsafe.
+ */
+const wholeDeployStep = (facts: Facts) => {
   const plan = planRollback(facts);
-  if (
-    typeof plan === 'string' ||
-    optedOut(plan) ||
-    migrationBefore(facts) ||
-    startingWithData(replacedPods(facts), facts.nowMs)
-  )
-    return undefined;
-  // The owner may have just rolled back, and a second rollback would bring the bad release again.
-  return !plan.from.isReused &&
-    (otherHalf(plan, facts) ??
-      refusedLogin(undoOf(plan, facts), facts) ??
-      missingDependencies(neededByPrevious(facts), facts))
-    ? stepOfOwner(facts)
-    : undefined;
+  if (typeof plan === 'string') return undefined;
+  const isUnsafe =
+    optedOut(plan) || migrationBefore(facts) || startingWithData(replacedPods(facts), facts.nowMs);
+  if (isUnsafe) return undefined;
+  // The tool may have just rolled back, and a second rollback would bring the bad release again.
+  if (plan.from.isReused) return undefined;
+  const needsWholeDeploy =
+    otherHalf(plan, facts) ??
+    refusedLogin(undoOf(plan, facts), facts) ??
+    missingDependencies(neededByPrevious(facts), facts);
+  return needsWholeDeploy ? stepOfOwner(facts) : undefined;
 };
 
 /** What must hold before a template is rolled back. */
@@ -315,24 +325,24 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     title:
       'If the diagnosis has cleared the last release: does the rollback go past an earlier one?',
     reason: 'NotConfident',
-    objection: (facts) => sentence(facts, clearedRelease(facts)),
+    objection: (facts) => aboutWorkload(facts, clearedRelease(facts)),
   },
   {
     title: 'Is the workload free of an owning controller?',
     reason: 'OwnedByController',
-    objection: (facts) => sentence(facts, controlled(facts)),
+    objection: (facts) => aboutWorkload(facts, controllerObjection(facts)),
   },
   {
     title: "Would the workload's controller carry out the rollback?",
     reason: 'TargetBusy',
-    objection: (facts) => sentence(facts, controllerBlocked(facts)),
+    objection: (facts) => aboutWorkload(facts, controllerBlocked(facts)),
   },
   {
     title:
       'Is there a previous, rolled-out template with different containers, and is the current template in use for the first time, or deployed again after an undo?',
     reason: 'NoWayBack',
     objection: withPlan((plan, facts) => ineffective(plan, facts) ?? neverRolledOut(plan, facts)),
-    manualStep: stepIfHalf,
+    manualStep: wholeDeployStep,
   },
   {
     title: 'Is the current revision still the one that was to be rolled back?',
@@ -388,9 +398,9 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     title: 'Has no migration run with the new image, or does `afterMigration` allow the rollback?',
     reason: 'NoWayBack',
     objection: withPlan((_, facts) => {
-      const what = migrationBefore(facts);
-      return what
-        ? `was released with ${what}, which may have migrated its data, so the previous image may not work any more: deploy a fix`
+      const migrator = migrationBefore(facts);
+      return migrator
+        ? `was released with ${migrator}, which may have migrated its data, so the previous image may not work any more: deploy a fix`
         : null;
     }),
     manualStep: (facts) =>
@@ -410,9 +420,9 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     objection: withPlan((plan, facts) =>
       plan.isAbort ? null : refusedLogin(undoOf(plan, facts), facts),
     ),
-    manualStep: stepIfHalf,
+    manualStep: wholeDeployStep,
   },
-  // Before the next check, whose refusal leads to a pull request.
+  // These two come before the check on Git, whose refusal leads to a pull request.
   {
     title:
       'Without approval, while the previous pods serve: have pods that exit before they are Ready had time for the Jobs of the release, and `startupGrace`?',
@@ -433,18 +443,18 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
       (plan, facts) =>
         ownedByGit(plan, facts) ?? (gitToolOf(plan.holder, 'template') && otherHalf(plan, facts)),
     ),
-    manualStep: stepIfHalf,
+    manualStep: wholeDeployStep,
   },
   {
     title: 'Is what would be suspended still as it was when the rollback was planned?',
     reason: 'TargetChanged',
-    objection: (facts) => sentence(facts, suspensionChanged(suspendable(facts))),
+    objection: (facts) => aboutWorkload(facts, suspensionChanged(suspendable(facts))),
   },
   {
     title: 'Does everything that only the previous template refers to still exist?',
     reason: 'NoWayBack',
-    objection: (facts) => sentence(facts, missingDependencies(neededByPrevious(facts), facts)),
-    manualStep: stepIfHalf,
+    objection: (facts) => aboutWorkload(facts, missingDependencies(neededByPrevious(facts), facts)),
+    manualStep: wholeDeployStep,
   },
   {
     title: `Is the release free of the annotation \`${NO_ROLLBACK}\`?`,
@@ -455,14 +465,14 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     title:
       'Without approval: is the evidence complete, and has a new pod had the time that its manifest gives it?',
     reason: 'NotCorroborated',
-    objection: (facts) => sentence(facts, evidenceToCome(facts)),
+    objection: (facts) => aboutWorkload(facts, evidenceToCome(facts)),
   },
   {
     title:
       'Is the template the only part of its deploy that may be the cause? Without `revert`: would the undo of the deploy tool still replace the pods?',
     reason: 'NoWayBack',
     objection: withPlan(whyNotHalf),
-    manualStep: stepIfHalf,
+    manualStep: wholeDeployStep,
   },
   {
     title:
@@ -473,6 +483,6 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
   {
     title: 'Before a suspension: has the Incident recorded what the release was made from?',
     reason: 'FactMissing',
-    objection: (facts) => sentence(facts, baselineMissing(suspendable(facts))),
+    objection: (facts) => aboutWorkload(facts, baselineMissing(suspendable(facts))),
   },
 ];

@@ -29,8 +29,11 @@ export const predict = (facts: ActionFacts): readonly PredictedState[] => {
     ({ templateHash, deleting }) => templateHash === plan.to.hash && !deleting,
   );
   const serving = peers.filter(serves);
-  const spare = Math.max(0, serving.length - desiredReplicas + unavailable(workload, plan.raw));
-  const first = serving.filter((pod) => !staying.includes(pod)).slice(0, spare);
+  const mayStopCount = Math.max(
+    0,
+    serving.length - desiredReplicas + unavailable(workload, plan.raw),
+  );
+  const stoppedFirst = serving.filter((pod) => !staying.includes(pod)).slice(0, mayStopCount);
   const coming = Array.from(
     { length: Math.min(desiredReplicas - staying.length, MAX_PODS_TO_COME) },
     () => ({
@@ -39,22 +42,24 @@ export const predict = (facts: ActionFacts): readonly PredictedState[] => {
       templateHash: plan.to.hash,
     }),
   );
-  return [peers, peers.filter((pod) => !first.includes(pod)), [...staying, ...coming]].map(
+  return [peers, peers.filter((pod) => !stoppedFirst.includes(pod)), [...staying, ...coming]].map(
     (pods) => ({ pods, desiredReplicas }),
   );
 };
 
+/** Decides whether the next write is due, or, after the last write, whether the rollout has finished. */
 export const settle = (input: SettleInput): SettleResult => {
   const next = input.workload && input.record.spec.intents[input.done];
   if (next?.verb === 'promote') return settleBeforePromotion(next, input);
-  return next?.verb === 'revert'
-    ? settleSuspension(input.record, input.nowMs)
-    : settleRollout(input);
+  // The write of the template has the verb `revert`, and is still to come only after a suspension.
+  if (next?.verb === 'revert') return settleSuspension(input.record, input.nowMs);
+  return settleRollout(input);
 };
 
-/** No pod starts if the previous ones are all there. */
+/** Returns the volume claims of the pods that would start. None starts if all previous pods still serve. */
 export const claims = (facts: ActionFacts) => {
-  const [plan, { desiredReplicas }] = [writtenPlan(facts), facts.workload];
+  const plan = writtenPlan(facts);
+  const { desiredReplicas } = facts.workload;
   if (typeof plan === 'string') return [];
   const staying = facts.peers.filter((pod) => pod.templateHash === plan.to.hash && serves(pod));
   return staying.length >= desiredReplicas

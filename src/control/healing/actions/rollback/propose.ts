@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Offers a rollback to the planner. */
+
 import { deadlockIn, planForCause, planOn, wasTried } from '../../plan/candidates.ts';
 import type { Remedy } from '../../plan/remedy.ts';
 
@@ -6,9 +8,9 @@ export const proposal: Omit<Remedy, 'id'> = {
   fits: 'A symptom whose root cause may be the last release, and deadlocks that the database breaks.',
   treats: 'Release',
   propose: (problem, steps) => {
-    const stuck = deadlockIn(problem);
-    if (stuck?.evidence.deadlock?.kind === 'Database')
-      return wasTried(problem, steps[0]) ? [] : planOn(problem, steps[0], stuck);
+    const deadlocked = deadlockIn(problem);
+    if (deadlocked?.evidence.deadlock?.kind === 'Database')
+      return wasTried(problem, steps[0]) ? [] : planOn(problem, steps[0], deadlocked);
     return steps.flatMap((step) => planForCause(problem, step));
   },
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Revisions that follow an undo. After a suspension, the first bad one is rolled back like any other; then a user decides. Pure. */
+/**
+ * Judges a revision that follows an undo: the same template deployed again, a revision that Homeostat itself has made,
+ * or one bad release from Git after another. After a suspension, the first bad release is rolled back like any other;
+ * then a user decides.
+ */
 
 import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
 import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
@@ -10,7 +14,7 @@ import { sharesChecksum } from './partial.ts';
 
 /** Bad releases in a row that are rolled back without approval. */
 const MAX_IN_A_ROW = 2;
-/** A release that comes later has nothing to do with a rollback. */
+/** A release that comes more than this long after a rollback is unrelated to it. */
 export const SEQUEL_MS = 24 * 3_600_000;
 
 /** The recent rollbacks since the previous template was new, oldest first: no sound release lies between them. */
@@ -29,10 +33,10 @@ const earlierRollbacks = (
     )
     .toSorted((a, b) => a.createdAtMs - b.createdAtMs);
 
-/** Returns whether a template is back because Git, after it was fixed, has it again. Nobody has overruled a rollback then. */
+/** Whether a template is back because Git has it again after a fix. Nobody has overruled the rollback then. */
 export const isReleasedAgain = (plan: RollbackPlan, facts: ActionFacts): boolean => {
   const last = earlierRollbacks(plan, facts).at(-1);
-  // After the rollback itself the workload has the older of the two.
+  // Right after a rollback, the workload has the older of the two revisions.
   const isNewer = plan.from.createdAtMs > plan.to.createdAtMs;
   return isNewer && last?.resumedFor === 'FixedInGit' && last.reason !== 'Ineffective';
 };
@@ -41,20 +45,20 @@ export const isReleasedAgain = (plan: RollbackPlan, facts: ActionFacts): boolean
 const REVISION_MS = 10_000;
 
 /**
- * Returns whether an undo has made the current revision, so that the previous one is the bad one. The log knows every
- * workload of a revert, and the HealingAction outlasts a restart.
+ * Whether an undo by Homeostat has made the current revision, so that the previous one is the bad one. Both sources are
+ * needed: the change log knows every workload of a revert, and the HealingAction outlasts a restart.
  */
-export const isMadeByRevert = (plan: RollbackPlan, { history, changes }: ActionFacts): boolean =>
-  [
-    ...history.flatMap(({ action, actedAtMs }) =>
-      action === 'revert' || (action === 'rollback' && sharesChecksum(plan))
-        ? (actedAtMs ?? [])
-        : [],
-    ),
-    ...(changes?.own ?? [])
-      .filter((each) => each.kind === 'Template' && isOwnChange(each))
-      .map(({ atMs }) => atMs),
-  ].some((atMs) => Math.abs(plan.from.createdAtMs - atMs) <= REVISION_MS);
+export const isMadeByRevert = (plan: RollbackPlan, { history, changes }: ActionFacts): boolean => {
+  const recordedMs = history
+    .filter(({ action }) => action === 'revert' || (action === 'rollback' && sharesChecksum(plan)))
+    .flatMap(({ actedAtMs }) => actedAtMs ?? []);
+  const loggedMs = (changes?.own ?? [])
+    .filter((each) => each.kind === 'Template' && isOwnChange(each))
+    .map(({ atMs }) => atMs);
+  return [...recordedMs, ...loggedMs].some(
+    (atMs) => Math.abs(plan.from.createdAtMs - atMs) <= REVISION_MS,
+  );
+};
 
 /** Returns what an approver has to weigh; `null`: nothing. */
 export const tooManyInARow = (facts: ActionFacts): string | null => {
@@ -69,22 +73,19 @@ export const tooManyInARow = (facts: ActionFacts): string | null => {
 };
 
 /**
- * Says that a release has been deployed again after its undo, as a clause about the workload. A pipeline does that without
- * anybody's decision. But Git would do it at every sync, and after a rollback that did not help it is the right thing to do.
+ * Says that a release has been deployed again after its undo, as a clause about the workload. A pipeline does that
+ * without anybody's decision. It does not apply under Git, which deploys again at every sync, nor after a rollback that
+ * did not help, when deploying again is right.
  */
 export const cameBack = (plan: RollbackPlan, facts: ActionFacts): string | null => {
   const { from, to, holder, revisions } = plan;
-  // It may have come within seconds of the undo.
+  const isBack =
+    from.isReused && to === revisions[1] && (revisions[0]?.createdAtMs ?? 0) > to.createdAtMs;
+  if (!isBack || gitToolOf(holder, 'template') !== null) return null;
+  // A deploy within seconds of the undo would otherwise be taken for the undo itself.
   const last = facts.changes?.own.findLast(({ kind }) => kind === 'Template');
   const isRedeployed = last?.overwritesMs !== undefined && !isOwnChange(last);
-  const isBack =
-    from.isReused &&
-    to === revisions[1] &&
-    (revisions[0]?.createdAtMs ?? 0) > to.createdAtMs &&
-    gitToolOf(holder, 'template') === null &&
-    (isRedeployed || !isMadeByRevert(plan, facts)) &&
-    earlierRollbacks(plan, facts).at(-1)?.reason !== 'Ineffective';
-  return isBack
-    ? `has a template that came back after it had been rolled back (revision ${from.number}): if that was not intended, also stop what deploys it`
-    : null;
+  if (!isRedeployed && isMadeByRevert(plan, facts)) return null;
+  if (earlierRollbacks(plan, facts).at(-1)?.reason === 'Ineffective') return null;
+  return `has a template that came back after it had been rolled back (revision ${from.number}): if that was not intended, also stop what deploys it`;
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A rollback past several revisions. Each check returns a clause about the workload. Pure. */
+/**
+ * Checks for a rollback that goes past several revisions, because the fault began before the last release. Each check
+ * returns a clause about the workload, or `null`.
+ */
 
 import { outlastedRolloutMs } from '../../../../base/domain/evidence/warm-up.ts';
 import { mayHideRelease } from '../../../safety/cures.ts';
@@ -12,9 +15,10 @@ import type { ActionFacts } from '../../execute/action.ts';
 
 type Facts = ActionFacts & VerdictFacts;
 
-/** What the pods of a possible fix get to become Ready, however few others serve. */
+/** How long the pods of a possible fix get to become Ready, however few others serve. */
 const START_MS = 120_000;
 
+/** Whether the last release is known to have the fault too. */
 const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
   const { release, evidence, peers, nowMs } = facts;
   const { verdict } = verdictOn(facts);
@@ -24,28 +28,31 @@ const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
       hasNotRun(verdictOn(facts)) || (verdict !== 'Pending' && nowMs >= from.createdAtMs + START_MS)
     );
   if (fault !== undefined && verdict !== 'Pending') return true;
-  const untilMs = outlastedRolloutMs(evidence ? [evidence] : []);
+  const failedUntilMs = outlastedRolloutMs(evidence ? [evidence] : []);
   const pods = peers.filter(({ deleting }) => !deleting);
-  const own = pods.filter(({ templateHash }) => templateHash === from.hash);
-  if (allCrash(own)) return true;
+  const newPods = pods.filter(({ templateHash }) => templateHash === from.hash);
+  if (allCrash(newPods)) return true;
   // The previous pods fail requests until the last of them has gone. Only a ReplicaSet records when that was.
   const rolledOutMs =
     Math.max(0, ...revisions.slice(1).map(({ scaledAtMs }) => scaledAtMs)) ||
     Math.max(from.createdAtMs, ...pods.map(({ createdAtMs }) => createdAtMs));
   return (
-    own.length === pods.length &&
-    rolledOutMs < untilMs &&
-    pods.some(({ createdAtMs }) => createdAtMs < untilMs)
+    newPods.length === pods.length &&
+    rolledOutMs < failedUntilMs &&
+    pods.some(({ createdAtMs }) => createdAtMs < failedUntilMs)
   );
 };
 
-/** An alarm fires for a while after its fault has been fixed. */
+/** Waits while the last release may be the fix, since an alarm fires for a while after its fault has ended. */
 export const mayBeFix = (plan: RollbackPlan, facts: Facts): string | null =>
   plan.beganWith === undefined || facts.record.spec !== undefined || failsToo(plan, facts)
     ? null
     : `is not rolled back yet, because revision ${plan.from.number} may have fixed the fault`;
 
-/** Only the last two templates are compared, which clears nothing if both have the fault. */
+/**
+ * Refuses if the diagnosis has cleared the last release, unless the rollback goes further back: only the last two
+ * templates are compared, which clears nothing if both have the fault.
+ */
 export const clearedRelease = (facts: Facts): string | null => {
   const { diagnosed, isUnconfirmed, release, evidence } = facts;
   const isCleared =

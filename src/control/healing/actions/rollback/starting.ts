@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Approvers agree to nearly everything, so nobody is asked while something shows that the new pods may yet start. Pure. */
+/**
+ * Delays the request for a rollback while something shows that the new pods may yet start. Approvers agree to nearly
+ * everything, so asking early would undo releases that are merely slow.
+ */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -15,26 +18,34 @@ import { migrationOf } from '../../execute/shared/deploy/migration.ts';
 
 type Facts = ActionFacts & VerdictFacts;
 
-/** Replicas may be missing meanwhile, so a generous probe is not waited for to its end. */
+/** The longest wait for a more generous startup probe, since replicas may be missing meanwhile. */
 const LONGER_START_MS = 180_000;
 
 const newPods = ({ from }: RollbackPlan, { peers }: Facts) =>
   peers.filter(({ templateHash, deleting }) => templateHash === from.hash && !deleting);
 
-/** If requests fail meanwhile, they do so in the previous pods, which a rollback keeps. */
+/**
+ * New pods that exit at their start may be waiting for a migration Job. Any requests that fail meanwhile do so in the
+ * previous pods, which a rollback keeps.
+ */
 const awaitedMigration = (plan: RollbackPlan, facts: Facts): string | null => {
   const { release, peers, deploy } = facts;
-  const own = newPods(plan, facts);
+  const pods = newPods(plan, facts);
   const exitsAtStart = release?.failsDuringStartup ?? release?.startupExits;
-  if (!exitsAtStart || own.some(serves) || !peers.some(serves)) return null;
-  const exits = own.flatMap(({ containers }) =>
+  if (!exitsAtStart || pods.some(serves) || !peers.some(serves)) return null;
+  const exits = pods.flatMap(({ containers }) =>
     containers.flatMap((each) => each.lastTermination ?? []),
   );
   const jobs = (deploy?.jobs ?? []).filter(({ endedMs = Infinity }) =>
     exits.every(({ finishedAtMs }) => finishedAtMs < endedMs),
   );
-  const what = migrationOf({ ...undoOf(plan, facts), peers: [], skipped: [], deploy: { jobs } });
-  return what ? `its new pods serve no requests, and may be waiting for ${what}` : null;
+  const migrator = migrationOf({
+    ...undoOf(plan, facts),
+    peers: [],
+    skipped: [],
+    deploy: { jobs },
+  });
+  return migrator ? `its new pods serve no requests, and may be waiting for ${migrator}` : null;
 };
 
 const startedAfterExits = (plan: RollbackPlan, facts: Facts): string | null =>
@@ -46,7 +57,7 @@ const startedAfterExits = (plan: RollbackPlan, facts: Facts): string | null =>
     ? 'a new pod has become Ready after the same exits, and no requests are seen to fail'
     : null;
 
-const allowedMs = ({ template }: Revision): number =>
+const startupAllowanceMs = ({ template }: Revision): number =>
   Math.max(0, ...listAt(template, 'spec', 'containers').map(startupMsOf));
 
 const longerStart = (plan: RollbackPlan, facts: Facts): string | null => {
@@ -54,14 +65,17 @@ const longerStart = (plan: RollbackPlan, facts: Facts): string | null => {
   const isStarting =
     facts.release?.kind === 'NotReady' &&
     facts.target.containers.every(({ startedAtMs }) => startedAtMs !== null) &&
-    allowedMs(from) > allowedMs(to) &&
-    facts.nowMs < from.createdAtMs + Math.min(allowedMs(from), LONGER_START_MS);
+    startupAllowanceMs(from) > startupAllowanceMs(to) &&
+    facts.nowMs < from.createdAtMs + Math.min(startupAllowanceMs(from), LONGER_START_MS);
   return isStarting
     ? `revision ${from.number} gives its pods more time to start than before`
     : null;
 };
 
-/** Returns a clause about the workload. `startupGrace` shows nothing, and so delays only an automatic rollback. */
+/**
+ * Returns a clause about the workload. `startupGrace` is ignored here: it is no evidence, and delays only an automatic
+ * rollback.
+ */
 export const mayYetStart = (plan: RollbackPlan, facts: Facts): string | null => {
   const { needsApproval, record, workload, nowMs } = facts;
   const deadlineMs = plan.from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);

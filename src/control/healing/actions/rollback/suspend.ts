@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a rollback suspends with `git: Suspend`: its workload, or the Application of that. */
+/**
+ * What a rollback suspends with `git: Suspend`, so that the next sync does not undo it: the workload itself under Flux,
+ * or its Application under Argo CD.
+ */
+
 import { isSuspendable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
@@ -27,19 +31,20 @@ import {
 const MAX_FAILED_TESTS = 3;
 
 export const suspendable = (facts: SuspendFacts): Suspendable => {
-  const [raw, { kind }] = [at(facts.read, 'workload'), facts.workload.ref];
-  const isWanted =
+  const raw = at(facts.read, 'workload');
+  const { kind } = facts.workload.ref;
+  const shouldSuspend =
     facts.params.git === 'Suspend' && isSuspendable(kind) && gitToolOf(raw, 'template') !== null;
   const { gitBaseline } = facts.inGit ?? {};
-  // One that was read for another template, or for a revert, says nothing about this one.
-  const fits =
-    isWanted && gitBaseline?.templateHash === unlabelledHashOf(raw) && !gitBaseline.deployHash;
+  // A baseline that was read for another template, or for a revert, says nothing about this template.
+  const isBaselineCurrent =
+    shouldSuspend && gitBaseline?.templateHash === unlabelledHashOf(raw) && !gitBaseline.deployHash;
   return {
     facts,
-    member: isWanted ? raw : undefined,
+    member: shouldSuspend ? raw : undefined,
     objects: [{ kind, raw }],
     badTemplate: templateHashOf(raw),
-    baseline: fits ? gitBaseline : undefined,
+    baseline: isBaselineCurrent ? gitBaseline : undefined,
   };
 };
 
@@ -50,6 +55,7 @@ export const cannotSuspend = (facts: SuspendFacts): string | null =>
     ? whyNotSuspended(suspendable(facts))
     : 'gets its template from Git, and reconciliation cannot be suspended for this kind: revert the commit';
 
+/** Refuses if a fix in Git could not be recognized, so that the suspension would not end. */
 export const unrecognizable = (
   facts: SuspendFacts,
   from: Revision,
@@ -60,6 +66,7 @@ export const unrecognizable = (
   return whyUnrecognizable(suspendable(facts), { release, goodTemplate: to.template });
 };
 
+/** The labels that suspend Flux, which are written in the same patch as the template. */
 export const fluxChanges = (facts: SuspendFacts): readonly PatchOperation[] =>
   Object.entries(fluxLabels(suspendable(facts))).map(([key, value]) => ({
     op: 'add',
@@ -68,8 +75,8 @@ export const fluxChanges = (facts: SuspendFacts): readonly PatchOperation[] =>
   }));
 
 /**
- * No guard runs between the two writes. If the template has changed meanwhile, the patch keeps the version that it was
- * computed from, and fails.
+ * Picks the resourceVersion for the write of the template. No guard runs between the suspension and that write, so if
+ * the template has changed meanwhile, the patch keeps the version that it was computed from, and fails.
  */
 export const revertPreconditions = (
   intent: Intent,

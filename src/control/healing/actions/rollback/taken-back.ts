@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a rollback would take back that only an approver can judge. Pure. */
+/**
+ * Lists the risks of a rollback that only an approver can judge: sensitive settings that would go back, and a migration
+ * in a pod's log.
+ */
 
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -18,6 +21,7 @@ import type { RollbackParams } from './preconditions.ts';
 
 type Facts = ActionFacts<RollbackParams>;
 
+/** Returns the ConfigMaps to read, so that the settings of both templates can be compared. */
 export const settingReads = (facts: Facts) => {
   const plan = planRollback(facts);
   return typeof plan === 'string'
@@ -28,13 +32,14 @@ export const settingReads = (facts: Facts) => {
 const allowsMigrations = ({ policyParams }: Facts): boolean =>
   Object(policyParams).afterMigration === 'Allow';
 
+/** Returns since when pod logs are searched for a migration; `null` if they are not. */
 export const migrationLogsSince = (facts: Facts): UnixMs | null => {
   const plan = planRollback(facts);
   if (typeof plan === 'string' || allowsMigrations(facts)) return null;
   return Math.min(...[plan.from, ...skippedBy(plan)].map(({ createdAtMs }) => createdAtMs));
 };
 
-/** A container that could not be created has not got the Secret or the volume that its release names. */
+/** A Secret or a volume is no risk if the release has not run, since no container ever got it. */
 const isAttachment = ({ source }: Setting): boolean => source === 'Secret' || source === 'Storage';
 
 export const risksOfGoingBack = (facts: Facts): Clauses => {

@@ -1,3 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Decides whether a rollback has helped, by its symptom. If Git gets a fix during a suspension, the new release
+ * replaces the restored pods, so a good result until then ends the verification early.
+ */
+
 import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether the objects that only the previous template refers to still exist. Deployers prune them with the release. */
+/**
+ * Checks that the objects which only the previous template refers to still exist. Deploy tools prune them with the
+ * release, and the restored pods could then not start.
+ */
 
 import { at } from '../../../../../kubernetes/objects/raw-json.ts';
 import {
@@ -21,7 +24,7 @@ const RESOURCES: Readonly<Record<string, string>> = {
 const MAX_READS = 32;
 const MAX_NAMED = 5;
 
-/** Going back does not make things worse for objects that the current template needs too. */
+/** Returns the references that only `to` has. Going back makes nothing worse for objects that both templates need. */
 export const onlyOfPrevious = ({ from, to }: Templates): readonly Reference[] => {
   const present = new Set(referencesOf(from).map(referenceKey));
   return referencesOf(to).filter((each) => !present.has(referenceKey(each)));
@@ -67,10 +70,10 @@ const namesOf = (
   needed: readonly Reference[],
   facts: ActionFacts,
 ): string => {
-  const found = needed.filter((each) => stateOf(each, facts) === state);
-  const whole = new Set(found.map(referenceKey));
-  const names = found
-    .filter((each) => each.key === undefined || !whole.has(objectKey(each)))
+  const matching = needed.filter((each) => stateOf(each, facts) === state);
+  const listedKeys = new Set(matching.map(referenceKey));
+  const names = matching
+    .filter((each) => each.key === undefined || !listedKeys.has(objectKey(each)))
     .map(({ kind, name, key }) => `${key === undefined ? '' : `key ${key} of `}${kind} ${name}`);
   const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
   return names.slice(0, MAX_NAMED).join(', ') + more;

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Finds a Job or an init container that may have migrated data for a new image. The previous image may not work with
+ * that data, so `rollback` and `revert` then refuse or ask.
+ */
+
 import {
   isNamedMigration,
   migrationAmong,
@@ -7,44 +12,51 @@ import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../action.ts';
+import { ROUNDING_MS } from './timestamps.ts';
 
+/** Whether a container looks like a migration, and not like one that only waits for or checks a migration. */
 export const migrates = (container: unknown): boolean =>
   !/wait|check/.test(textAt(container, 'name')) &&
   isNamedMigration(
     JSON.stringify(['name', 'image', 'command', 'args'].map((each) => at(container, each))),
   );
 
-const ofOneDeploy = (undo: Undo, isSkipped: boolean): string | undefined => {
+const migrationInDeploy = (undo: Undo, isSkipped: boolean): string | undefined => {
   const { from, to, fromMs, deploy, peers, raw, rawTarget } = undo;
   const { images, releases } = releaseTraits(raw, from);
   const oldImages = releaseTraits(null, to).images;
   const newImages = images.filter((each) => !oldImages.includes(each));
   if (newImages.length === 0) return undefined;
-  const job =
-    migrationAmong(deploy?.jobs ?? [], { newImages, oldImages, fromMs, release: releases[0] })
-      ?.name ?? deploy?.migration;
+  const seenJob = migrationAmong(deploy?.jobs ?? [], {
+    newImages,
+    oldImages,
+    fromMs,
+    release: releases[0],
+  });
+  const job = seenJob?.name ?? deploy?.migration;
   if (job !== undefined) return `Job ${job}`;
-  const init = listAt(from, 'spec', 'initContainers').find(
+  const initContainer = listAt(from, 'spec', 'initContainers').find(
     (each) => newImages.includes(textAt(each, 'image')) && migrates(each),
   );
   const hasRun = peers.some(
-    ({ createdAtMs, phase }) => createdAtMs > fromMs - 1_000 && phase !== 'Pending',
+    ({ createdAtMs, phase }) => createdAtMs > fromMs - ROUNDING_MS && phase !== 'Pending',
   );
   const isRunning = listAt(rawTarget, 'status', 'initContainerStatuses').some(
-    (each) => at(each, 'name') === at(init, 'name') && at(each, 'state', 'running') !== undefined,
+    (each) =>
+      at(each, 'name') === at(initContainer, 'name') && at(each, 'state', 'running') !== undefined,
   );
-  return init !== undefined && (isSkipped || hasRun || isRunning)
-    ? `init container ${textAt(init, 'name')}`
+  return initContainer !== undefined && (isSkipped || hasRun || isRunning)
+    ? `init container ${textAt(initContainer, 'name')}`
     : undefined;
 };
 
-/** Their pods may be gone, so their init containers are taken to have run. */
+/** Checks the templates in between. Their pods may be gone, so their init containers are taken to have run. */
 export const skippedMigration = (undo: Undo): string | undefined =>
-  undo.skipped?.map((each) => ofOneDeploy({ ...undo, ...each }, true)).find(Boolean);
+  undo.skipped?.map((each) => migrationInDeploy({ ...undo, ...each }, true)).find(Boolean);
 
 /** Names what may have migrated data for an image that an action would take away. */
 export const migrationOf = (undo: Undo): string | undefined =>
-  ofOneDeploy(undo, false) ?? skippedMigration(undo);
+  migrationInDeploy(undo, false) ?? skippedMigration(undo);
 
 /** Clients can write into a log, so a migration there is a reason to ask and never one to refuse. */
 export const loggedMigrationWarning = ({ migrationLogs }: ActionFacts): string | undefined =>

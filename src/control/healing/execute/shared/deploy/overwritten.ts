@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What follows an undo that another field manager has overwritten at once. Pure. */
+/**
+ * Handles an undo that another field manager has overwritten at once. The next undo is refused until there has been a
+ * new deploy, and even then an approver is warned.
+ */
+
 import { isUndo } from '../../../../../base/domain/actions/action-traits.ts';
 import { isDeployedAfter } from '../../../../../base/domain/diagnosis/deploy.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Refuses a rollback or a revert that would bring back a memory limit which the workload has outgrown. */
 
 import { outgrownLimit } from '../../../diagnose/release/lost-limit.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';

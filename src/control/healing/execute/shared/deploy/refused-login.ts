@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A password is in a Secret, which no undo restores. Pods with the previous image would start with it again. Pure. */
+/**
+ * Refuses an undo that cannot end refused logins. A password is in a Secret, which no undo restores, so pods with the
+ * previous image would start with the same password.
+ */
 
 import { checksumOf } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { configurationOf, usesOf } from '../../../../../kubernetes/objects/configuration.ts';
@@ -10,11 +13,12 @@ import type { Undo } from '../../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../action.ts';
 
 /** These fields say neither where a program logs in, nor as whom. */
-const UNRELATED = /^\/(initC|c)ontainers\/\d+\/(image|resources|\w+Probe)/;
+const UNRELATED_TO_LOGIN = /^\/(initC|c)ontainers\/\d+\/(image|resources|\w+Probe)/;
 
+/** Whether checksum annotations show that the deploy has not changed the Secrets. */
 const hasSameSecrets = ({ from, to, fromMs }: Undo, deploy: ActionFacts['deploy']): boolean => {
   const before = textsAt(to, 'metadata', 'annotations');
-  const sums = Object.entries(textsAt(from, 'metadata', 'annotations')).filter(
+  const checksums = Object.entries(textsAt(from, 'metadata', 'annotations')).filter(
     ([name]) => checksumOf(name) === 'Secret',
   );
   // A revert keeps the new checksum, so only the log shows that it has changed.
@@ -22,8 +26,8 @@ const hasSameSecrets = ({ from, to, fromMs }: Undo, deploy: ActionFacts['deploy'
     .filter(({ atMs }) => atMs >= fromMs)
     .flatMap(({ fields }) => fields.map(({ path }) => path));
   return (
-    sums.length > 0 &&
-    sums.every(
+    checksums.length > 0 &&
+    checksums.every(
       ([name, value]) => before[name] === value && !paths.some((each) => each.endsWith(name)),
     )
   );
@@ -33,11 +37,8 @@ const hasSameSecrets = ({ from, to, fromMs }: Undo, deploy: ActionFacts['deploy'
 export const refusedLogin = (undo: Undo, { diagnosed, deploy }: ActionFacts): string | null => {
   const { from, to, peers, workload, isNew } = undo;
   const { errors = [] } = diagnosed ?? {};
-  if (
-    !errors.some((each) => each === 'LoginRefused' || each === 'LoginDisabled') ||
-    errors.includes('ProgramBug')
-  )
-    return null;
+  const isLoginRefused = errors.some((each) => each === 'LoginRefused' || each === 'LoginDisabled');
+  if (!isLoginRefused || errors.includes('ProgramBug')) return null;
   const secrets = usesOf([configurationOf(from)]).filter(({ kind }) => kind === 'Secret');
   // Running pods keep the password that they started with.
   const staying = peers.filter((pod) => pod.ready && !pod.deleting && !isNew(pod));
@@ -45,7 +46,7 @@ export const refusedLogin = (undo: Undo, { diagnosed, deploy }: ActionFacts): st
     secrets.length === 0 ||
     staying.length >= workload.desiredReplicas ||
     hasSameSecrets(undo, deploy) ||
-    difference(at(from, 'spec'), at(to, 'spec')).some(({ path }) => !UNRELATED.test(path));
+    difference(at(from, 'spec'), at(to, 'spec')).some(({ path }) => !UNRELATED_TO_LOGIN.test(path));
   return mayHelp
     ? null
     : `has its logins refused, and the previous image would use the same credentials: check Secret ${nameList(secrets.map(({ name }) => name))}`;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Settings that no undo takes back without approval: the address of a store, a key, an access control, and anything
- * named for maintenance. They are recognized by their names and values, so this can only add reasons to ask. Pure.
+ * Finds the settings that no undo takes back without approval: the address of a store, a key, an access control, and
+ * anything named for maintenance. They are recognized by their names and values, which is a guess, so this can only add
+ * reasons to ask.
  */
 
 import { because, type Clauses } from '../../../../../base/domain/actions/approval-case.ts';
@@ -20,7 +21,10 @@ const wordsOf = (text: string): string =>
     .toLowerCase()
     .replaceAll(/[^a-z\d]+/g, ' ');
 
-/** Short words count only as a whole, with an optional number or plural. Longer ones also count inside a word. */
+/**
+ * Builds a pattern for the output of `wordsOf` from two lists, separated by white space. A word of `whole` must stand
+ * alone, with an optional plural or number. A pattern of `parts` also counts inside a word.
+ */
 const vocabulary = ({ whole, parts }: { whole: string; parts: string }): RegExp =>
   new RegExp(` (${whole.replaceAll(/\s+/g, '|')})s?\\d* |${parts.replaceAll(/\s+/g, '|')}`);
 
@@ -67,13 +71,13 @@ const TUNING = vocabulary({
 const STORE_PORT =
   /:(5432|6432|3306|1433|1521|6379|26379|27017|9042|9092|9200|5672|2379|11211|8123|26257)\b/;
 const NON_HTTP_URL = /(?<![a-z\d+])(?!https?:|wss?:|grpcs?:)[a-z][a-z\d+]{1,20}:\/\//i;
-/** Without a scheme, nothing says that it is not a store. */
+/** A host without a scheme, which may therefore be a store. */
 const BARE_HOST =
   /(host(name)?|addr(ess)?|server|endpoint)s?["']?[\s=:]{1,8}["']?[a-z\d][\w.-]*(:\d+)?(["',;\s]|$)/i;
 const NOT_A_PEER = /listen|bind|otel|otlp|jaeger|zipkin|statsd|0\.0\.0\.0|127\.0\.0\.1|localhost/i;
 
 interface Candidate extends Setting {
-  /** Of its context and its text. */
+  /** The words of its context and its text. */
   readonly words: string;
 }
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Lists the single settings in which two pod templates, or two versions of a ConfigMap, differ. Pure. */
+/**
+ * Lists the single settings in which two pod templates, or two versions of a ConfigMap, differ. Files and command lines
+ * are split into their lines and flags, so that `sensitive-settings.ts` judges only what has changed.
+ */
 
 import { checksumOf } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { isRecord, parseJson } from '../../../../../base/domain/runtime/json.ts';
@@ -13,7 +16,7 @@ import { onlyOfPrevious } from './dependencies.ts';
 
 /** One variable, flag, field or line of a file. */
 export interface Setting {
-  /** Where it is, for a message. It never has a value. */
+  /** Where the setting is, for a message. It never contains a value. */
   readonly place: string;
   /** The names that it is nested in, such as the variable, the file and its sections. */
   readonly context: string;
@@ -36,6 +39,7 @@ const SECURITY_FIELDS =
   /^(securityContext|serviceAccount(Name)?|automountServiceAccountToken|host(Network|PID|IPC|Users))$/;
 const TEMPORARY_VOLUMES = ['emptyDir', 'configMap', 'projected', 'downwardAPI', 'secret', 'image'];
 
+/** Flattens JSON into one line for each value, with the enclosing keys and names as its context. */
 const jsonLines = (context: string, value: unknown, depth = 0): readonly Line[] => {
   if (depth > MAX.depth || typeof value !== 'object' || value === null)
     return [{ context, text: depth > MAX.depth ? '(nested)' : String(value) }];
@@ -48,16 +52,25 @@ const jsonLines = (context: string, value: unknown, depth = 0): readonly Line[] 
   );
 };
 
-/** Indentation shows the nesting in YAML, XML and most other formats. INI and TOML have sections. */
+/** A section header encloses every line after it. */
+const indentOf = (line: string): number => {
+  if (SECTION.test(line)) return -1;
+  // A YAML list item may be indented like its key, and a `value` like its `name`. Half a column nests them.
+  const belongsToPrevious = /^(- |<?value\b)/.test(line.trim());
+  return line.search(/\S/) + (belongsToPrevious ? 0.5 : 0);
+};
+
+/**
+ * Splits a file into lines, each with its enclosing lines as context. Indentation shows the nesting in YAML, XML and
+ * most other formats; INI and TOML have sections.
+ */
 const fileLines = (name: string, file: string): readonly Line[] => {
   const lines: Line[] = [];
   let parents: { readonly indent: number; readonly name: string }[] = [];
   for (const line of file.split('\n')) {
     const text = line.trim();
     if (text === '' || COMMENT.test(line)) continue;
-    // An item of a YAML list may be indented like its key, and a `value` like its `name`.
-    const belongsToPrevious = /^(- |<?value\b)/.test(text);
-    const indent = SECTION.test(line) ? -1 : line.search(/\S/) + (belongsToPrevious ? 0.5 : 0);
+    const indent = indentOf(line);
     parents = parents.filter((each) => each.indent < indent).slice(0, MAX.depth);
     lines.push({ context: [name, ...parents.map((each) => each.name)].join(' '), text });
     parents.push({ indent, name: text.slice(0, MAX.name) });
@@ -85,7 +98,7 @@ const fieldSettings = (field: string, value: unknown): readonly Setting[] =>
     ? jsonLines(field, value).map((line) => ({ place: field, source: 'Security', ...line }))
     : [];
 
-const reference = (place: string, text: string, source?: Setting['source']): Setting => ({
+const plainSetting = (place: string, text: string, source?: Setting['source']): Setting => ({
   place,
   context: '',
   text,
@@ -97,13 +110,14 @@ const variableSettings = (variable: unknown, objects: unknown): readonly Setting
   const place = `variable ${name}`;
   const [kind, source] = Object.entries(at(variable, 'valueFrom') ?? {})[0] ?? [];
   if (kind === undefined) return entrySettings(place, name, textAt(variable, 'value'));
-  const [object, key] = [textAt(source, 'name'), textAt(source, 'key')];
-  if (kind === 'secretKeyRef') return [reference(place, `${name}=${object} ${key}`, 'Secret')];
-  // A ConfigMap with a hash in its name is exchanged as a whole, also for the keys that stay the same.
+  const object = textAt(source, 'name');
+  const key = textAt(source, 'key');
+  if (kind === 'secretKeyRef') return [plainSetting(place, `${name}=${object} ${key}`, 'Secret')];
+  // A ConfigMap with a hash in its name is exchanged as a whole, so the value is compared where it is known.
   const value = at(objects, referenceKey({ kind: 'ConfigMap', name: object }), 'data', key);
   return typeof value === 'string'
     ? entrySettings(place, name, value)
-    : [reference(place, `${name}=${object} ${key}`)];
+    : [plainSetting(place, `${name}=${object} ${key}`)];
 };
 
 /** The Secrets and ConfigMaps of an `envFrom` entry, a volume or a projection. */
@@ -114,7 +128,7 @@ const sourceSettings = (holder: unknown): readonly Setting[] => {
   const name = textAt(source, 'name') || textAt(source, 'secretName');
   const keys = listAt(source, 'items').map((each) => textAt(each, 'key'));
   const place = `${secret ? 'Secret' : 'ConfigMap'} ${name}`;
-  return [name, ...keys].map((text) => reference(place, text, secret ? 'Secret' : undefined));
+  return [name, ...keys].map((text) => plainSetting(place, text, secret ? 'Secret' : undefined));
 };
 
 const volumeSettings = (volume: unknown): readonly Setting[] => {
@@ -130,7 +144,7 @@ const volumeSettings = (volume: unknown): readonly Setting[] => {
 
 const mountSetting = (mount: unknown): Setting => {
   const paths = ['name', 'mountPath', 'subPath', 'subPathExpr'].map((each) => textAt(mount, each));
-  return reference(`the mount of volume ${textAt(mount, 'name')}`, paths.join(' '));
+  return plainSetting(`the mount of volume ${textAt(mount, 'name')}`, paths.join(' '));
 };
 
 const containerSettings = (container: unknown, objects: unknown): readonly Setting[] => {
@@ -138,8 +152,8 @@ const containerSettings = (container: unknown, objects: unknown): readonly Setti
   const commandLine = [...listAt(container, 'command'), ...listAt(container, 'args')].join(' ');
   const repository = textAt(container, 'image').replace(/(:[^:/@]*)?(@.*)?$/, '');
   return [
-    reference(`the image of ${name}`, repository, 'Image'),
-    ...flagsIn(commandLine).map((text) => reference(`the command line of ${name}`, text)),
+    plainSetting(`the image of ${name}`, repository, 'Image'),
+    ...flagsIn(commandLine).map((text) => plainSetting(`the command line of ${name}`, text)),
     ...listAt(container, 'env').flatMap((each) => variableSettings(each, objects)),
     ...listAt(container, 'envFrom').flatMap(sourceSettings),
     ...listAt(container, 'volumeMounts').map(mountSetting),
@@ -156,7 +170,9 @@ const addedContainers = (template: unknown, other: unknown): readonly Setting[] 
   return containersOf(template)
     .map((each) => ({ name: textAt(each, 'name'), image: textAt(each, 'image') }))
     .filter(({ name }) => !shared.includes(name))
-    .map(({ name, image }) => reference(`container ${name}`, `${name} ${image.split('/').at(-1)}`));
+    .map(({ name, image }) =>
+      plainSetting(`container ${name}`, `${name} ${image.split('/').at(-1)}`),
+    );
 };
 
 const metadataSettings = (template: unknown): readonly Setting[] =>
@@ -202,7 +218,8 @@ const templateSettings = (template: unknown, other: unknown, objects: unknown) =
 const onlyInOne = (now: readonly Setting[], before: readonly Setting[]): readonly Setting[] => {
   const keyOf = ({ container, place, context, text }: Setting): string =>
     [container, place, context, text].join('\n');
-  const [nowByKey, beforeByKey] = [Map.groupBy(now, keyOf), Map.groupBy(before, keyOf)];
+  const nowByKey = Map.groupBy(now, keyOf);
+  const beforeByKey = Map.groupBy(before, keyOf);
   return [...now, ...before].filter(
     (each) => nowByKey.get(keyOf(each))?.length !== beforeByKey.get(keyOf(each))?.length,
   );
@@ -213,7 +230,7 @@ const onlyInOne = (now: readonly Setting[], before: readonly Setting[]): readonl
  * @param objects the {@link exchangedConfigMaps} that could be read, by their keys
  */
 export const changedInTemplates = ({ from, to }: Templates, objects: unknown) => {
-  // A ConfigMap that does not exist has not dropped every setting of the one that it replaces.
+  // If one of the ConfigMaps is missing, no contents are compared: every setting of the other would look changed.
   const isMissing = exchangedConfigMaps({ from, to }).some(
     (each) => at(objects, referenceKey(each)) === null,
   );
@@ -221,7 +238,7 @@ export const changedInTemplates = ({ from, to }: Templates, objects: unknown) =>
   return onlyInOne(templateSettings(from, to, known), templateSettings(to, from, known));
 };
 
-/** The same for one key of a ConfigMap. A value is `undefined` where the key is missing. */
+/** Like `changedInTemplates`, for one key of a ConfigMap. A value is `undefined` where the key is missing. */
 export const changedInKey = (
   { configMap, key }: { readonly configMap: string; readonly key: string },
   now: unknown,
