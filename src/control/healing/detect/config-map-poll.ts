@@ -13,7 +13,10 @@ const SWEEP_MS = 10_000;
 /** How often a ConfigMap is read: usually, and while its workload has a fault. `perSecond` limits all reads together. */
 const USUAL = { intervalMs: 60_000, perSecond: 5 } as const;
 const URGENT = { intervalMs: 5_000, perSecond: 20 } as const;
-/** The pause after a denied read. The permission is optional, and steady denials would fire the alert HomeostatRightMissing. */
+/**
+ * The pause after a denied read. The permission is optional, and steady denials would fire the alert
+ * HomeostatRightMissing.
+ */
 const DENIED_MS = { usual: 3_600_000, urgent: 60_000 } as const;
 /** How long a ConfigMap that no pod uses is followed. A workload that is recreated has no pods for a while. */
 const UNUSED_MS = 300_000;
@@ -107,7 +110,10 @@ export class ConfigMapPoll {
     return !(await Promise.all(reads)).includes(false);
   }
 
-  /** `rbac.configMaps` grants the permission everywhere or nowhere, so one denial counts for all until a read succeeds. */
+  /**
+   * `rbac.configMaps` grants the permission everywhere or nowhere, so one denial counts for all until a read
+   * succeeds.
+   */
   #mayPoll(namespace: string): boolean {
     return this.#isByNamespace ? !this.#deniedMs.has(namespace) : this.#deniedMs.size === 0;
   }

@@ -19,7 +19,10 @@ import type { InvariantResult } from '../../safety/invariant.ts';
 import type { EvidenceStore } from './evidence-store.ts';
 
 const INTERVAL_MS = 5_000;
-/** An older evaluation is ignored. Evaluations are at most ten seconds apart, and stop when the InvariantSpec is deleted or no longer applies. */
+/**
+ * An older evaluation is ignored. Evaluations are at most ten seconds apart, and stop when the InvariantSpec is
+ * deleted or no longer applies.
+ */
 const STALE_MS = 30_000;
 
 interface Reading extends Pick<InvariantResult, 'verdict' | 'values'> {

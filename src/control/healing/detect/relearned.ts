@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * An operator that starts during a fault learns the fault as usual, and calls it fine. What was written down of it
- * knows better: a finding names what was too slow as `<figure>BoundMs`, an all-clear what has become usual and still
- * is so as `<figure>LevelMs`.
+ * Keeps a slowdown from counting as recovered after a restart of the operator. An operator that starts during a
+ * fault learns the slow responses as the baseline, and its evidence then says that all is well.
+ *
+ * The stored finding shows otherwise. Its measure `<name>BoundMs` has the time that counted as too slow, and the
+ * measure `<name>LevelMs` of the new evidence has the time that is usual now.
  */
+
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 
 const BOUND = 'BoundMs';
 
 /**
- * Says why an all-clear is none; `null`: it stands.
- * @param written the measures of the finding, as an Incident or a record holds them
+ * Says why healthy evidence shows no recovery; `null`: it does show one.
+ * @param written the measures of the finding, as an Incident or a HealingAction stores them
  */
 export const relearned = (
   written: Readonly<Record<string, string>>,

@@ -57,7 +57,10 @@ const findingOf = ({ pod }: Eviction, sinceMs: UnixMs, explanation: string): Fin
   sinceMs,
 });
 
-/** The last pods of a workload that a kubelet has evicted or rejected. They are remembered because a StatefulSet deletes them at once. */
+/**
+ * The last pods of a workload that a kubelet has evicted or rejected. They are remembered because a StatefulSet
+ * deletes them at once.
+ */
 export class Evictions {
   /** Newest first. */
   #recent: readonly Eviction[] = [];

@@ -60,7 +60,10 @@ const nextInZone = (zone: string, schedule: Schedule, afterMs: UnixMs): UnixMs =
   return Infinity;
 };
 
-/** No object says in which time zone the controller manager runs. Returns the latest time among the zones that fit the last run. */
+/**
+ * No object says in which time zone the controller manager runs. Returns the latest time among the zones that fit the
+ * last run.
+ */
 const nextInUnknownZone = (schedule: Schedule, lastMs: UnixMs, afterMs: UnixMs): UnixMs => {
   const next = (fromMs: UnixMs, offsetMs: number) =>
     nextOnWall(schedule, fromMs + offsetMs) - offsetMs;

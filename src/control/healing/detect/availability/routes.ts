@@ -11,7 +11,10 @@ import type { Evaluation, Finding } from './finding.ts';
 import { isPartOf, type ServiceContext, stemOf } from './services.ts';
 import type { WithChanges } from './stopped.ts';
 
-/** The Ingress names the Service's targetPort instead of its port. ingress-nginx accepts that; most controllers do not. */
+/**
+ * The Ingress names the Service's targetPort instead of its port. ingress-nginx accepts that; most controllers do
+ * not.
+ */
 const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
   kind === 'Ingress' && found?.targetPorts.includes(port) === true;
 

@@ -21,7 +21,10 @@ import { isGated } from './scheduling.ts';
 
 /** A Job without a CronJob is not reported if it failed longer ago than this. */
 export const NEWS_MS = 86_400_000;
-/** A run is overdue after `factor` times the longest recent success, and after `leastMs`. That needs `leastRuns` successes. */
+/**
+ * A run is overdue after `factor` times the longest recent success, and after `leastMs`. That needs `leastRuns`
+ * successes.
+ */
 const OVERDUE = { factor: 3, leastRuns: 3, leastMs: 600_000 } as const;
 /** With fewer successes, a run is overdue when it has kept the next run from starting for this long. */
 const BLOCKING_MS = 3_600_000;

@@ -31,7 +31,10 @@ export const isPartOf = (part: Labels, whole: Labels): boolean =>
 export const stemOf = (name: string): string =>
   name.replace(/-(?:svc|service|headless|deploy|deployment)$/, '');
 
-/** Indexes the Services of each namespace three ways: by name, by stem of the name, and by the rarest label of the selector. */
+/**
+ * Indexes the Services of each namespace three ways: by name, by stem of the name, and by the rarest label of the
+ * selector.
+ */
 const indexOf = oncePer((services: readonly ServiceFacts[]) => {
   const uses = Map.groupBy(
     services.flatMap(({ namespace, selector }) =>

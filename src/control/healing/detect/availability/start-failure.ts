@@ -28,7 +28,10 @@ export const startFailureIn = (events: readonly ObjectEvent[]): ObjectEvent | un
 export const isVolumeEvent = ({ reason, message }: ObjectEvent): boolean =>
   /Mount|Volume/.test(reason) && !MISSING_CONFIG.test(message);
 
-/** Finds the replica that keeps a volume on another node. A rolling update does not stop it before the new pod is Ready. */
+/**
+ * Finds the replica that keeps a volume on another node. A rolling update does not stop it before the new pod is
+ * Ready.
+ */
 export const volumeHolder = (
   failure: ObjectEvent | undefined,
   peers: readonly PodFacts[],

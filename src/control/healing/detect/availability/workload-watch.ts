@@ -50,17 +50,19 @@ export interface AvailabilityVerdict {
   readonly note?: string;
 }
 
-/** What an open Incident records of the workload. */
+/** What an open Incident records of the workload. A restarted operator continues the outage from it. */
 export interface Recalled
   extends Pick<IncidentOutage, 'service' | 'reason' | 'message'>,
     Pick<Finding, 'object' | 'advice'> {
   readonly sinceMs: UnixMs;
 }
 
-type Given = WithChanges & {
+/** A workload, and what else is known about it in one round. */
+type WatchInput = WithChanges & {
   readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
   /** Set if the workload's good responses have stopped. Any other finding comes first. */
   readonly stop?: { readonly finding: Finding; readonly seenMs: UnixMs } | undefined;
+  /** The reason in the workload's open Incident. `recalled` is the Service that this Incident names. */
   readonly recalledReason?: string | undefined;
 };
 
@@ -144,8 +146,8 @@ export class WorkloadWatch {
     this.#outage = recalled && { sinceMs: recalled.sinceMs, seenMs: nowMs };
   }
 
-  look(given: Given, evaluation: Evaluation): AvailabilityVerdict {
-    const { state, workload } = given;
+  look(input: WatchInput, evaluation: Evaluation): AvailabilityVerdict {
+    const { state, workload } = input;
     const { nowMs, past } = evaluation;
     // A scan evaluates only once, so it cannot wait for a confirmation.
     if (past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
@@ -162,16 +164,17 @@ export class WorkloadWatch {
     this.#pods.learn(serving, nowMs);
     const ready = serving.length;
     const desired = workload.desiredReplicas;
-    if (desired === 0) return { ...this.#scaledToZeroVerdict(given, evaluation), ready };
+    if (desired === 0) return { ...this.#scaledToZeroVerdict(input, evaluation), ready };
 
     // A pod of a DaemonSet stays on a node that is tainted later. It must not make up for a pod that is missing.
     const counted = isOnEachNode(workload.ref.kind)
       ? Math.min(ready, workload.readyReplicas)
       : ready;
+    // A queue holds these pods back on purpose, so they count as healthy while another pod serves.
     const gated =
       ready === 0 ? 0 : pods.filter((pod) => isGated(pod) && !pod.facts.deleting).length;
     const { findings, isHealthy } = this.#findings(
-      given,
+      input,
       { pods, serving, isShort: counted < desired },
       evaluation,
     );
@@ -190,15 +193,15 @@ export class WorkloadWatch {
 
   /** Runs every check. `isHealthy`: there is no finding, and no broken Service or route is pending either. */
   #findings(
-    given: Given,
+    input: WatchInput,
     { pods, serving, isShort }: Pods & { readonly isShort: boolean },
     evaluation: Evaluation,
   ): { readonly findings: readonly Finding[]; readonly isHealthy: boolean } {
-    const { workload } = given;
-    const route = this.#routes.look({ ...given, pods }, evaluation);
+    const { workload } = input;
+    const route = this.#routes.look({ ...input, pods }, evaluation);
     // An Incident about a route names a Service too, but does not blame that Service's selector or ports.
-    const recalled = ROUTE_REASONS.includes(given.recalledReason) ? undefined : given.recalled;
-    const service = this.#services.look({ ...given, recalled, pods: serving }, evaluation) ?? route;
+    const recalled = ROUTE_REASONS.includes(input.recalledReason) ? undefined : input.recalled;
+    const service = this.#services.look({ ...input, recalled, pods: serving }, evaluation) ?? route;
     const hasNoReadyPod = serving.length === 0;
     const isDown = hasNoReadyPod || service !== null;
     const counts = (finding: Finding): boolean =>
@@ -206,23 +209,28 @@ export class WorkloadWatch {
       evaluation.past !== undefined ||
       blocksRollout(finding, workload, evaluation.nowMs);
     const findings = [
-      ...this.#afterChange({ ...given, recalled }, { pods, serving, isDown }, evaluation),
+      ...this.#afterChange({ ...input, recalled }, { pods, serving, isDown }, evaluation),
       service === 'pending' ? null : service,
       this.#evictions.loop(evaluation),
       this.#missingPods(workload, pods, evaluation),
       ...this.#failingPods(workload, pods, { isDown: hasNoReadyPod }, evaluation).filter(counts),
     ].filter((each) => each !== null);
     const isFaulty = findings.length > 0 || service !== null;
-    findings.push(...this.#stoppedResponses(given, isFaulty, evaluation));
+    findings.push(...this.#stoppedResponses(input, isFaulty, evaluation));
     return { findings, isHealthy: service === null && findings.length === 0 };
   }
 
   /** Stopped responses count only some time after any other fault, because telemetry shows a recovery late. */
-  #stoppedResponses({ stop }: Given, isFaulty: boolean, { nowMs }: Evaluation): readonly Finding[] {
+  #stoppedResponses(
+    { stop }: WatchInput,
+    isFaulty: boolean,
+    { nowMs }: Evaluation,
+  ): readonly Finding[] {
     if (isFaulty) this.#faultyMs = nowMs;
     return stop && stop.seenMs > this.#faultyMs + CALM_MS ? [stop.finding] : [];
   }
 
+  /** Ends the open outage once the workload has been healthy for long enough. */
   #followOutage(healthy: number, desired: number, nowMs: UnixMs): void {
     const outage = this.#outage;
     if (outage === undefined) return;
@@ -233,23 +241,26 @@ export class WorkloadWatch {
     if (nowMs - outage.seenMs >= CALM_MS) this.#outage = undefined;
   }
 
-  #scaledToZeroVerdict(given: Given, evaluation: Evaluation): Omit<AvailabilityVerdict, 'ready'> {
+  #scaledToZeroVerdict(
+    input: WatchInput,
+    evaluation: Evaluation,
+  ): Omit<AvailabilityVerdict, 'ready'> {
     this.#vacancy = undefined;
     this.#hasServed = false;
     this.#downSinceMs = undefined;
-    const recalled = given.recalledReason === 'ScaledToZero' ? given.recalled : undefined;
-    const finding = stoppedFinding({ ...given, recalled }, evaluation);
+    const recalled = input.recalledReason === 'ScaledToZero' ? input.recalled : undefined;
+    const finding = stoppedFinding({ ...input, recalled }, evaluation);
     if (finding === null) this.#outage = undefined;
     return this.#verdict(finding ? [finding] : [], true, evaluation.nowMs);
   }
 
   /** Runs the checks again with the shorter wait `afterChange`, if a total outage follows a change. */
   #afterChange(
-    given: Given,
+    input: WatchInput,
     { pods, serving, isDown }: Pods & { readonly isDown: boolean },
     evaluation: Evaluation,
   ): readonly Finding[] {
-    const { workload, changesSince } = given;
+    const { workload, changesSince } = input;
     const { nowMs, afterChangeMs: afterMs } = evaluation;
     this.#hasServed ||= !isDown;
     this.#downSinceMs = isDown ? (this.#downSinceMs ?? nowMs) : undefined;
@@ -258,8 +269,8 @@ export class WorkloadWatch {
       mayBreak(each, this.#hasServed),
     );
     const isChanged = changes.length > 0;
-    const sooner = { ...evaluation, afterMs };
-    // The new pods are measured against the previous ones, and the wait counts towards their start.
+    const withShorterWait = { ...evaluation, afterMs };
+    // A new pod gets twice the start time of the previous pods. The wait counts towards that.
     const { usualStartMs } = this.#pods;
     const startMs =
       usualStartMs === undefined ? undefined : Math.max(0, 2 * usualStartMs - afterMs);
@@ -269,10 +280,10 @@ export class WorkloadWatch {
     };
     const results =
       serving.length > 0
-        ? [this.#services.look({ ...given, pods: serving }, sooner)]
+        ? [this.#services.look({ ...input, pods: serving }, withShorterWait)]
         : [
-            this.#missingPods(workload, pods, sooner),
-            ...this.#failingPods(workload, pods, { isDown, ...starts }, sooner),
+            this.#missingPods(workload, pods, withShorterWait),
+            ...this.#failingPods(workload, pods, { isDown, ...starts }, withShorterWait),
           ];
     return results.flatMap((each) => {
       if (each === null || each === 'pending' || each.doubt || each.reason === 'NodeLost')
@@ -287,7 +298,7 @@ export class WorkloadWatch {
     // A recovery needs confirmation too: the Events behind a finding may not have been read yet.
     const isConfirmed = nowMs - (this.#outage?.seenMs ?? 0) >= CONFIRMATION_MS;
     if (!finding && isWell && isConfirmed) this.#outage = undefined;
-    // The Job that the last finding names may have been deleted.
+    // The previous message must not be kept, because the Job that it names may have been deleted.
     if (this.#outage && finding?.reason === 'JobFailed') delete this.#outage.finding;
     return { ...this.#verdict(finding ? [finding] : [], isWell, nowMs), ready: 0, note };
   }

@@ -27,7 +27,10 @@ import { objectOf, proxyFinding, routeFinding, type ToRoute } from './finding.ts
 const LATE_MS = 120_000;
 /** Without any metrics of a proxy for this long, an open Incident ends. */
 const UNSEEN_MS = 3_600_000;
-/** The trigger `errorRate` may learn up to this share as normal. Below it, only that trigger reports a workload's own errors. */
+/**
+ * The trigger `errorRate` may learn up to this share as normal. Below it, only that trigger reports a workload's own
+ * errors.
+ */
 const USUAL_SHARE = 0.12;
 
 /** The share of errors that a policy tolerates; `undefined`: it watches neither errors nor outages. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** With `quoteCrashLogs` alone, the line that an Incident quotes is all that is read. Only its class goes any further. */
+/**
+ * Makes a clue from the crash line that an Incident quotes. That line is all that is read if `quoteCrashLogs` is on,
+ * but the investigation may not read logs. The clue has the class of the error, and none of its text.
+ */
 
 import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -24,8 +27,11 @@ export const crashLineClues = (
   const pod = pods.find(({ facts }) => facts.name === crash?.pod);
   const [error] = crash ? errorsIn(crash) : [];
   if (!crash || !pod || !error?.classes.length) return [];
-  const [{ classes, host, port, path }, atMs] = [error, Date.parse(crash.time)];
+  const { classes, host, port, path } = error;
+  const atMs = Date.parse(crash.time);
   const end = pod.facts.containers.find(({ name }) => name === crash.container)?.lastTermination;
+  const isKnownHost = host && peers.resolve(host, port).some(({ server }) => server);
+  const crashedRunStartMs = end ? end.finishedAtMs - (end.ranMs ?? Infinity) : -Infinity;
   return [
     {
       type: 'Error',
@@ -34,7 +40,7 @@ export const crashLineClues = (
       container: crash.container,
       classes,
       quote: '',
-      host: host && peers.resolve(host, port).some(({ server }) => server) ? host : undefined,
+      host: isKnownHost ? host : undefined,
       port,
       path,
       pods: [podRefOf(pod)],
@@ -44,7 +50,7 @@ export const crashLineClues = (
       firstMs: atMs,
       lastMs: atMs,
       continues: !pod.facts.ready,
-      survivesRestart: !!end && end.finishedAtMs - (end.ranMs ?? Infinity) > onsetMs,
+      survivesRestart: crashedRunStartMs > onsetMs,
     },
   ];
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the backends of a workload without traces, and what the API server says about each. No I/O. */
+/**
+ * Finds the backends of a workload without traces, and what the API server says about each. A backend is named in
+ * the workload's settings or in its logged errors, or else guessed by `Peers`.
+ */
+
 import type { CrashLog } from '../../../../api/incident-crash.ts';
 import type { DependencyClue, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -10,6 +14,7 @@ import type { Link, Peers } from './peers.ts';
 import { isRead, type Reader } from './reader.ts';
 
 const MAX = { backends: 8, configMaps: 4 } as const;
+/** How long before the onset a change or a restart of a backend counts. */
 const BEFORE_MS = { change: 1_800_000, restart: 120_000 } as const;
 
 /** Returns the line of an Incident's crash log before its data was dropped; `undefined`: it has not been read. */
@@ -24,23 +29,27 @@ export interface Inquiry {
   readonly crashLineOf?: CrashLineOf | undefined;
 }
 
+/**
+ * Resolves the hosts in the variables and arguments of a workload's newest pod, and in the ConfigMap keys that it
+ * uses.
+ */
 const settingLinks = (
   { reader, peers }: Inquiry,
   { workload, pods, uses }: Consumer,
 ): readonly Link[] => {
   const [newest] = pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
-  const own = newest ? reader.settingsOf(newest.facts) : 'Failed';
-  const maps = Map.groupBy(
+  const settings = newest ? reader.settingsOf(newest.facts) : 'Failed';
+  const configMaps = Map.groupBy(
     uses.filter(({ kind }) => kind === 'ConfigMap'),
     ({ name }) => name,
   );
-  const ofMaps = [...maps].slice(0, MAX.configMaps).flatMap(([name, used]) => {
+  const configMapHosts = [...configMaps].slice(0, MAX.configMaps).flatMap(([name, used]) => {
     const hosts = reader.hostsIn(name, workload.ref);
     return (isRead(hosts) ? hosts : [])
       .filter(({ key }) => used.some(({ keys }) => keys.length === 0 || keys.includes(key)))
       .map(({ host, key }) => ({ host, key: `${name}/${key}` }));
   });
-  return [...(isRead(own) ? own.hosts : []), ...ofMaps].flatMap(({ host, key }) =>
+  return [...(isRead(settings) ? settings.hosts : []), ...configMapHosts].flatMap(({ host, key }) =>
     peers.resolve(host).map((target) => ({ ...target, source: { type: 'Setting', name: key } })),
   );
 };
@@ -51,23 +60,23 @@ const linksOf = (
   errors: readonly ErrorClue[],
 ): readonly Link[] => {
   const { peers, state, onsetMs } = inquiry;
-  const logged = errors.flatMap(({ host, port }): readonly Link[] =>
-    host
-      ? peers
-          .resolve(host, port)
-          .map((each) => ({ ...each, source: { type: 'Error', name: host } }))
-      : [],
-  );
+  const logged = errors.flatMap(({ host, port }): readonly Link[] => {
+    if (!host) return [];
+    return peers
+      .resolve(host, port)
+      .map((each) => ({ ...each, source: { type: 'Error', name: host } }));
+  });
   const wasService = (host: string): boolean =>
     state.changes
       .in(client.workload.ref.namespace, onsetMs - BEFORE_MS.change)
       .some(({ object }) => object.kind === 'Service' && object.name === host);
-  const configured = settingLinks(inquiry, client).filter(
-    ({ host, state: found = 'Down' }) =>
-      found === 'Down' ||
-      logged.some((each) => each.host === host) ||
-      (found === 'Missing' && wasService(host)),
-  );
+  // A setting may be any word, so it counts only if it names a Service, one that existed recently, or a logged host.
+  const isConfirmed = (link: Link): boolean => {
+    if (link.state === undefined || link.state === 'Down') return true;
+    if (logged.some(({ host }) => host === link.host)) return true;
+    return link.state === 'Missing' && wasService(link.host);
+  };
+  const configured = settingLinks(inquiry, client).filter(isConfirmed);
   const named = [...configured, ...logged].filter(({ server }) => server !== client);
   const hasStore = named.some(({ server }) => server && peers.isStore(server));
   const shared = peers.sharing(client);
@@ -80,6 +89,11 @@ const linksOf = (
   ];
 };
 
+const stateOf = (ready: number, desired: number): DependencyClue['state'] => {
+  if (ready === 0) return desired === 0 ? 'Stopped' : 'Down';
+  return ready < desired ? 'Degraded' : 'Ready';
+};
+
 const healthOf = ({ state, onsetMs }: Inquiry, { workload, pods }: Consumer) => {
   const live = pods.map(({ facts }) => facts).filter((each) => !hasEnded(each));
   const ready = live.filter((each) => each.ready).length;
@@ -89,18 +103,19 @@ const healthOf = ({ state, onsetMs }: Inquiry, { workload, pods }: Consumer) => 
   const unready = live.flatMap((each) =>
     each.ready ? [] : (each.notReadySinceMs ?? each.createdAtMs),
   );
-  const withNone = workload.desiredReplicas === 0 ? 'Stopped' : 'Down';
-  const withSome = ready < workload.desiredReplicas ? 'Degraded' : 'Ready';
   return {
     server: workload.ref,
-    state: ready === 0 ? withNone : withSome,
+    state: stateOf(ready, workload.desiredReplicas),
     unreadySinceMs: unready.length > 0 ? Math.min(...unready) : undefined,
     restartedMs: startedMs > onsetMs - BEFORE_MS.restart ? startedMs : undefined,
     changes: state.changes.of(workload.ref, onsetMs - BEFORE_MS.change),
   } as const;
 };
 
-/** Of many backends, these are kept and read. */
+/**
+ * Ranks backends for the case that there are too many: those that an error names, then those not Ready, then those
+ * just changed.
+ */
 const interestOf = ({ sources, state, restartedMs, changes }: DependencyClue): number =>
   4 * Number(sources.some(({ type }) => type === 'Error')) +
   2 * Number(state !== 'Ready') +
@@ -111,24 +126,27 @@ export const dependenciesOf = (
   client: Consumer,
   errors: readonly ErrorClue[],
   hop: DependencyClue['hop'],
-): readonly DependencyClue[] =>
-  [...Map.groupBy(linksOf(inquiry, client, errors), ({ server, host }) => server ?? host).values()]
-    .map((same): DependencyClue => {
-      const { host, server, state = 'Down' } = same[0] as Link;
-      const sources = same
-        .map(({ source }) => source)
-        .filter(({ type }, index, all) => all.findIndex((each) => each.type === type) === index);
-      return {
-        type: 'Dependency',
-        workload: client.workload.ref,
-        hop,
-        host,
-        sources,
-        ...(server ? healthOf(inquiry, server) : { state, changes: [] }),
-      };
-    })
-    .sort((a, b) => interestOf(b) - interestOf(a))
-    .slice(0, MAX.backends);
+): readonly DependencyClue[] => {
+  const byBackend = Map.groupBy(
+    linksOf(inquiry, client, errors),
+    ({ server, host }) => server ?? host,
+  );
+  const clues = [...byBackend.values()].map((links): DependencyClue => {
+    const { host, server, state = 'Down' } = links[0] as Link;
+    const firstOfEachType = links
+      .map(({ source }) => source)
+      .filter(({ type }, index, all) => all.findIndex((each) => each.type === type) === index);
+    return {
+      type: 'Dependency',
+      workload: client.workload.ref,
+      hop,
+      host,
+      sources: firstOfEachType,
+      ...(server ? healthOf(inquiry, server) : { state, changes: [] }),
+    };
+  });
+  return clues.sort((a, b) => interestOf(b) - interestOf(a)).slice(0, MAX.backends);
+};
 
 /** Adds the backend that the error's host leads to, or else the only one with its port. */
 export const withServer = (
@@ -137,11 +155,11 @@ export const withServer = (
   backends: readonly DependencyClue[],
 ): ErrorClue => {
   const { host, port, workload } = error;
-  const [only, second] = host
+  const candidates = host
     ? peers.resolve(host, port).flatMap(({ server }) => server ?? [])
     : backends
         .flatMap(({ server }) => (server && peers.find(server.uid)) ?? [])
         .filter((each) => peers.listensOn(each, port));
-  const server = second ? undefined : only?.workload.ref;
+  const server = candidates.length === 1 ? candidates[0]?.workload.ref : undefined;
   return server && server.uid !== workload.uid ? { ...error, server } : error;
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The kubelet stops reporting the usage of a claim when its pod crashes. The error and the mounts still name it. Pure. */
+/**
+ * Finds the claim that a "no space left" error is about, from the error and the pod's mounts. Metrics cannot say it:
+ * the kubelet stops reporting the usage of a claim when its pod crashes.
+ */
+
 import {
   type ErrorClue,
   textOfError,
@@ -7,7 +11,7 @@ import {
 } from '../../../../base/domain/diagnosis/clue.ts';
 import type { Mount } from './settings.ts';
 
-/** The kernel gives the same error number for these limits. */
+/** The kernel reports these limits with the same error as a full disk. */
 const NO_DISK = /inotify|watcher|shared memory|semget|semaphore|shmget/i;
 /** A client repeats these for the disk of its database, which may be outside the cluster. */
 const DATABASE_SERVER_ERROR =
@@ -15,22 +19,24 @@ const DATABASE_SERVER_ERROR =
 
 export const fullClaim = (
   error: ErrorClue,
-  all: readonly Mount[],
+  podMounts: readonly Mount[],
   isStore: boolean,
 ): readonly VolumeClue[] => {
   const { workload, container, path, host } = error;
   const text = textOfError(error);
   if (host !== undefined || NO_DISK.test(text)) return [];
-  const mounts = all.filter((each) => each.container === container);
+  const mounts = podMounts.filter((each) => each.container === container);
   const clueOf = (mount: Mount | undefined, match: VolumeClue['match']): readonly VolumeClue[] =>
     mount?.claim
       ? [{ type: 'Volume', workload, claim: mount.claim, mountPath: mount.path, match }]
       : [];
   if (path?.startsWith('/')) {
-    const above = mounts.filter((each) => `${path}/`.startsWith(`${each.path}/`));
-    return clueOf(above.sort((a, b) => b.path.length - a.path.length)[0], 'Path');
+    const containing = mounts.filter((each) => `${path}/`.startsWith(`${each.path}/`));
+    const [innermost] = containing.sort((a, b) => b.path.length - a.path.length);
+    return clueOf(innermost, 'Path');
   }
   if (!isStore && DATABASE_SERVER_ERROR.test(text)) return [];
+  // Without a path, the claim is known only if the container has just one.
   const claims = mounts.filter(({ claim }) => claim !== '');
   return new Set(claims.map(({ claim }) => claim)).size === 1 ? clueOf(claims[0], 'OnlyClaim') : [];
 };

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Examines a failing workload, its backends, and theirs. The operator and `scan` differ only in how they read. */
+/**
+ * Collects clues about why a workload fails: new errors in its logs, failing probes, CPU use, and the state of its
+ * backends. It examines the workload, then its backends, then theirs.
+ *
+ * The operator calls it through the `Investigator`, and `homeostat scan` calls it directly. They differ only in
+ * their `Reader`.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type {
@@ -9,6 +15,7 @@ import type {
   Investigation,
 } from '../../../../base/domain/diagnosis/clue.ts';
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { cpuClues } from './cpu-use.ts';
 import { crashLineClues } from './crash-line.ts';
 import { dependenciesOf, type Inquiry, withServer } from './dependencies.ts';
@@ -20,19 +27,29 @@ import { checkedOf, isRead } from './reader.ts';
 
 /** Metrics show a fault up to two scrapes after the first error. */
 const LAG_MS = 60_000;
-/** How much is read at each distance from the failing workload. */
+/**
+ * How much is read at each distance from the failing workload. `hop` is the distance of the backends that are found
+ * there.
+ */
 const LEVELS = [
   { workloads: 1, pods: 5, hop: 1 },
   { workloads: 4, pods: 2, hop: 2 },
   { workloads: 2, pods: 2, hop: undefined },
 ] as const;
-/** Metrics cost no request. */
+/** CPU use is checked for more pods than logs are, because metrics cost no request to the API server. */
 const MEASURED_PODS = 16;
 
-/** What pods logged before the fault, by the uid of their workload. It outlasts a restart, which deletes the logs. */
+/**
+ * What pods logged before the fault, by the uid of their workload. The caller keeps it, because a restart deletes the
+ * logs.
+ */
 export type Baselines = Map<string, readonly RunLog[]>;
 
-const claimsOf = ({ reader, peers }: Inquiry, subject: Consumer, errors: readonly ErrorClue[]) =>
+const fullClaimsOf = (
+  { reader, peers }: Inquiry,
+  subject: Consumer,
+  errors: readonly ErrorClue[],
+) =>
   errors
     .filter(({ classes }) => classes.includes('NoSpace'))
     .flatMap((error) => {
@@ -41,21 +58,29 @@ const claimsOf = ({ reader, peers }: Inquiry, subject: Consumer, errors: readonl
     })
     .slice(0, 1);
 
+const mayHaveProbeEvents = ({ facts, ports }: ObservedPod): boolean =>
+  !facts.ready ||
+  (ports?.probed ?? []).length > 0 ||
+  facts.containers.some(({ restartCount }) => restartCount > 0);
+
+/** Collects the clues about one workload, and updates its entry in `baselinesByWorkload`. */
 const examine = (
   inquiry: Inquiry,
   subject: Consumer,
   level: (typeof LEVELS)[number],
-  kept: Baselines,
+  baselinesByWorkload: Baselines,
 ) => {
-  const [{ reader, peers, onsetMs }, workload] = [inquiry, subject.workload.ref];
-  const [pods, sinceMs] = [podsToRead(subject.pods, level.pods), onsetMs - LAG_MS];
-  const known = baselinesIn(kept.get(workload.uid) ?? [], sinceMs);
-  const reads = pods.map((each) => logsOf(reader, each, sinceMs, known));
-  const logs = reads.flatMap((each) => (isRead(each) ? each : []));
-  const baselines = baselinesIn([...logs, ...known], sinceMs);
-  kept.set(workload.uid, baselines);
+  const { reader, peers, onsetMs } = inquiry;
+  const workload = subject.workload.ref;
+  const pods = podsToRead(subject.pods, level.pods);
+  const sinceMs = onsetMs - LAG_MS;
+  const knownBaselines = baselinesIn(baselinesByWorkload.get(workload.uid) ?? [], sinceMs);
+  const logReads = pods.map((each) => logsOf(reader, each, sinceMs, knownBaselines));
+  const logs = logReads.flatMap((each) => (isRead(each) ? each : []));
+  const baselines = baselinesIn([...logs, ...knownBaselines], sinceMs);
+  baselinesByWorkload.set(workload.uid, baselines);
   const compared = { workload, logs, baselines, sinceMs, onsetMs };
-  const errors = reads.includes('Disabled')
+  const errors = logReads.includes('Disabled')
     ? crashLineClues(inquiry, subject, sinceMs)
     : newErrors(compared);
   const measured = podsToRead(subject.pods, MEASURED_PODS);
@@ -64,23 +89,14 @@ const examine = (
     sinceMs,
   );
   const probed = pods
-    .filter(
-      ({ facts, ports }) =>
-        !facts.ready ||
-        ports?.probed.length ||
-        facts.containers.some(({ restartCount }) => restartCount > 0),
-    )
+    .filter(mayHaveProbeEvents)
     .map((pod) => ({ pod, read: reader.eventsOf(pod.facts) }));
   const events = probed.map(({ pod, read }) => ({ pod, events: isRead(read) ? read : [] }));
   const backends = level.hop ? dependenciesOf(inquiry, subject, errors, level.hop) : [];
-  const checked = (
-    [
-      ['Logs', reads],
-      ['Events', probed.map(({ read }) => read)],
-    ] as const
-  ).flatMap(([what, all]): readonly Checked[] =>
-    all.length > 0 ? [{ workload, what, ...checkedOf(all) }] : [],
-  );
+  const eventReads = probed.map(({ read }) => read);
+  const checked: Checked[] = [];
+  if (logReads.length > 0) checked.push({ workload, what: 'Logs', ...checkedOf(logReads) });
+  if (eventReads.length > 0) checked.push({ workload, what: 'Events', ...checkedOf(eventReads) });
   return {
     backends,
     checked,
@@ -90,7 +106,7 @@ const examine = (
       ...newResponses(compared),
       ...cpuClues(workload, measured, isRead(cpu) ? cpu : [], sinceMs),
     ],
-    claims: claimsOf(inquiry, subject, errors),
+    claims: fullClaimsOf(inquiry, subject, errors),
   };
 };
 
@@ -99,25 +115,31 @@ export const investigate = (
   workload: WorkloadRef,
   baselines: Baselines = new Map(),
 ): Omit<Investigation, 'isPending'> => {
-  const found = new Map<string, ReturnType<typeof examine>>();
-  let next = [workload.uid];
+  const examined = new Map<string, ReturnType<typeof examine>>();
+  let nextUids = [workload.uid];
   for (const level of LEVELS) {
-    const due = [...new Set(next)].filter((uid) => !found.has(uid)).slice(0, level.workloads);
-    next = [];
-    for (const subject of due.flatMap((uid) => inquiry.peers.find(uid) ?? [])) {
-      const own = examine(inquiry, subject, level, baselines);
-      found.set(subject.workload.ref.uid, own);
-      next.push(...own.backends.flatMap(({ server }) => server?.uid ?? []));
+    const uids = [...new Set(nextUids)]
+      .filter((uid) => !examined.has(uid))
+      .slice(0, level.workloads);
+    nextUids = [];
+    for (const subject of uids.flatMap((uid) => inquiry.peers.find(uid) ?? [])) {
+      const result = examine(inquiry, subject, level, baselines);
+      examined.set(subject.workload.ref.uid, result);
+      nextUids.push(...result.backends.flatMap(({ server }) => server?.uid ?? []));
     }
   }
-  // A client repeats the error of its database, and its own claim is fine.
-  const mayBeFull = ({ server }: DependencyClue): boolean =>
-    found.get(server?.uid ?? '')?.errors.some(({ classes }) => classes.includes('NoSpace')) ===
-    true;
-  const clues = [...found.values()].flatMap(({ errors, others, claims, backends: all }) => {
-    const backends = all.filter(({ server }) => server?.uid !== workload.uid);
-    const own = claims.filter(({ match }) => match === 'Path' || !backends.some(mayBeFull));
-    return [...errors, ...others, ...own, ...backends];
+  const logsNoSpace = ({ server }: DependencyClue): boolean => {
+    const errors = examined.get(server?.uid ?? '')?.errors ?? [];
+    return errors.some(({ classes }) => classes.includes('NoSpace'));
+  };
+  const results = [...examined.values()];
+  const clues = results.flatMap((result) => {
+    const backends = result.backends.filter(({ server }) => server?.uid !== workload.uid);
+    // A client may only repeat the error of its full database. Its own claim then counts only if the error has its path.
+    const claims = result.claims.filter(
+      ({ match }) => match === 'Path' || !backends.some(logsNoSpace),
+    );
+    return [...result.errors, ...result.others, ...claims, ...backends];
   });
-  return { clues, checked: [...found.values()].flatMap(({ checked }) => checked) };
+  return { clues, checked: results.flatMap(({ checked }) => checked) };
 };

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Investigates workloads while their symptoms fire. No pass waits for it: a node may be unreachable. */
+/**
+ * Runs `investigate` in the operator, for the workloads whose symptoms fire. The root cause controller calls
+ * `follow` in each pass, and the diagnosis calls `cluesOf`.
+ *
+ * Neither call waits for a read, since a node may be unreachable. Reads go into a `ReadQueue`, and the result is
+ * marked as pending while its first reads are under way.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { CluesOf, Investigation, LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
@@ -19,14 +25,19 @@ import { ReadQueue } from './read-queue.ts';
 import type { Read, Reader } from './reader.ts';
 import { configMapHosts, podSettings } from './settings.ts';
 
-/** For logs, and again for objects and for metrics. Logs are parsed on the main thread, and each list of Events goes to etcd. */
+/**
+ * Each of the three queues has these limits. Logs are parsed on the main thread, and each list of Events goes to
+ * etcd.
+ */
 const LIMITS = {
   all: { atOnce: 16, burst: 240, perSecond: 5 },
   namespace: { atOnce: 4, burst: 40, perSecond: 2 },
 } as const;
 /** A read is repeated after a quarter of the fault's age, within these bounds. */
 const REREAD_MS = { least: 15_000, most: 300_000 } as const;
+/** After this time, an investigation reports what it has, even if reads are still under way. */
 const PENDING_MS = 10_000;
+/** A workload that nobody has asked about for this long is forgotten. */
 const UNUSED_MS = 60_000;
 /** How long results are reused: one pass, and longer where many workloads fail. */
 const REUSE_MS = { least: 500, perWorkload: 20 } as const;
@@ -34,6 +45,7 @@ const MAX_EVENTS = 8;
 
 type Ports = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'log' | 'readPodLog' | 'analysis'>;
 
+/** A workload under investigation. */
 interface Followed {
   readonly workload: WorkloadRef;
   readonly baselines: Baselines;
@@ -43,7 +55,9 @@ interface Followed {
   pendingOnsetMs?: UnixMs | undefined;
 }
 
+/** The state of one namespace. All but `followed` is a cache, which is replaced after `REUSE_MS`. */
 interface Tenant {
+  /** By the uid of the workload. */
   readonly followed: Map<string, Followed>;
   readonly results: Map<string, Investigation>;
   readonly peers: Peers;
@@ -62,11 +76,17 @@ export class Investigator {
   constructor(ports: Ports, crashLineOf?: CrashLineOf) {
     this.#ports = ports;
     this.#crashLineOf = crashLineOf;
-    const queue = () => new ReadQueue(ports.clock, LIMITS, (namespace) => this.#goOn(namespace));
-    [this.#logs, this.#objects, this.#metrics] = [queue(), queue(), queue()];
+    const queue = () =>
+      new ReadQueue(ports.clock, LIMITS, (namespace) => this.#resumePending(namespace));
+    this.#logs = queue();
+    this.#objects = queue();
+    this.#metrics = queue();
   }
 
-  /** Begins with the workloads of new symptoms, before a restart deletes their logs, and forgets those without any. */
+  /**
+   * Starts to investigate workloads with new symptoms, before a restart deletes their logs, and forgets those without
+   * symptoms.
+   */
   follow(firing: readonly Evidence[]): void {
     const oldestMs = this.#ports.clock.monoMs() - UNUSED_MS;
     for (const [namespace, { followed }] of this.#tenants) {
@@ -74,11 +94,11 @@ export class Investigator {
       if (followed.size === 0) this.#tenants.delete(namespace);
     }
     for (const queue of [this.#logs, this.#objects, this.#metrics]) queue.prune();
-    for (const own of Map.groupBy(firing, ({ subject }) => subject.workload?.uid).values()) {
-      const workload = own[0]?.subject.workload;
-      if (workload) this.cluesOf(workload, Math.min(...own.map(beganAtMs)));
+    for (const symptoms of Map.groupBy(firing, ({ subject }) => subject.workload?.uid).values()) {
+      const workload = symptoms[0]?.subject.workload;
+      if (workload) this.cluesOf(workload, Math.min(...symptoms.map(beganAtMs)));
     }
-    this.#start();
+    this.#startReads();
   }
 
   readonly cluesOf: CluesOf = (workload, onsetMs) => {
@@ -89,7 +109,7 @@ export class Investigator {
       results.set(key, result);
       return result;
     } catch (error) {
-      // The pass is shared by all namespaces.
+      // One failed investigation must not stop the pass, which all namespaces share.
       const entity = `${workload.namespace}/${workload.name}`;
       this.#ports.log.error('an investigation failed', { entity, error: stackOf(error) });
       return { clues: [], checked: [], isPending: false };
@@ -97,7 +117,8 @@ export class Investigator {
   };
 
   #tenant(namespace: string): Tenant {
-    const [known, atMs] = [this.#tenants.get(namespace), this.#ports.clock.monoMs()];
+    const known = this.#tenants.get(namespace);
+    const atMs = this.#ports.clock.monoMs();
     const followed = known?.followed ?? new Map<string, Followed>();
     const reuseMs = Math.min(PENDING_MS, REUSE_MS.least + REUSE_MS.perWorkload * followed.size);
     if (known && atMs - known.atMs < reuseMs) return known;
@@ -116,26 +137,31 @@ export class Investigator {
     workload: WorkloadRef,
     onsetMs: UnixMs,
   ): Investigation {
-    const [{ state }, nowMs] = [this.#ports, this.#ports.clock.monoMs()];
-    const own: Followed = followed.get(workload.uid) ?? {
+    const { state, clock } = this.#ports;
+    const nowMs = clock.monoMs();
+    const entry: Followed = followed.get(workload.uid) ?? {
       workload,
       baselines: new Map(),
       firstMs: nowMs,
       askedMs: nowMs,
     };
-    followed.set(workload.uid, own);
-    [own.askedMs, own.pendingOnsetMs] = [nowMs, undefined];
+    followed.set(workload.uid, entry);
+    entry.askedMs = nowMs;
+    entry.pendingOnsetMs = undefined;
     const reader = this.#reader(workload.namespace, onsetMs, (read) => {
-      if (read === 'Pending' && nowMs - own.firstMs < PENDING_MS) own.pendingOnsetMs = onsetMs;
+      if (read === 'Pending' && nowMs - entry.firstMs < PENDING_MS) entry.pendingOnsetMs = onsetMs;
       return read;
     });
     const inquiry = { state, peers, reader, onsetMs, crashLineOf: this.#crashLineOf };
-    const found = investigate(inquiry, workload, own.baselines);
-    this.#start();
-    return { ...found, isPending: own.pendingOnsetMs !== undefined };
+    const result = investigate(inquiry, workload, entry.baselines);
+    this.#startReads();
+    return { ...result, isPending: entry.pendingOnsetMs !== undefined };
   }
 
-  /** A log can take 100 ms. An equal pause follows each, so that many at once cannot delay the renewal of the Lease. */
+  /**
+   * Parses logs one at a time. One can take 100 ms, and an equal pause follows it, so that many at once cannot delay
+   * the renewal of the Lease.
+   */
   #parse(log: string, request: LogRequest): Promise<LogSample> {
     const { clock } = this.#ports;
     const readMs = clock.wallMs();
@@ -150,12 +176,15 @@ export class Investigator {
     return parsed.then(({ sample }) => sample);
   }
 
-  #start(): void {
+  #startReads(): void {
     for (const queue of [this.#logs, this.#objects, this.#metrics]) queue.start();
   }
 
-  /** One read leads to the next, which need not wait for a pass. */
-  #goOn(namespace: string): void {
+  /**
+   * Continues the pending investigations when their reads are done. One read leads to the next, which need not wait
+   * for a pass.
+   */
+  #resumePending(namespace: string): void {
     const tenant = this.#tenants.get(namespace);
     tenant?.results.clear();
     for (const { workload, pendingOnsetMs } of tenant?.followed.values() ?? [])
@@ -165,10 +194,10 @@ export class Investigator {
   #reader(
     namespace: string,
     onsetMs: UnixMs,
-    noted: <T extends object>(read: Read<T>) => Read<T>,
+    notePending: <T extends object>(read: Read<T>) => Read<T>,
   ): Reader {
     const { state, clock, readPodLog, analysis } = this.#ports;
-    const ageMs = Math.min(
+    const maxAgeMs = Math.min(
       REREAD_MS.most,
       Math.max(REREAD_MS.least, (clock.wallMs() - onsetMs) / 4),
     );
@@ -177,11 +206,12 @@ export class Investigator {
       place: Pick<Place, 'resource' | 'name' | 'fieldSelector'>,
       parse: (raw: unknown) => T,
     ): Read<T> =>
-      noted(
+      notePending(
         this.#objects.ask<T>(
           namespace,
           `${place.resource} ${key}`,
-          place.resource === 'pods' ? Infinity : ageMs,
+          // The settings of a pod never change.
+          place.resource === 'pods' ? Infinity : maxAgeMs,
           async () => {
             const fact = await readIfPermitted(this.#ports, {
               group: '',
@@ -197,12 +227,14 @@ export class Investigator {
     return {
       settingsOf: ({ name, uid }) => get(uid, { resource: 'pods', name }, podSettings),
       // The permission is optional, and the change log knows whether it is granted.
-      hostsIn: (name, user) =>
-        state.changes
+      hostsIn: (name, user) => {
+        const isReadable = state.changes
           .configMapReads(user)
-          .some((each) => each.name === name && each.readMs !== null)
+          .some((each) => each.name === name && each.readMs !== null);
+        return isReadable
           ? get(name, { resource: 'configmaps', name }, configMapHosts)
-          : 'Disabled',
+          : 'Disabled';
+      },
       eventsOf: ({ uid }) =>
         get(uid, { resource: 'events', fieldSelector: `involvedObject.uid=${uid}` }, (list) =>
           listAt(list, 'items')
@@ -214,7 +246,7 @@ export class Investigator {
         ),
       cpuOf: (pods, sinceMs) => {
         const podUids = pods.map(({ uid }) => uid).sort();
-        return this.#metrics.ask(namespace, podUids.join(), ageMs / 3, async () => {
+        return this.#metrics.ask(namespace, podUids.join(), maxAgeMs / 3, async () => {
           const nowMs = clock.wallMs();
           return (await analysis.query({ kind: 'cpu-history', podUids, sinceMs, nowMs }))
             .containers;
@@ -223,9 +255,10 @@ export class Investigator {
       logOf: ({ uid }, request) => {
         if (readPodLog === undefined) return 'Disabled';
         const { container, hasEnded, previous, sinceMs } = request;
+        // The tail of a log is read again. A part from a fixed time does not change.
         const key = [uid, container, hasEnded ?? previous, sinceMs].join();
-        return noted(
-          this.#logs.ask(namespace, key, sinceMs === undefined ? ageMs : Infinity, () =>
+        return notePending(
+          this.#logs.ask(namespace, key, sinceMs === undefined ? maxAgeMs : Infinity, () =>
             readPodLog(request).then(
               (log) => this.#parse(log, request),
               (error) => (at(error, 'code') === 403 ? 'Forbidden' : 'Failed'),

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reduces a part of a log to its distinct errors and their times. The text itself is not kept. Pure. */
+/** Reduces a part of a log to its distinct errors and their times. The text of the log is not kept. */
 
 import { LOG_PART, type LogRequest, textOfError } from '../../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { type LoggedError, readLog } from '../../../../base/domain/telemetry/logs/records.ts';
 
-/** Of the most frequent errors, and again of the newest. */
+/** This many of the most frequent errors are kept, and as many of the newest. */
 const MAX_ERRORS = 12;
 const RECENT_RECORDS = 20;
-/** The kubelet's default. */
+/** The size at which the kubelet rotates a log file by default. */
 const ROTATION_BYTES = 10 * 2 ** 20;
 
 export interface SampledError extends Omit<LoggedError, 'atMs'> {
@@ -19,9 +19,9 @@ export interface LogSample {
   /** The time that it covers. `-Infinity`: since the container started. */
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
-  /** Of its first line. */
+  /** The time of its first line. */
   readonly firstMs: UnixMs;
-  /** How long a file takes to fill at its rate. */
+  /** How long a log file takes to fill at this rate of logging. */
   readonly rotationMs: number;
   /** Ordered by their last record. */
   readonly errors: readonly SampledError[];
@@ -36,11 +36,13 @@ export interface LogSample {
 const timeOf = (line = ''): UnixMs | undefined =>
   Date.parse(/^\d{4}-\d\d-\d\dT\S+/.exec(line)?.[0] ?? '') || undefined;
 
-/** Records of one kind may differ in a name, as refused logins do. The oldest may then be a usual one. */
+/**
+ * Picks the record to quote for an error. Its records may differ in a name, as refused logins do, and the oldest may
+ * then be a usual one. So a text that recent records repeat comes first.
+ */
 const typicalOf = (newestFirst: readonly LoggedError[]): LoggedError => {
-  const [commonest = []] = [
-    ...Map.groupBy(newestFirst.slice(0, RECENT_RECORDS), textOfError).values(),
-  ].sort((a, b) => b.length - a.length);
+  const recentByText = Map.groupBy(newestFirst.slice(0, RECENT_RECORDS), textOfError);
+  const [commonest = []] = [...recentByText.values()].sort((a, b) => b.length - a.length);
   return (commonest.length > 1 ? commonest : newestFirst).at(-1) as LoggedError;
 };
 
@@ -49,27 +51,31 @@ export const sampleOf = (log: string, { sinceMs }: LogRequest, nowMs: UnixMs): L
   // A line that is cut may have lost what a secret is recognized by.
   const text = isCut ? log.slice(0, log.lastIndexOf('\n') + 1) : log;
   const lines = text.trimEnd().split('\n');
-  const [firstMs = nowMs, lastMs = nowMs] = [timeOf(lines[0]), timeOf(lines.at(-1))];
+  const firstMs = timeOf(lines[0]) ?? nowMs;
+  const lastMs = timeOf(lines.at(-1)) ?? nowMs;
   const { errors: all, states, failures } = readLog(text);
+  // One list of records for each distinct error.
   const newestFirst = [...Map.groupBy(all.toReversed(), ({ key }) => key).values()];
   const frequent = newestFirst.toSorted((a, b) => b.length - a.length).slice(0, MAX_ERRORS);
-  const kept = newestFirst.filter((same, index) => index < MAX_ERRORS || frequent.includes(same));
-  const errors = [...states.map((each) => [each]), ...kept.reverse()].map((same) => ({
-    ...typicalOf(same),
-    times: same.map(({ atMs = lastMs }) => atMs).sort((a, b) => a - b),
+  const kept = newestFirst.filter(
+    (records, index) => index < MAX_ERRORS || frequent.includes(records),
+  );
+  const errors = [...states.map((each) => [each]), ...kept.reverse()].map((records) => ({
+    ...typicalOf(records),
+    times: records.map(({ atMs = lastMs }) => atMs).sort((a, b) => a - b),
   }));
-  const isQuiet = !isCut && lines.length < LOG_PART.lines;
+  const isWholeLog = !isCut && lines.length < LOG_PART.lines;
+  const spanMs = Math.max(1_000, (isCut ? lastMs : nowMs) - firstMs);
   return {
-    fromMs: sinceMs ?? (isQuiet ? -Infinity : firstMs),
+    fromMs: sinceMs ?? (isWholeLog ? -Infinity : firstMs),
     firstMs,
-    rotationMs:
-      (ROTATION_BYTES * Math.max(1_000, (isCut ? lastMs : nowMs) - firstMs)) / text.length,
+    rotationMs: (ROTATION_BYTES * spanMs) / text.length,
     toMs: isCut ? lastMs : Math.max(lastMs, nowMs),
-    // Parts of a string keep all of it in memory.
+    // The clone frees the log: a substring keeps its whole string in memory.
     errors: structuredClone(errors),
-    failures: [...Map.groupBy(failures, ({ status }) => status)].map(([status, same]) => ({
+    failures: [...Map.groupBy(failures, ({ status }) => status)].map(([status, records]) => ({
       status,
-      times: same.map(({ atMs = lastMs }) => atMs),
+      times: records.map(({ atMs = lastMs }) => atMs),
     })),
     isPartial: kept.length < newestFirst.length,
   };

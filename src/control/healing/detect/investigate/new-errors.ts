@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Healthy programs log errors too. This compares logs with the time before a fault, and with each other. Pure. */
+/**
+ * Finds the errors that came with a fault. Healthy programs log errors too, so an error counts only if it is new,
+ * has become much more frequent, or has returned after a long pause.
+ *
+ * A baseline is a log that covers some time before the fault. A record is one occurrence of an error. `sinceMs` is
+ * the earliest time at which the fault may have begun. Rates are in records per minute.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { ErrorClue, ResponseClue } from '../../../../base/domain/diagnosis/clue.ts';
@@ -12,89 +18,118 @@ const BASELINE_MS = 30 * MINUTE_MS;
 /** A usual error must become this many times as frequent, in at least `MIN_RECORDS`. */
 const RISE = 4;
 const MIN_RECORDS = 5;
-/** A short log shows that an error is absent only if it would have had this many. */
+/** A short log shows that an error is absent only if it would have had this many records at the present rate. */
 const MIN_EXPECTED = 3;
+/** An error is new only if the probability that it missed the baseline by chance is at most this. */
 const MAX_CHANCE = 0.03;
 /** An exit is explained by the last few errors, if they came just before it. */
-const LAST_WORDS = { errors: 3, ms: 15_000 } as const;
+const BEFORE_EXIT = { errors: 3, ms: 15_000 } as const;
+/** An error has stopped after a silence of this many of its average intervals. */
+const STOPPED_AFTER = { intervals: 4, leastMs: 10_000 } as const;
+/** An error has returned if it follows a silence of this many of its average intervals. */
+const RETURNED_AFTER = { intervals: 20, leastMs: MINUTE_MS } as const;
 const MAX = { clues: 4, baselines: 12 } as const;
 
+/** The times of one error's records in a log. */
 const timesIn = ({ errors, toMs }: RunLog, key: string): readonly UnixMs[] =>
   errors.find((each) => each.key === key)?.times.filter((ms) => ms <= toMs) ?? [];
 
 /** The end of a run that crashed was not healthy, even if it came before the onset. */
 const healthyUntil = ({ part, toMs }: RunLog, sinceMs: UnixMs): UnixMs =>
-  part === 'Crash' ? Math.min(sinceMs, toMs - LAST_WORDS.ms) : sinceMs;
+  part === 'Crash' ? Math.min(sinceMs, toMs - BEFORE_EXIT.ms) : sinceMs;
 
+/** How many milliseconds of healthy time a log covers. */
 const coveredBefore = (log: RunLog, sinceMs: UnixMs): number =>
   Math.min(log.toMs, healthyUntil(log, sinceMs)) - Math.max(log.fromMs, sinceMs - BASELINE_MS);
 
+/** How many milliseconds of the fault a log covers. */
 const coveredAfter = ({ fromMs, toMs }: RunLog, sinceMs: UnixMs): number =>
   toMs - Math.max(fromMs, sinceMs);
 
-/** Picks the log of each container that covers most of the time before. */
+/** Picks the log of each container that covers most of the time before the fault. */
 export const baselinesIn = (logs: readonly RunLog[], sinceMs: UnixMs): readonly RunLog[] => {
   const longestFirst = logs
     .filter((each) => coveredBefore(each, sinceMs) > 0)
     .sort((a, b) => coveredBefore(b, sinceMs) - coveredBefore(a, sinceMs));
   return [...Map.groupBy(longestFirst, ({ pod, container }) => `${pod.uid}/${container}`).values()]
-    .flatMap((same) => same.slice(0, 1))
+    .flatMap((occurrences) => occurrences.slice(0, 1))
     .slice(0, MAX.baselines);
 };
 
-interface Seen {
+/** One error in one log. */
+interface Occurrence {
   readonly log: RunLog;
   readonly error: SampledError;
-  /** Since the fault began; not empty. */
+  /** The times of its records since the fault began; not empty. */
   readonly times: readonly UnixMs[];
 }
 
-const isLastWord = ({ log, error, times }: Seen): boolean =>
-  log.part === 'Crash' &&
-  log.errors.slice(-LAST_WORDS.errors).includes(error) &&
-  (log.toMs - Math.max(...times) < LAST_WORDS.ms ||
-    (!log.hasRecovered && error === log.errors.at(-1)));
-
-const continues = (seen: Seen): boolean => {
-  const { log, times } = seen;
-  if (isLastWord(seen)) return !log.hasRecovered;
-  if (seen.error.isState) return log.part === 'Early' || log.part === 'Tail';
-  if (log.part === 'Early' || times.length < 2) return false;
-  const [firstMs, lastMs] = [Math.min(...times), Math.max(...times)];
-  return log.toMs - lastMs <= Math.max(10_000, (4 * (lastMs - firstMs)) / (times.length - 1));
+const explainsExit = ({ log, error, times }: Occurrence): boolean => {
+  if (log.part !== 'Crash' || !log.errors.slice(-BEFORE_EXIT.errors).includes(error)) return false;
+  if (log.toMs - Math.max(...times) < BEFORE_EXIT.ms) return true;
+  // While the container keeps crashing, its very last error counts however early it came.
+  return !log.hasRecovered && error === log.errors.at(-1);
 };
 
-/** The highest rate of any pod counts, because a leader logs what its followers do not. `null`: not known. */
+/** Returns whether the error still occurs at the end of the log. */
+const continues = (occurrence: Occurrence): boolean => {
+  const { log, error, times } = occurrence;
+  if (explainsExit(occurrence)) return !log.hasRecovered;
+  // A state is logged once, and lasts for the run.
+  if (error.isState) return log.part === 'Early' || log.part === 'Tail';
+  if (log.part === 'Early' || times.length < 2) return false;
+  const lastMs = Math.max(...times);
+  const spanMs = lastMs - Math.min(...times);
+  const allowedSilenceMs = (STOPPED_AFTER.intervals * spanMs) / (times.length - 1);
+  return log.toMs - lastMs <= Math.max(STOPPED_AFTER.leastMs, allowedSilenceMs);
+};
+
+/**
+ * Returns the rate of an error before the fault; `null`: not known. The highest rate of any pod counts, because a leader
+ * logs what its followers do not.
+ * @param after its rate during the fault
+ */
 const usualRate = (baselines: readonly RunLog[], key: string, after: number, sinceMs: UnixMs) => {
   const rates = baselines.flatMap((log) => {
     const minutes = coveredBefore(log, sinceMs) / MINUTE_MS;
     const times = timesIn(log, key).filter(
       (ms) => ms < healthyUntil(log, sinceMs) && ms >= sinceMs - BASELINE_MS,
     );
-    // An error that was kept has all its times.
+    // A partial sample lacks some errors, but has all records of those that it kept.
     const isComplete = !log.isPartial || log.errors.some((each) => each.key === key);
     const showsAbsence = isComplete && (minutes >= 1 || minutes * after >= MIN_EXPECTED);
     if (times.length === 0) return showsAbsence ? 0 : [];
-    // The log may have been rotated, or the traffic have begun, just before the first one.
+    // The log may have been rotated, or the traffic have begun, just before the first record.
     const spanMs = Math.max(4 * MINUTE_MS, Math.min(log.toMs, sinceMs) - Math.min(...times));
     return times.length / Math.min(minutes, spanMs / MINUTE_MS);
   });
   return rates.length === 0 ? null : Math.max(...rates);
 };
 
-/** A steady error follows a long pause: the earlier records belong to a start, or to another fault. */
-const hasReturned = (same: readonly Seen[], baselines: readonly RunLog[], sinceMs: UnixMs) =>
-  same.some(({ error: { key }, times }) => {
-    const [firstMs, { size }] = [
-      Math.min(...times),
-      new Set(times.map((ms) => Math.floor(ms / 1_000))),
-    ];
-    const pauseMs = Math.max(MINUTE_MS, (20 * (Math.max(...times) - firstMs)) / size);
+/**
+ * Returns whether a steady error follows a long pause. Its earlier records then belong to a start, or to another
+ * fault.
+ */
+const hasReturned = (
+  occurrences: readonly Occurrence[],
+  baselines: readonly RunLog[],
+  sinceMs: UnixMs,
+) =>
+  occurrences.some(({ error: { key }, times }) => {
+    const secondsWithRecords = new Set(times.map((ms) => Math.floor(ms / 1_000))).size;
+    if (secondsWithRecords < 2 * MIN_RECORDS) return false;
+    const firstMs = Math.min(...times);
+    const spanMs = Math.max(...times) - firstMs;
+    const pauseMs = Math.max(
+      RETURNED_AFTER.leastMs,
+      (RETURNED_AFTER.intervals * spanMs) / secondsWithRecords,
+    );
     const hasPaused = (log: RunLog): boolean =>
       timesIn(log, key).every((ms) => ms >= sinceMs || ms < Math.min(log.toMs, firstMs) - pauseMs);
-    return size >= 2 * MIN_RECORDS && baselines.every(hasPaused);
+    return baselines.every(hasPaused);
   });
 
+/** The logs of one workload, and the baselines that they are compared with. */
 interface Compared {
   readonly workload: WorkloadRef;
   readonly logs: readonly RunLog[];
@@ -119,39 +154,49 @@ const mayBeChance = (
       .filter((log) => log.container === container)
       .reduce((sum, log) => sum + Math.max(0, covered(log, sinceMs)), 0);
   const afterMs = sumOf(logs, coveredAfter);
-  return (afterMs / (afterMs + sumOf(baselines, coveredBefore))) ** count > MAX_CHANCE;
+  const shareAfter = afterMs / (afterMs + sumOf(baselines, coveredBefore));
+  // The probability that all records of an evenly spread error fall into the time of the fault.
+  return shareAfter ** count > MAX_CHANCE;
 };
 
-const clueOf = (same: readonly Seen[], compared: Compared): ErrorClue | undefined => {
+const sourceOf = (
+  occurrences: readonly Occurrence[],
+  { isState }: SampledError,
+): ErrorClue['source'] => {
+  if (occurrences.some(explainsExit)) return 'Crash';
+  return isState ? 'State' : 'Log';
+};
+
+/** Makes the clue for one error of one container, across all pods; `undefined`: the error is as usual. */
+const clueOf = (occurrences: readonly Occurrence[], compared: Compared): ErrorClue | undefined => {
   const { workload, sinceMs, onsetMs } = compared;
-  const {
-    error,
-    log: { container },
-  } = same[0] as Seen;
+  const { error, log: firstLog } = occurrences[0] as Occurrence;
+  const { container } = firstLog;
   const { key, classes, quote, textWithData, host, port, path } = error;
   const baselines = compared.baselines.filter((each) => each.container === container);
-  // One record in a run of a second is not sixty a minute.
-  const rateOf = ({ log, times: { length } }: Seen): number =>
-    (MINUTE_MS * length) /
-    Math.max(coveredAfter(log, sinceMs), length < MIN_RECORDS ? MINUTE_MS : 100);
-  const after = Math.max(...same.map(rateOf));
+  const rateOf = ({ log, times }: Occurrence): number => {
+    // One record in a run of a second is not sixty a minute.
+    const shortestMs = times.length < MIN_RECORDS ? MINUTE_MS : 100;
+    return (MINUTE_MS * times.length) / Math.max(coveredAfter(log, sinceMs), shortestMs);
+  };
+  const after = Math.max(...occurrences.map(rateOf));
   const before = usualRate(baselines, key, after, sinceMs);
-  const hasRisen = same.some(
+  const hasRisen = occurrences.some(
     (each) => each.times.length >= MIN_RECORDS && rateOf(each) >= RISE * (before ?? 0),
   );
-  if (before && !hasRisen && !hasReturned(same, baselines, sinceMs)) return undefined;
-  const times = same.flatMap((each) => each.times);
+  if (before && !hasRisen && !hasReturned(occurrences, baselines, sinceMs)) return undefined;
+  const times = occurrences.flatMap((each) => each.times);
   const firstMs = Math.min(...times);
   const hasShownAbsence = (log: RunLog): boolean =>
     log.container === container &&
     log.part === 'Tail' &&
     !log.isPartial &&
     (coveredAfter(log, firstMs) * after) / MINUTE_MS >= MIN_EXPECTED;
-  const affected = same.filter((each) => !hasRisen || rateOf(each) >= 2 * (before ?? 0));
+  const affected = occurrences.filter((each) => !hasRisen || rateOf(each) >= 2 * (before ?? 0));
   return {
     type: 'Error',
     workload,
-    source: same.some(isLastWord) ? 'Crash' : error.isState ? 'State' : 'Log',
+    source: sourceOf(occurrences, error),
     container,
     classes,
     quote,
@@ -168,13 +213,14 @@ const clueOf = (same: readonly Seen[], compared: Compared): ErrorClue | undefine
     count: times.length,
     firstMs,
     lastMs: Math.max(...times),
-    continues: same.some(continues),
+    continues: occurrences.some(continues),
     survivesRestart: affected.some((each) => each.log.startedMs > onsetMs && continues(each)),
   };
 };
 
+/** The criteria by which clues are sorted, the most important first. A higher value ranks first. */
 const RANKS: readonly ((clue: ErrorClue) => number | boolean)[] = [
-  ({ continues: goesOn }) => goesOn,
+  (clue) => clue.continues,
   ({ source }) => source !== 'Log',
   ({ perMinute }) => perMinute.before !== null,
   ({ count }) => count >= MIN_RECORDS,
@@ -183,20 +229,26 @@ const RANKS: readonly ((clue: ErrorClue) => number | boolean)[] = [
   ({ lastMs }) => lastMs,
 ];
 
-const mostTellingFirst = (a: ErrorClue, b: ErrorClue): number =>
-  RANKS.map((rank) => Number(rank(b)) - Number(rank(a))).find(Boolean) ?? 0;
+const mostRelevantFirst = (a: ErrorClue, b: ErrorClue): number => {
+  for (const rank of RANKS) {
+    const difference = Number(rank(b)) - Number(rank(a));
+    if (difference) return difference;
+  }
+  return 0;
+};
 
 export const newErrors = (compared: Compared): readonly ErrorClue[] => {
-  const seen = compared.logs.flatMap((log) =>
+  const duringFault = compared.logs.flatMap((log) =>
     log.errors.toReversed().flatMap((error) => {
       const fromMs = healthyUntil(log, compared.sinceMs);
       const times = timesIn(log, error.key).filter((ms) => ms >= fromMs);
       return times.length > 0 ? { log, error, times } : [];
     }),
   );
-  const clues = [...Map.groupBy(seen, ({ log, error }) => `${log.container} ${error.key}`).values()]
-    .flatMap((same) => clueOf(same, compared) ?? [])
-    .sort(mostTellingFirst);
+  const byError = Map.groupBy(duringFault, ({ log, error }) => `${log.container} ${error.key}`);
+  const clues = [...byError.values()]
+    .flatMap((occurrences) => clueOf(occurrences, compared) ?? [])
+    .sort(mostRelevantFirst);
   return clues.slice(0, MAX.clues).map((clue) => {
     // Replicas can word one failure differently, for example with their own names.
     const alike = clues.filter(
@@ -207,12 +259,12 @@ export const newErrors = (compared: Compared): readonly ErrorClue[] => {
   });
 };
 
-/** Compares failed requests as if each status were an error, and returns the most frequent. */
+/** Finds the most relevant new 5xx status in the access logs, by treating each status as an error. */
 export const newResponses = ({ logs, baselines, ...rest }: Compared): readonly ResponseClue[] => {
   const asErrors = (all: readonly RunLog[]): readonly RunLog[] =>
     all.map((log) => ({
       ...log,
-      // A response is nobody's last word.
+      // A failed request never explains an exit.
       part: log.part === 'Crash' ? 'Killed' : log.part,
       isPartial: false,
       errors: log.failures.map(({ status, times }) => ({

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The workloads of one namespace as possible backends of each other: what a host leads to, and what they share. No I/O. */
+/**
+ * Works out which workloads of one namespace may be backends of each other, without traces and without I/O. It
+ * resolves a host to the workloads behind it. Where no host is known, it guesses from a shared Secret or Helm
+ * release, or from the port of a data store.
+ */
 
 import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
@@ -12,11 +16,18 @@ import { fitsLabels, isPartOf } from '../availability/services.ts';
 /** The default ports of databases, caches, brokers and their proxies, and the names that charts give them. */
 const STORE_PORT =
   /^(?:1433|1521|2379|3306|4222|5432|5672|6033|6379|6432|6446|8123|9042|9092|9200|11211|22121|26257|26379|27017)$|postgres|pgbouncer|mysql|mariadb|redis|valkey|mongo|memcache|amqp|kafka/;
-/** What more workloads than this have in common says nothing about any two of them. */
+/** A Secret or release that more workloads than this share says nothing about any two of them. */
 const MAX_SHARING = 3;
 const IP = /^[\d.]+$|:/;
 const LOCAL = /^(?:localhost|127\.|0\.0\.0\.0$|::1?$)/;
 
+/** Clients connect from this port and those above. */
+const FIRST_EPHEMERAL_PORT = 32_768;
+
+/** How far behind the front end a workload is. Calls go from a lower depth to a higher. */
+const DEPTH = { frontOrWorker: 0, service: 1, storeOrItsProxy: 2, storeWithData: 3 } as const;
+
+/** What a host leads to. */
 export interface Target {
   readonly host: string;
   readonly server?: Consumer | undefined;
@@ -24,22 +35,39 @@ export interface Target {
   readonly state?: 'Down' | 'Missing' | 'Outside';
 }
 
+/** A possible backend, with the reason for which it is taken to be one. */
 export type Link = Target & { readonly source: LinkSource };
 
 const secretsOf = ({ uses }: Consumer): readonly string[] =>
   uses.flatMap(({ kind, name }) => (kind === 'Secret' ? name : []));
 
-/** Argo CD renders a chart without Helm's annotations. */
-const releaseOf = ({ workload: { annotations, labels } }: Consumer): string | undefined =>
-  annotations['meta.helm.sh/release-name'] ??
-  (labels['app.kubernetes.io/managed-by'] === 'Helm'
-    ? labels['app.kubernetes.io/instance']
-    : undefined);
+/** Argo CD renders a chart without Helm's annotations, so the labels count too. */
+const releaseOf = ({ workload: { annotations, labels } }: Consumer): string | undefined => {
+  const isManagedByHelm = labels['app.kubernetes.io/managed-by'] === 'Helm';
+  const instance = isManagedByHelm ? labels['app.kubernetes.io/instance'] : undefined;
+  return annotations['meta.helm.sh/release-name'] ?? instance;
+};
 
-const isBehind = (service: ServiceFacts, { workload, pods: [pod, ...more] }: Consumer): boolean =>
-  pod === undefined
+/** Returns the Secrets and the Helm release of a workload, by a key that is the same for all that share one. */
+const sharablesOf = (peer: Consumer): ReadonlyMap<string, LinkSource> => {
+  const sources: LinkSource[] = secretsOf(peer).map((name) => ({ type: 'Secret', name }));
+  const release = releaseOf(peer);
+  if (release !== undefined) sources.push({ type: 'Release', name: release });
+  return new Map(sources.map((each) => [`${each.type} ${each.name}`, each]));
+};
+
+const depthOf = (isFront: boolean, hasStorePort: boolean, { pods }: Consumer): number => {
+  if (isFront) return DEPTH.frontOrWorker;
+  if (!hasStorePort) return DEPTH.service;
+  return pods.some(({ facts }) => facts.writableVolume)
+    ? DEPTH.storeWithData
+    : DEPTH.storeOrItsProxy;
+};
+
+const isBehind = (service: ServiceFacts, { workload, pods }: Consumer): boolean =>
+  pods.length === 0
     ? fitsLabels(service, workload)
-    : [pod, ...more].some(({ facts }) => isPartOf(service.selector, facts.labels));
+    : pods.some(({ facts }) => isPartOf(service.selector, facts.labels));
 
 const byNamespace = oncePer((all: readonly ServiceFacts[]) =>
   Map.groupBy(all, ({ namespace }) => namespace),
@@ -49,12 +77,16 @@ export class Peers {
   readonly #state: ClusterState;
   readonly #namespace: string;
   readonly #all: readonly Consumer[];
+  /** The shortest name first. */
   readonly #services: readonly ServiceFacts[];
+  /** The Services by one label of their selector. */
   readonly #byLabel: ReadonlyMap<string, readonly ServiceFacts[]>;
+  /** The names of the Services that a route leads to. */
   readonly #routed: ReadonlySet<string>;
 
   constructor(state: ClusterState, namespace: string) {
-    [this.#state, this.#namespace] = [state, namespace];
+    this.#state = state;
+    this.#namespace = namespace;
     this.#all = state.changes.consumers(namespace);
     this.#services = (byNamespace(state.services()).get(namespace) ?? []).toSorted(
       (a, b) => a.name.length - b.name.length,
@@ -71,25 +103,35 @@ export class Peers {
     return this.#all.find(({ workload }) => workload.ref.uid === uid);
   }
 
-  /** Returns nothing for an address that may be a client's, or the pod's own. */
+  /**
+   * Finds what a host name or IP address leads to. Returns nothing if it may be that of a client, or of the pod
+   * itself.
+   */
   resolve(address: string, port?: number): readonly Target[] {
     const host = address.toLowerCase().replace(/^\[|[\].]$/g, '');
     if (LOCAL.test(host)) return [];
-    if (IP.test(host)) return this.#byAddress(host, port);
-    const isQualified = /\.svc(?:\.|$)/.test(host);
+    return IP.test(host) ? this.#byAddress(host, port) : this.#byName(host);
+  }
+
+  /** A name inside the namespace has the form `[POD.]SERVICE[.NAMESPACE][.svc...]`. */
+  #byName(host: string): readonly Target[] {
+    const outside = [{ host, state: 'Outside' }] as const;
     const labels = host.replace(/\.svc(?:\..*)?$/, '').split('.');
-    const isOwn = labels.length > 1 && labels.at(-1) === this.#namespace;
-    const [name = '', pod, more] = (isOwn ? labels.slice(0, -1) : labels).reverse();
-    const isMember = pod === undefined || (more === undefined && /-\d+$/.test(pod));
+    const namesOwnNamespace = labels.length > 1 && labels.at(-1) === this.#namespace;
+    if (/\.svc(?:\.|$)/.test(host) && !namesOwnNamespace) return outside;
+    const [name = '', pod, extraLabel] = (
+      namesOwnNamespace ? labels.slice(0, -1) : labels
+    ).reverse();
+    // Only the pod of a StatefulSet, such as `db-0`, may come before the Service.
+    if (pod !== undefined && (extraLabel !== undefined || !/-\d+$/.test(pod))) return outside;
     const service = this.#services.find((each) => each.name === name);
-    if (!isMember || (isQualified && !isOwn)) return [{ host, state: 'Outside' }];
     if (service) return this.#behind(service);
     if (this.#state.pods(this.#namespace).some(({ facts }) => facts.name === name)) return [];
     const isMissing =
-      (isOwn || pod === undefined) &&
+      (namesOwnNamespace || pod === undefined) &&
       this.#state.isCurrent(['services'], this.#namespace) &&
       !this.#state.routes.hasService(this.#namespace, name);
-    return [isMissing ? { host: name, state: 'Missing' } : { host, state: 'Outside' }];
+    return isMissing ? [{ host: name, state: 'Missing' }] : outside;
   }
 
   listensOn(peer: Consumer, port: number | undefined): boolean {
@@ -97,25 +139,29 @@ export class Peers {
   }
 
   isStore(peer: Consumer): boolean {
-    return this.#role(peer).depth >= 2;
+    return this.#role(peer).depth >= DEPTH.storeOrItsProxy;
   }
 
-  /** Finds those that read one of its Secrets or belong to its release, and are not in front of it. */
+  /** Finds the workloads that read one of the client's Secrets or belong to its release, and are not in front of it. */
   sharing(client: Consumer): readonly Link[] {
-    const { marks, depth } = this.#role(client);
-    if (marks.size === 0) return [];
-    const behind = this.#deeper(client, Math.max(1, depth));
-    return [...marks].flatMap(([key, source]) => {
-      const all = behind.filter((each) => this.#role(each).marks.has(key));
+    const { sharables, depth } = this.#role(client);
+    if (sharables.size === 0) return [];
+    const behind = this.#deeper(client, Math.max(DEPTH.service, depth));
+    return [...sharables].flatMap(([key, source]) => {
+      const all = behind.filter((each) => this.#role(each).sharables.has(key));
       const few = all.length > MAX_SHARING ? all.filter((each) => this.isStore(each)) : all;
       return few.length > MAX_SHARING ? [] : few.map((each) => this.#link(each, source));
     });
   }
 
-  /** Finds the few further data stores whose address one of its Secrets may hold. */
+  /**
+   * Guesses further data stores, whose address one of the client's Secrets may hold. If there are many, it returns
+   * none.
+   */
   stores(client: Consumer, known: readonly Link[]): readonly Link[] {
     if (secretsOf(client).length === 0) return [];
-    const all = this.#deeper(client, Math.max(2, this.#role(client).depth + 1)).filter((each) =>
+    const depth = Math.max(DEPTH.storeOrItsProxy, this.#role(client).depth + 1);
+    const all = this.#deeper(client, depth).filter((each) =>
       known.every(({ server }) => server !== each),
     );
     if (all.length > MAX_SHARING) return [];
@@ -132,16 +178,16 @@ export class Peers {
     return this.#all.filter((each) => each !== client && this.#role(each).depth >= depth);
   }
 
-  /** Calls go from a lower depth to a higher: front ends and workers, services, stores and their proxies, stores with data. */
+  /** Describes a workload as a server: its Services, ports and depth, and what it may share with a client. */
   readonly #role = oncePer((peer: Consumer) => {
     const { pods, workload } = peer;
     const labels = pods.flatMap(({ facts }) => Object.entries(facts.labels).map(String));
-    const services = (
+    const candidates =
       pods.length === 0
         ? this.#services
-        : [...new Set(labels)].flatMap((each) => this.#byLabel.get(each) ?? [])
-    ).filter((each) => !isBatch(workload.ref) && isBehind(each, peer));
-    // Without a pod, a target port that has a name says nothing.
+        : [...new Set(labels)].flatMap((each) => this.#byLabel.get(each) ?? []);
+    const services = candidates.filter((each) => !isBatch(workload.ref) && isBehind(each, peer));
+    // The Service's own ports count too: without a pod, a named target port has no number.
     const ports = [
       ...(pods[0]?.ports?.declared ?? []),
       ...services.flatMap(({ targetPorts = [] }) => targetPorts),
@@ -149,24 +195,13 @@ export class Peers {
     ];
     const storePort = ports.find((each) => STORE_PORT.test(String(each)));
     const isFront = services.length === 0 || services.some(({ name }) => this.#routed.has(name));
-    const hasData = pods.some(({ facts }) => facts.writableVolume);
-    const inner = storePort === undefined ? 1 : 2 + Number(hasData);
-    const marks: readonly LinkSource[] = [
-      ...secretsOf(peer).map((name) => ({ type: 'Secret', name }) as const),
-      ...[releaseOf(peer) ?? []].flat().map((name) => ({ type: 'Release', name }) as const),
-    ];
-    return {
-      services,
-      ports,
-      storePort,
-      depth: isFront ? 0 : inner,
-      marks: new Map(marks.map((each) => [`${each.type} ${each.name}`, each])),
-    };
+    const depth = depthOf(isFront, storePort !== undefined, peer);
+    return { services, ports, storePort, depth, sharables: sharablesOf(peer) };
   });
 
   readonly #behind = oncePer((service: ServiceFacts): readonly Target[] => {
     const all = this.#all.filter((each) => this.#role(each).services.includes(service));
-    // The idle half of a blue-green pair is not missed.
+    // A workload without pods is left out if another has some: it may be the idle half of a blue-green pair.
     const running = all.filter(({ pods }) => pods.length > 0);
     const host = service.name;
     if (all.length > 0)
@@ -182,7 +217,6 @@ export class Peers {
     if (service) return this.#behind(service);
     const server = this.#all.find(({ pods }) => pods.some(({ ips }) => ips.includes(host)));
     if (server) return this.listensOn(server, port) ? [{ host, server }] : [];
-    // Clients connect from the ports above.
-    return port !== undefined && port < 32_768 ? [{ host, state: 'Outside' }] : [];
+    return port !== undefined && port < FIRST_EPHEMERAL_PORT ? [{ host, state: 'Outside' }] : [];
   }
 }

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Chooses which pods and which parts of their logs to read. */
+/**
+ * Chooses which pods and which parts of their logs to read. For each container, that is the tail of its current run,
+ * the tail of a run that ended during the fault, and an earlier part if the tail shows too little of the time before
+ * the fault.
+ */
 
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { PodRef } from '../../../../base/domain/cluster/entity.ts';
@@ -11,7 +15,7 @@ import { isRead, type Read, type Reader } from './reader.ts';
 
 const MAX_CONTAINERS = 3;
 const MINUTE_MS = 60_000;
-/** A tail that covers less of the time before needs a second read, which goes further back. */
+/** If a tail covers less than `least` before the fault, a second read starts `read` before it. */
 const BASELINE_MS = { least: 2 * MINUTE_MS, read: 5 * MINUTE_MS } as const;
 
 /** A part of the log of one run of a container. */
@@ -19,7 +23,10 @@ export interface RunLog extends LogSample {
   readonly pod: PodRef;
   readonly container: string;
   readonly startedMs: UnixMs;
-  /** `Early`: from before the tail. `Crash`: the program has exited by itself. `Killed`: it did not. */
+  /**
+   * `Tail`: the end of the current run. `Early`: a part before a tail. `Crash` and `Killed`: the end of a run that
+   * exited by itself, or was killed.
+   */
   readonly part: 'Early' | 'Tail' | 'Crash' | 'Killed';
   /** The pod is Ready, and not just between two crashes. */
   readonly hasRecovered: boolean;
@@ -33,7 +40,10 @@ export const podRefOf = ({ facts: { namespace, name, uid } }: ObservedPod): PodR
   uid,
 });
 
-/** Failing pods come first. The oldest has the time before, and the newest shows whether a restart helps. */
+/**
+ * Failing pods come first. The oldest pod's log covers the time before the fault, and the newest shows whether a
+ * restart helps.
+ */
 export const podsToRead = (all: readonly ObservedPod[], count: number): readonly ObservedPod[] => {
   const pods = all
     .filter(({ facts, trouble }) => facts.phase !== 'Succeeded' && trouble?.state !== 'NodeLost')
@@ -47,26 +57,55 @@ export const podsToRead = (all: readonly ObservedPod[], count: number): readonly
   return [...new Set([...failing, ...pods.slice(-1), ...pods])].slice(0, count);
 };
 
-const runsOf = (container: Container, pod: ObservedPod, sinceMs: UnixMs) => {
+interface ContainerRun {
+  readonly part: RunLog['part'];
+  /** Whether its log must be requested as that of the previous container. */
+  readonly previous: boolean;
+  readonly startedMs: UnixMs;
+  readonly endedMs: UnixMs;
+}
+
+const runsOf = (
+  container: Container,
+  pod: ObservedPod,
+  sinceMs: UnixMs,
+): readonly ContainerRun[] => {
   const { name, startedAtMs, lastTermination: end } = container;
-  const running =
-    startedAtMs === null
-      ? []
-      : [{ part: 'Tail' as const, previous: false, startedMs: startedAtMs, endedMs: Infinity }];
-  if (end === null || (startedAtMs !== null && end.finishedAtMs < sinceMs)) return running;
-  const ended = {
-    part: end.isStopped || end.reason === 'OOMKilled' ? 'Killed' : 'Crash',
-    previous: startedAtMs !== null || pod.obstacle?.container === name,
-    startedMs: end.finishedAtMs - (end.ranMs ?? 0),
-    // The status has whole seconds.
-    endedMs: end.finishedAtMs + 1_000,
-  } as const;
-  return [ended, ...running];
+  const runs: ContainerRun[] = [];
+  const isRunning = startedAtMs !== null;
+  const hasRunSinceBeforeFault = isRunning && end !== null && end.finishedAtMs < sinceMs;
+  if (end !== null && !hasRunSinceBeforeFault)
+    runs.push({
+      part: end.isStopped || end.reason === 'OOMKilled' ? 'Killed' : 'Crash',
+      previous: isRunning || pod.obstacle?.container === name,
+      startedMs: end.finishedAtMs - (end.ranMs ?? 0),
+      // The status has whole seconds.
+      endedMs: end.finishedAtMs + 1_000,
+    });
+  if (isRunning)
+    runs.push({ part: 'Tail', previous: false, startedMs: startedAtMs, endedMs: Infinity });
+  return runs;
 };
 
-const hasOutlasted = ({ startedAtMs, lastTermination: end }: Container, atMs: UnixMs): boolean =>
-  (end?.ranMs ?? Infinity) > MINUTE_MS || atMs - (startedAtMs ?? atMs) > 2 * (end?.ranMs ?? 0);
+/** Returns false while a container whose last run was short has not yet run twice as long. */
+const isPastCrashLoop = ({ startedAtMs, lastTermination }: Container, atMs: UnixMs): boolean => {
+  const lastRunMs = lastTermination?.ranMs;
+  if (lastRunMs === undefined || lastRunMs > MINUTE_MS) return true;
+  return atMs - (startedAtMs ?? atMs) > 2 * lastRunMs;
+};
 
+/** Returns the time from which a sample has all that a run logged. */
+const coveredFromMs = (sample: LogSample, startedMs: UnixMs): UnixMs => {
+  // The kubelet serves only the newest file, so the silence before a busy log may be a rotation.
+  const mayBeRotated = sample.firstMs - startedMs >= sample.rotationMs;
+  const firstErrorTimes = sample.errors.flatMap(({ times }) => times[0] ?? []);
+  return Math.max(
+    mayBeRotated ? sample.firstMs : sample.fromMs,
+    Math.min(startedMs, ...firstErrorTimes),
+  );
+};
+
+/** Dates all errors of a log without timestamps to its end. */
 const atItsEnd = (log: RunLog): RunLog => ({
   ...log,
   fromMs: log.toMs,
@@ -81,7 +120,8 @@ const containerLogs = (
   { sinceMs, hasBaseline }: { readonly sinceMs: UnixMs; readonly hasBaseline: boolean },
 ) =>
   runsOf(container, pod, sinceMs).flatMap((run): readonly Read<RunLog>[] => {
-    const [{ part, previous, startedMs, endedMs }, ref] = [run, podRefOf(pod)];
+    const { part, previous, startedMs, endedMs } = run;
+    const ref = podRefOf(pod);
     const place = { namespace: ref.namespace, pod: ref.name, container: container.name, previous };
     const tail = reader.logOf(ref, { ...place, hasEnded: part !== 'Tail' });
     if (!isRead(tail)) return [tail];
@@ -90,23 +130,20 @@ const containerLogs = (
       pod: ref,
       container: container.name,
       part: sample === tail ? part : 'Early',
-      hasRecovered: pod.facts.ready && hasOutlasted(container, tail.toMs),
+      hasRecovered: pod.facts.ready && isPastCrashLoop(container, tail.toMs),
       // Until it is read again, the sample may be of an earlier run.
       startedMs: sample.toMs < startedMs ? pod.facts.createdAtMs : startedMs,
-      fromMs: Math.max(
-        // The kubelet serves only the newest file, so the silence before a busy log may be a rotation.
-        sample.firstMs - startedMs >= sample.rotationMs ? sample.firstMs : sample.fromMs,
-        Math.min(startedMs, ...sample.errors.flatMap(({ times }) => times[0] ?? [])),
-      ),
+      fromMs: coveredFromMs(sample, startedMs),
       toMs: Math.min(sample.toMs, untilMs),
     });
     if (tail.isUndated) return [atItsEnd(logOf(tail, endedMs))];
-    if (tail.fromMs <= sinceMs - BASELINE_MS.least || startedMs >= sinceMs)
-      return [logOf(tail, endedMs)];
-    // Rounded, because the estimate of the onset moves.
+    const coversBaseline = tail.fromMs <= sinceMs - BASELINE_MS.least;
+    const startedDuringFault = startedMs >= sinceMs;
+    if (coversBaseline || startedDuringFault) return [logOf(tail, endedMs)];
+    // Rounded, so that the cached read is still used when the estimate of the onset moves.
     const fromMs = Math.floor((sinceMs - BASELINE_MS.read) / MINUTE_MS) * MINUTE_MS;
     const early = reader.logOf(ref, { ...place, sinceMs: fromMs });
-    // Without the time before, the usual errors would be reported for a moment.
+    // Without a baseline, the usual errors would be reported as new until this read is done.
     if (early === 'Pending' && !hasBaseline) return [early];
     return [...(isRead(early) ? [logOf(early, tail.fromMs - 1)] : []), logOf(tail, endedMs)];
   });
@@ -124,7 +161,8 @@ export const logsOf = (
   const { uid, ready, containers } = pod.facts;
   const hasBaseline = ({ name }: Container): boolean =>
     baselines.some((each) => each.pod.uid === uid && each.container === name);
-  const reads = [...new Set([...(ready ? [] : crashingContainers(pod)), ...containers])]
+  const crashingFirst = new Set([...(ready ? [] : crashingContainers(pod)), ...containers]);
+  const reads = [...crashingFirst]
     .slice(0, MAX_CONTAINERS)
     .flatMap((each) =>
       containerLogs(reader, pod, each, { sinceMs, hasBaseline: hasBaseline(each) }),

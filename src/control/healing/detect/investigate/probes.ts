@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads the results of probes from the kubelet's Events, which have no fields for them. Pure. */
+/** Reads the results of probes from the messages of the kubelet's Events, which have no fields for them. */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { ProbeClue } from '../../../../base/domain/diagnosis/clue.ts';
@@ -15,14 +15,15 @@ const MESSAGE = /^(Readiness|Liveness|Startup) probe (failed|warning|errored)[^:
 const STATUS = /^HTTP probe failed with statuscode: (\d{3})/;
 
 /** Only the kubelet's own words match. A command that fails to reach a database prints similar ones. */
-const RESULTS: readonly (readonly [ProbeClue['result'], RegExp])[] = [
-  ['Status', /^HTTP probe failed with statuscode|^service unhealthy/],
-  ['Redirect', /^Probe terminated redirects/],
-  ['Refused', /^(?:Get "|dial tcp ).*connection refused/],
-  [
-    'Timeout',
-    /^(?:Get "|dial tcp |command |rpc error).*(?:timeout|timed out|deadline exceeded)|^timeout: /i,
-  ],
+const RESULTS: readonly { readonly result: ProbeClue['result']; readonly pattern: RegExp }[] = [
+  { result: 'Status', pattern: /^HTTP probe failed with statuscode|^service unhealthy/ },
+  { result: 'Redirect', pattern: /^Probe terminated redirects/ },
+  { result: 'Refused', pattern: /^(?:Get "|dial tcp ).*connection refused/ },
+  {
+    result: 'Timeout',
+    pattern:
+      /^(?:Get "|dial tcp |command |rpc error).*(?:timeout|timed out|deadline exceeded)|^timeout: /i,
+  },
 ];
 
 export const isProbeEvent = ({ reason }: ObjectEvent): boolean =>
@@ -31,24 +32,31 @@ export const isProbeEvent = ({ reason }: ObjectEvent): boolean =>
 const quoteOfOutput = (output: string): string =>
   maskedLines(output).map(quoteOf).join(' ').replace(/\s+/g, ' ').trim();
 
-/** Drops the data from what the command of a probe has printed, or all but its class. The kubelet's own words stay. */
+/**
+ * Masks the data in the output of a probe. If quotes are withheld, only the class of its error remains. The kubelet's
+ * own words stay.
+ */
 export const withQuotedOutput = <Event extends ObjectEvent>(
   event: Event,
   isWithheld: () => boolean,
 ): Event => {
-  const [, , how, output = ''] = (isProbeEvent(event) && MESSAGE.exec(event.message)) || [];
+  if (!isProbeEvent(event)) return event;
+  const [, , outcome, output = ''] = MESSAGE.exec(event.message) ?? [];
+  // The message of a redirect has the body of the response, which comes from the program.
   const isFromKubelet =
-    how === 'errored' ||
-    RESULTS.some(([result, form]) => result !== 'Redirect' && form.test(output));
+    outcome === 'errored' ||
+    RESULTS.some(({ result, pattern }) => result !== 'Redirect' && pattern.test(output));
   if (output === '' || isFromKubelet) return event;
   const shown = isWithheld() ? (classifyError(output)[0] ?? '') : quoteOfOutput(output);
   return { ...event, message: event.message.slice(0, -output.length) + shown };
 };
 
 const resultOf = ({ message, lastMs }: ObjectEvent) => {
-  const [, probe, how, output = ''] = MESSAGE.exec(message) ?? [];
-  const [result = 'Failed'] = RESULTS.find(([, pattern]) => pattern.test(output)) ?? [];
-  if (probe === undefined || (how !== 'failed' && result === 'Failed')) return [];
+  const [, probe, outcome, output = ''] = MESSAGE.exec(message) ?? [];
+  const result = RESULTS.find(({ pattern }) => pattern.test(output))?.result ?? 'Failed';
+  if (probe === undefined) return [];
+  // A warning or an error of the kubelet counts only if it has a known form.
+  if (outcome !== 'failed' && result === 'Failed') return [];
   return [
     {
       probe: probe as ProbeClue['probe'],
@@ -86,21 +94,16 @@ export const probeClues = (
       events
         .filter((each) => isProbeEvent(each) && indicatesFault(each, pod, sinceMs))
         .flatMap(resultOf)
-        .map((found) => ({ pod, found })),
+        .map((details) => ({ pod, details })),
     )
-    .sort((a, b) => b.found.lastMs - a.found.lastMs);
-  return [
-    ...Map.groupBy(results, ({ found }) =>
-      [found.probe, found.result, found.status].join(),
-    ).values(),
-  ]
-    .slice(0, MAX.clues)
-    .flatMap((same) =>
-      same.slice(0, 1).map(({ found }) => ({
-        type: 'Probe',
-        workload,
-        ...found,
-        pods: [...new Set(same.map(({ pod }) => pod))].map(podRefOf),
-      })),
-    );
+    .sort((a, b) => b.details.lastMs - a.details.lastMs);
+  const groups = Map.groupBy(results, ({ details }) =>
+    [details.probe, details.result, details.status].join(),
+  );
+  return [...groups.values()].slice(0, MAX.clues).flatMap((group) => {
+    const [newest] = group;
+    if (newest === undefined) return [];
+    const affected = new Set(group.map(({ pod }) => pod));
+    return { type: 'Probe', workload, ...newest.details, pods: [...affected].map(podRefOf) };
+  });
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Caches reads that nobody waits for. It limits their number and rate, in all and for each namespace. */
+/**
+ * A cache whose reads run in the background. `ask` returns the last result at once, and queues a read if that result
+ * is too old. The queue limits how many reads run and how often, in total and for each namespace.
+ */
+
 import type { Clock, MonoMs } from '../../../../base/domain/runtime/clock.ts';
 import { isRead, type Read } from './reader.ts';
 
@@ -20,6 +24,12 @@ const UNUSED_MS = 60_000;
 /** The kubelet has no log for a moment while it replaces a container. */
 const FIRST_RETRY_MS = 5_000;
 
+const MAX_DOUBLINGS = 6;
+
+const backOffMs = (failures: number): number =>
+  FIRST_RETRY_MS * 2 ** Math.min(MAX_DOUBLINGS, failures - 1);
+
+/** A token bucket with a limit on concurrent reads. */
 class Allowance {
   running = 0;
   readonly #limit: Limit;
@@ -30,7 +40,7 @@ class Allowance {
     this.#limit = limit;
   }
 
-  isLeft(nowMs: MonoMs): boolean {
+  allowsRead(nowMs: MonoMs): boolean {
     const { atOnce, burst, perSecond } = this.#limit;
     this.#tokens = Math.min(burst, this.#tokens + (perSecond * (nowMs - this.#atMs)) / 1_000);
     this.#atMs = nowMs;
@@ -60,11 +70,14 @@ interface Tenant {
   readonly allowance: Allowance;
   readonly entries: Map<string, Entry>;
   readonly due: Set<Entry>;
-  /** The number of its last read among all. */
+  /** The sequence number of its last read. The namespace with the lowest goes next. */
   turn: number;
 }
 
-/** Its diagnosis is about to be made. A namespace that floods the queue does not count. */
+/**
+ * Returns whether a namespace waits for a first read, and so for a diagnosis. A namespace that floods the queue does
+ * not count.
+ */
 const hasNewFault = ({ entries, due }: Tenant): boolean =>
   entries.size <= MAX_ENTRIES.assured && [...due].some(({ value }) => value === 'Pending');
 
@@ -83,7 +96,9 @@ export class ReadQueue {
     limits: ReadLimits,
     onDone: (namespace: string) => void,
   ) {
-    [this.#clock, this.#limits, this.#onDone] = [clock, limits, onDone];
+    this.#clock = clock;
+    this.#limits = limits;
+    this.#onDone = onDone;
     this.#allowance = new Allowance(limits.all);
   }
 
@@ -110,9 +125,9 @@ export class ReadQueue {
       tenant.entries.set(key, entry);
       this.#size += 1;
     }
-    [entry.read, entry.askedMs] = [read, nowMs];
-    const waitMs =
-      entry.failures > 0 ? FIRST_RETRY_MS * 2 ** Math.min(6, entry.failures - 1) : maxAgeMs;
+    entry.read = read;
+    entry.askedMs = nowMs;
+    const waitMs = entry.failures > 0 ? backOffMs(entry.failures) : maxAgeMs;
     if (nowMs - entry.readMs >= waitMs) tenant.due.add(entry);
     return entry.value as Read<T>;
   }
@@ -120,9 +135,9 @@ export class ReadQueue {
   /** Starts as many reads as the limits allow. Namespaces take turns, and half of the burst is kept for new faults. */
   start(): void {
     const nowMs = this.#clock.monoMs();
-    while (this.#allowance.isLeft(nowMs)) {
+    while (this.#allowance.allowsRead(nowMs)) {
       const [next] = [...this.#tenants]
-        .filter(([, { due, allowance }]) => due.size > 0 && allowance.isLeft(nowMs))
+        .filter(([, { due, allowance }]) => due.size > 0 && allowance.allowsRead(nowMs))
         .filter(([, each]) => !this.#allowance.isLow || hasNewFault(each))
         .sort(([, a], [, b]) => Number(hasNewFault(b)) - Number(hasNewFault(a)) || a.turn - b.turn);
       if (next === undefined) return;
@@ -150,13 +165,16 @@ export class ReadQueue {
     const entry = ([...due].find(({ value }) => value === 'Pending') ??
       due.values().next().value) as Entry;
     due.delete(entry);
-    [entry.readMs, tenant.turn] = [Infinity, ++this.#turn];
+    entry.readMs = Infinity;
+    this.#turn += 1;
+    tenant.turn = this.#turn;
     for (const each of [allowance, this.#allowance]) each.take();
     const value = await entry.read().catch(() => 'Failed' as const);
     for (const each of [allowance, this.#allowance]) each.running -= 1;
     entry.failures = isRead(value) ? 0 : entry.failures + 1;
-    // One failure does not erase what was seen.
-    if (entry.failures !== 1 || !isRead(entry.value)) entry.value = value;
+    // A single failure does not erase the last result.
+    const keepsLastResult = entry.failures === 1 && isRead(entry.value);
+    if (!keepsLastResult) entry.value = value;
     entry.readMs = this.#clock.monoMs();
     if (due.size + allowance.running === 0) this.#onDone(namespace);
     this.start();

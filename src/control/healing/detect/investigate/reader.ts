@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** The interface through which an investigation reads. The operator and `homeostat scan` each implement it. */
 
 import type { PodRef, WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Checked, LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
@@ -23,6 +24,7 @@ export interface Reader {
   logOf(pod: PodRef, request: LogRequest): Read<LogSample>;
 }
 
+/** Sums up the reads of several pods: how many succeeded or, if none did, why the first did not. */
 export const checkedOf = (reads: readonly Read<object>[]): Pick<Checked, 'result' | 'pods'> => {
   const pods = reads.filter(isRead).length;
   const failure = reads.find((each) => typeof each === 'string') ?? 'Failed';

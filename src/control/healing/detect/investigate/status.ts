@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Builds `status.investigation`. It has no rates, which would cause a write after each read. Pure. */
+/**
+ * Builds `status.investigation` of an Incident from the clues. It has no rates, which would cause a write after each
+ * read.
+ */
+
 import type { Incident } from '../../../../api/incident.ts';
 import {
   type IncidentInvestigation,
@@ -25,7 +29,13 @@ const MAX_ERRORS_OF_WORKLOAD = 2;
 const MAX_WORKLOADS = 3;
 
 const idOf = ({ kind, name }: WorkloadRef): string => `${kind}/${name}`;
-const cut = (text: string, length: number): string => text.slice(0, length).toWellFormed();
+const truncated = (text: string, length: number): string => text.slice(0, length).toWellFormed();
+
+/** @param before how often the error was logged before the fault; `null`: not known */
+const historyOf = (before: number | null): string => {
+  if (before === null) return 'Unknown';
+  return before > 0 ? 'MoreFrequent' : 'New';
+};
 
 const errorRow = ({
   workload,
@@ -40,8 +50,8 @@ const errorRow = ({
   workload: idOf(workload),
   container,
   ...(errorClass && { errorClass }),
-  ...(quote && { line: cut(quote, MAX.line) }),
-  history: before === null ? 'Unknown' : before > 0 ? 'MoreFrequent' : 'New',
+  ...(quote && { line: truncated(quote, MAX.line) }),
+  history: historyOf(before),
   pods: pods.map(({ name }) => name).sort(),
   continues,
   cleanPods: cleanPods.length,
@@ -59,9 +69,9 @@ const dependencyRow = ({
   const change = changes.findLast(isEdit);
   return {
     workload: idOf(workload),
-    host: cut(host, MAX.name),
+    host: truncated(host, MAX.name),
     ...(server && { server: idOf(server) }),
-    sources: sources.map(({ type, name }) => ({ type, name: cut(name, MAX.name) })),
+    sources: sources.map(({ type, name }) => ({ type, name: truncated(name, MAX.name) })),
     state,
     ...(restartedMs !== undefined && { restartedAt: timeText(restartedMs) }),
     ...(change && { changedAt: timeText(change.atMs) }),
@@ -72,15 +82,15 @@ export const investigationRows = (
   { clues, checked }: Omit<Investigation, 'isPending'>,
   onsetMs: UnixMs,
 ): IncidentInvestigation => {
-  const all = <T extends Clue['type']>(type: T) =>
+  const cluesOfType = <T extends Clue['type']>(type: T) =>
     clues.filter((each): each is Extract<Clue, { type: T }> => each.type === type);
   return {
     since: timeText(onsetMs),
-    errors: [...Map.groupBy(all('Error'), ({ workload }) => workload.uid).values()]
-      .flatMap((own) => own.slice(0, MAX_ERRORS_OF_WORKLOAD))
+    errors: [...Map.groupBy(cluesOfType('Error'), ({ workload }) => workload.uid).values()]
+      .flatMap((errors) => errors.slice(0, MAX_ERRORS_OF_WORKLOAD))
       .slice(0, MAX.errors)
       .map(errorRow),
-    probes: all('Probe')
+    probes: cluesOfType('Probe')
       .slice(0, MAX.probes)
       .map(({ workload, probe, result, status, quote }) => ({
         workload: idOf(workload),
@@ -89,83 +99,96 @@ export const investigationRows = (
         ...(status !== undefined && { status }),
         ...(result === 'Failed' && quote && { output: quote }),
       })),
-    fullClaims: all('Volume')
+    fullClaims: cluesOfType('Volume')
       .slice(0, MAX.claims)
       .map(({ workload, claim }) => ({ workload: idOf(workload), name: claim })),
-    dependencies: all('Dependency').slice(0, MAX.dependencies).map(dependencyRow),
+    dependencies: cluesOfType('Dependency').slice(0, MAX.dependencies).map(dependencyRow),
     checked: checked
       .slice(0, MAX.checked)
       .map((each) => ({ ...each, workload: idOf(each.workload) })),
   };
 };
 
-/** Of a workload that several have examined, the first one counts. */
-const joined = (all: readonly Investigation[]): Omit<Investigation, 'isPending'> => {
-  const once = <T extends { readonly workload: WorkloadRef }>(lists: readonly (readonly T[])[]) =>
-    lists.flatMap((own, index) =>
-      own.filter(
-        ({ workload }) =>
-          lists.findIndex((list) => list.some((each) => each.workload.uid === workload.uid)) ===
-          index,
-      ),
-    );
-  return {
-    clues: once(all.map(({ clues }) => clues)),
-    checked: once(all.map(({ checked }) => checked)),
-  };
+/** Concatenates lists. If several have items about one workload, only those of the first list are kept. */
+const firstForEachWorkload = <T extends { readonly workload: WorkloadRef }>(
+  lists: readonly (readonly T[])[],
+): readonly T[] => {
+  const firstListWith = (uid: string): number =>
+    lists.findIndex((list) => list.some(({ workload }) => workload.uid === uid));
+  return lists.flatMap((list, index) =>
+    list.filter(({ workload }) => firstListWith(workload.uid) === index),
+  );
 };
 
+const merged = (all: readonly Investigation[]): Omit<Investigation, 'isPending'> => ({
+  clues: firstForEachWorkload(all.map(({ clues }) => clues)),
+  checked: firstForEachWorkload(all.map(({ checked }) => checked)),
+});
+
+/** A backend that is Ready again keeps the state that it had earlier in the fault. */
 const withEarlierState = (
   row: IncidentInvestigation['dependencies'][number],
   before: IncidentInvestigation,
 ) => {
-  const { state = 'Ready', earlierState = state } =
-    before.dependencies.find(
-      ({ workload, host, server }) =>
-        workload === row.workload && host === row.host && server === row.server,
-    ) ?? {};
+  const storedRow = before.dependencies.find(
+    ({ workload, host, server }) =>
+      workload === row.workload && host === row.host && server === row.server,
+  );
+  const earlierState = storedRow?.earlierState ?? storedRow?.state ?? 'Ready';
   return row.state === 'Ready' && earlierState !== 'Ready' ? { ...row, earlierState } : row;
 };
 
-/** What was seen outlasts the pods and the symptoms. Those of other namespaces are left out. */
+/** Errors that continue say more than errors that have stopped, and those say more than none. */
+const weightOf = (errors: IncidentInvestigation['errors']): number =>
+  Math.max(0, ...errors.map(({ continues }) => (continues ? 2 : 1)));
+
+/** Picks the workloads to investigate, the Incident's subject first. */
+const workloadsOf = (symptoms: readonly Evidence[], subjectUid: string): readonly WorkloadRef[] => {
+  const workloads = symptoms.flatMap(({ subject }) => subject.workload ?? []);
+  const distinct = new Map(workloads.map((each) => [each.uid, each]));
+  const isSubject = ({ uid }: WorkloadRef): number => Number(uid === subjectUid);
+  return [...distinct.values()]
+    .sort((a, b) => isSubject(b) - isSubject(a) || a.name.localeCompare(b.name))
+    .slice(0, MAX_WORKLOADS);
+};
+
+/**
+ * Updates the stored rows, which are kept when the pods or the symptoms are gone. Symptoms in other namespaces are
+ * left out.
+ */
 const newestRows = (
   cluesOf: CluesOf,
   { metadata, spec, status }: Incident,
   fault: { readonly symptoms: readonly Evidence[] } | null,
 ): IncidentInvestigation | undefined => {
   const stored = status?.investigation;
-  const own = (fault?.symptoms ?? []).filter(
+  const symptoms = (fault?.symptoms ?? []).filter(
     ({ subject }) => subject.workload?.namespace === metadata.namespace,
   );
-  if (own.length === 0) return stored;
-  const onsetMs = Math.min(...own.map(beganAtMs));
-  const isSubject = ({ uid }: WorkloadRef): number => Number(uid === spec.subject.workload.uid);
-  const found = [
-    ...new Map(
-      own.flatMap(({ subject }) => subject.workload ?? []).map((each) => [each.uid, each]),
-    ).values(),
-  ]
-    .sort((a, b) => isSubject(b) - isSubject(a) || a.name.localeCompare(b.name))
-    .slice(0, MAX_WORKLOADS)
-    .map((each) => cluesOf(each, onsetMs));
+  if (symptoms.length === 0) return stored;
+  const onsetMs = Math.min(...symptoms.map(beganAtMs));
+  const investigations = workloadsOf(symptoms, spec.subject.workload.uid).map((each) =>
+    cluesOf(each, onsetMs),
+  );
   const before = stored && onsetMs - Date.parse(stored.since) < SAME_FAULT_MS ? stored : undefined;
-  if (found.some(({ isPending }) => isPending)) return before;
-  const rows = investigationRows(joined(found), onsetMs);
+  if (investigations.some(({ isPending }) => isPending)) return before;
+  const rows = investigationRows(merged(investigations), onsetMs);
   if (before === undefined) return rows;
   const { since, errors, fullClaims } = before;
-  // An alarm outlasts its fault, and what the pods log then must not replace the reason.
-  const weightOf = (all: typeof errors): number =>
-    Math.max(0, ...all.map(({ continues }) => 1 + Number(continues)));
   return {
     ...rows,
     since,
     dependencies: rows.dependencies.map((row) => withEarlierState(row, before)),
     probes: rows.probes.length > 0 ? rows.probes : before.probes,
+    // A symptom fires for a while after its fault, and what the pods log then must not replace the reason.
     ...(weightOf(rows.errors) < weightOf(errors) && { errors, fullClaims }),
   };
 };
 
-/** A mark that is set during the fault also removes the lines that were stored before it. */
+/**
+ * Withholds text last, so that a `no-log-quotes` mark that is set during the fault also removes the lines that were
+ * stored before it.
+ */
 export const investigationStatus = (
   cluesOf: CluesOf,
   incident: Incident,

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Applies the mark with which a namespace or a workload asks for the class of its errors, and none of their text. */
+/**
+ * Keeps the text of logs and probes out of Incidents, if a namespace or workload is marked with `no-log-quotes`. The
+ * class of an error is still reported.
+ */
+
 import type { IncidentInvestigation } from '../../../../api/incident-investigation.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { forbidsLogQuotes, type Marks } from '../../../../base/domain/cluster/marks.ts';
@@ -13,7 +17,10 @@ type State = Pick<ClusterState, 'allWorkloads' | 'podsOf' | 'runsOf'> & {
 /** Whether the text that the pods of a workload print is withheld. */
 export type Withholds = (workload: Pick<WorkloadRef, 'kind' | 'namespace' | 'name'>) => boolean;
 
-/** A namespace that has not been seen may have the mark. The pods count, since a Job's annotations are not watched. */
+/**
+ * A namespace that has not been seen counts as marked. A mark on a pod counts too, since a Job's annotations are not
+ * watched.
+ */
 export const withholdsIn =
   (state: State): Withholds =>
   ({ kind, namespace, name }) => {
@@ -32,7 +39,7 @@ export const withholdsIn =
 
 /** A backend's log repeats what its client has sent, so the mark of either one withholds it. */
 export const withoutWithheldText = (
-  found: IncidentInvestigation,
+  investigation: IncidentInvestigation,
   subject: WorkloadRef,
   withholds: Withholds,
 ): IncidentInvestigation => {
@@ -41,12 +48,12 @@ export const withoutWithheldText = (
     return withholds(subject) || withholds({ kind, namespace: subject.namespace, name });
   };
   return {
-    ...found,
-    errors: found.errors.map((row) => {
+    ...investigation,
+    errors: investigation.errors.map((row) => {
       const { line, ...rest } = row;
       return line !== undefined && isWithheld(row.workload) ? rest : row;
     }),
-    probes: found.probes.map((row) => {
+    probes: investigation.probes.map((row) => {
       const { output, ...rest } = row;
       return output !== undefined && isWithheld(row.workload) ? rest : row;
     }),

@@ -28,7 +28,10 @@ const OPENSHIFT: DnsLocation = {
   value: 'default',
 };
 
-/** Where to list the servers, for a shard or a scan that does not see all pods. The second is needed only if the first has none. */
+/**
+ * Where to list the servers, for a shard or a scan that does not see all pods. The second is needed only if the first
+ * has none.
+ */
 export const DNS_LISTS = [STANDARD, OPENSHIFT].map(({ namespace, label, value }) => ({
   namespace,
   labelSelector: `${label}=${value}`,
@@ -37,7 +40,10 @@ export const DNS_LISTS = [STANDARD, OPENSHIFT].map(({ namespace, label, value })
 /** A server may fail this long before its probe says so. */
 const PROBE_MS = 60_000;
 
-/** A workload that has worked for this long without these servers does not need them: they may be left over from another DNS. */
+/**
+ * A workload that has worked for this long without these servers does not need them: they may be left over from
+ * another DNS.
+ */
 export const DNS_HARMS_WITHIN_MS = 1_800_000;
 
 const nodesHaveOwnDns = ({ objects }: View): boolean => {

@@ -100,7 +100,10 @@ export interface PlatformFinding {
   readonly needs?: readonly ObjectName[] | undefined;
 }
 
-/** Builds a command with quoted arguments: names in a scanned file can be anything, and the command is pasted into a shell. */
+/**
+ * Builds a command with quoted arguments: names in a scanned file can be anything, and the command is pasted into a
+ * shell.
+ */
 export const kubectl = (words: readonly string[], namespace = ''): string =>
   ['kubectl', ...words, ...(namespace === '' ? [] : ['-n', namespace])]
     .map((word) => (/^[\w@:./=,-]+$/.test(word) ? word : shellQuoted(word)))

@@ -18,7 +18,10 @@ import {
 import { afterFailure } from '../../../../kubernetes/objects/platform/retries.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 
-/** Pauses between two reads of a kind. A long list is read less often. Steady denials would fire the alert HomeostatRightMissing. */
+/**
+ * Pauses between two reads of a kind. A long list is read less often. Steady denials would fire the alert
+ * HomeostatRightMissing.
+ */
 const PAUSE_MS = {
   least: 30_000,
   perObject: 100,

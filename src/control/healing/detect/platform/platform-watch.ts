@@ -284,7 +284,10 @@ export class PlatformWatch {
     };
   }
 
-  /** Polls the objects. Nodes and webhooks are read sooner if workloads point to them, so that a cause is known before its victims are reported. */
+  /**
+   * Polls the objects. Nodes and webhooks are read sooner if workloads point to them, so that a cause is known before
+   * its victims are reported.
+   */
   #read(subjects: readonly ExaminedWorkload[]): void {
     const lost = subjects.filter(({ pods }) =>
       pods.some(({ trouble }) => trouble?.state === 'NodeLost'),

@@ -62,7 +62,10 @@ export const causesOfVictims = <T extends PlatformFinding>(
   return causes;
 };
 
-/** Maps each finding that another one causes to its root cause, by following `needs` and `backends`. In a cycle, one member is the cause. */
+/**
+ * Maps each finding that another one causes to its root cause, by following `needs` and `backends`. In a cycle, one
+ * member is the cause.
+ */
 export const rootCauses = <T extends PlatformFinding>(
   findings: readonly T[],
 ): ReadonlyMap<T, T> => {

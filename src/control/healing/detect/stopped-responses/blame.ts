@@ -68,7 +68,10 @@ const fitsWorkload = (
   return kind === 'Route' || (kind === 'Service' && object.name === service);
 };
 
-/** If all routes of the proxy have stopped, its change is likelier than a new program or an older change behind one route. */
+/**
+ * If all routes of the proxy have stopped, its change is likelier than a new program or an older change behind one
+ * route.
+ */
 const proxyComesFirst = (
   workloadChange: WorkloadChange,
   proxyChange: WorkloadChange,

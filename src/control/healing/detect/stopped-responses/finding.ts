@@ -58,7 +58,10 @@ export const findingOf = ({ stop, workload, change }: Blame): Finding => {
   };
 };
 
-/** Reports redirects only if the kubelet's probe gets them too. A client can cause its own redirect, but not the probe's. */
+/**
+ * Reports redirects only if the kubelet's probe gets them too. A client can cause its own redirect, but not the
+ * probe's.
+ */
 export const redirectFinding = (
   stop: StoppedRoute,
   pods: readonly ObservedPod[],

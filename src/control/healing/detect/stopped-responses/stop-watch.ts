@@ -55,7 +55,10 @@ export class StopWatch {
     return this.#lastResult?.stopped.filter(({ workload }) => workload.uid === uid) ?? [];
   }
 
-  /** Takes over the finding in an open Incident. After a restart the analysis has never seen the route work, so it finds no stop. */
+  /**
+   * Takes over the finding in an open Incident. After a restart the analysis has never seen the route work, so it
+   * finds no stop.
+   */
   recall(
     { uid }: WorkloadRef,
     { reason, message, service, sinceMs, object, advice }: Recalled,
