@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Evaluates the trigger `unavailable`. The root cause controller calls `round` in each pass. Every five seconds,
- * that checks each selected workload with a `WorkloadWatch`, lets the `PlatformWatch` look for a cause that many
- * workloads share, and stores the results as evidence.
+ * Evaluates the trigger `unavailable`. The operator's main loop (operator/manager/loop.ts) calls `round`. Every five
+ * seconds, that checks each selected workload with a `WorkloadWatch`, lets the `PlatformWatch` look for a cause that
+ * many workloads share, and stores the results as evidence.
  *
  * This evidence never reaches the analysis, so it cannot make an action more likely.
  */
