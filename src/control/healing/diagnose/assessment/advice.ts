@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a user should do about a diagnosis, given what the API server says of the suspect's pods. Pure. */
+/**
+ * Words what a user should do about a diagnosis. The advice starts from the kind of fault, and gets more specific
+ * where the suspect's pods, the symptoms or a lead say more.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Advice } from '../../../../base/domain/diagnosis/advice.ts';
@@ -24,9 +27,9 @@ export interface AdviceFacts {
   readonly podsOf: (workload: WorkloadRef) => readonly ObservedPod[] | null;
   /** The symptoms that the reader may see. */
   readonly symptoms: readonly Evidence[];
-  /** What to do about the reason that Kubernetes gives, if that comes first. */
+  /** The advice on an outage that Kubernetes reports. It replaces the advice on the suspects. */
   readonly ofOutage?: Advice | undefined;
-  /** A sentence about what to check before. */
+  /** A sentence that precedes the advice, about a change or a Secret to check first. */
   readonly firstCheck?: Pick<Advice, 'first' | 'type'> | undefined;
 }
 
@@ -101,24 +104,33 @@ const STEPS: Readonly<Record<FaultKind, Step>> = {
   Zone: { check: "check your provider's status, and that the other zones have room for its pods" },
 };
 
-const REFUSED: Step = {
+const REFUSED_CALLS_STEP: Step = {
   check:
     'check the address and port that its callers use, its Service, and that its pods accept connections',
 };
 
-const CALLER: Step = { check: 'find out what it fails to call, and check that' };
+const FAILING_CALLER_STEP: Step = { check: 'find out what it fails to call, and check that' };
 
-/** Undoing a change helps, whatever it has done to the pods. */
-const CHANGES: readonly FaultKind[] = ['Rollout', 'Configuration', 'Scaling'];
+/** Undoing a change helps whatever state the pods are in, so the advice on these faults ignores the pods. */
+const CHANGE_FAULT_KINDS: readonly FaultKind[] = ['Rollout', 'Configuration', 'Scaling'];
 /** Faults about which the state of a single pod says more than telemetry does. */
 const POD_STATE_FAULT_KINDS: readonly FaultKind[] = ['Crash', 'Silent', 'Unavailable', 'Upstream'];
 /** More replicas are no remedy while those that exist do not run. */
 const CAPACITY_FAULT_KINDS: readonly FaultKind[] = ['Cpu', 'Surge'];
 
-const podStep = ({ facts, trouble }: ObservedPod): Step => {
+/** A longer message of the scheduler or the kubelet is left out, because the evidence shows it. */
+const MAX_POD_MESSAGE = 130;
+
+const crashedContainerOf = ({ facts }: ObservedPod) =>
+  facts.containers.find(
+    ({ restartCount, lastTermination }) => restartCount > 0 && lastTermination !== null,
+  );
+
+const podStep = (observed: ObservedPod): Step => {
+  const { facts, trouble } = observed;
   const pod = `pod/${facts.name}`;
-  // A long message of the scheduler or kubelet is left out: the evidence has it.
-  const state = `its pod ${facts.name} is ${trouble && trouble.text.length < 130 ? trouble.text : trouble?.state}`;
+  const detail = trouble && trouble.text.length < MAX_POD_MESSAGE ? trouble.text : trouble?.state;
+  const state = `its pod ${facts.name} is ${detail}`;
   if (trouble?.state === 'NodeLost')
     return { check: `${state}; check the node`, command: `describe node/${facts.nodeName}` };
   if (trouble?.state === 'Unschedulable')
@@ -127,9 +139,7 @@ const podStep = ({ facts, trouble }: ObservedPod): Step => {
       command: `describe ${pod}`,
     };
   // Only a container that has run has logs.
-  const crashed = facts.containers.find(
-    ({ restartCount, lastTermination }) => restartCount > 0 && lastTermination !== null,
-  );
+  const crashed = crashedContainerOf(observed);
   if (trouble === undefined || (trouble.state === 'Waiting' && crashed !== undefined))
     return {
       check: `find out why container ${crashed?.name} terminated`,
@@ -146,18 +156,19 @@ const decisivePod = (
   { kind, podUid }: Suspect,
   pods: readonly ObservedPod[],
 ): ObservedPod | undefined => {
+  // The pod that the suspect names comes first.
   const troubled = pods
     .filter(({ trouble }) => trouble !== undefined)
     .toSorted((a, b) => Number(b.facts.uid === podUid) - Number(a.facts.uid === podUid));
   const stuck = troubled.filter(({ trouble }) => trouble?.state !== 'Starting');
-  if (CAPACITY_FAULT_KINDS.includes(kind) && pods.some(isRunning))
-    return stuck.find((each) => !isRunning(each));
-  if (!POD_STATE_FAULT_KINDS.includes(kind) && pods.some(isRunning)) return undefined;
-  const restarted = pods.find(({ facts }) =>
-    facts.containers.some((each) => each.restartCount > 0 && each.lastTermination !== null),
-  );
-  const starting = pods.some(({ facts }) => facts.ready) ? undefined : troubled[0];
-  return stuck[0] ?? starting ?? (kind === 'Crash' ? restarted : undefined);
+  if (pods.some(isRunning)) {
+    if (CAPACITY_FAULT_KINDS.includes(kind)) return stuck.find((pod) => !isRunning(pod));
+    if (!POD_STATE_FAULT_KINDS.includes(kind)) return undefined;
+  }
+  if (stuck[0]) return stuck[0];
+  const hasReadyPod = pods.some(({ facts }) => facts.ready);
+  if (!hasReadyPod && troubled[0]) return troubled[0];
+  return kind === 'Crash' ? pods.find(crashedContainerOf) : undefined;
 };
 
 /** A statement is known to be among the evidence only if a `slowQuery` trigger has quoted it. */
@@ -173,69 +184,79 @@ const statementStep = (symptoms: readonly Evidence[]): Step | undefined => {
     : undefined;
 };
 
-const flagStep = ({ kind, flag }: Suspect): Step | undefined =>
-  kind === 'Configuration' && flag !== undefined
-    ? {
-        check: `review the change of the flag ${flag.key}`,
-        fix: `set the flag ${flag.key} back${flag.from === undefined ? '' : ` to ${flag.from}`}`,
-      }
-    : undefined;
+const flagStep = ({ kind, flag }: Suspect): Step | undefined => {
+  if (kind !== 'Configuration' || flag === undefined) return undefined;
+  const toPrevious = flag.from === undefined ? '' : ` to ${flag.from}`;
+  return {
+    check: `review the change of the flag ${flag.key}`,
+    fix: `set the flag ${flag.key} back${toPrevious}`,
+  };
+};
+
+/** Adds a kubectl command for the workload, if it is of a built-in kind. */
+const withCommand = (step: Step, verb: string | undefined, workload: WorkloadRef): Step => {
+  if (verb === undefined || workload.apiVersion !== 'apps/v1') return step;
+  return { ...step, command: `${verb} ${workload.kind.toLowerCase()}/${workload.name}` };
+};
 
 const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
   const { kind, party } = suspect;
-  const { command, ...step } =
-    (kind === 'SlowQuery' ? statementStep(symptoms) : flagStep(suspect)) ?? STEPS[kind];
+  const specificStep = kind === 'SlowQuery' ? statementStep(symptoms) : flagStep(suspect);
+  const { command: verb, ...step } = specificStep ?? STEPS[kind];
   const { workload } = party;
   if (workload === null) return step;
-  const withVerb = (text: Step, verb: string | undefined): Step =>
-    verb === undefined || workload.apiVersion !== 'apps/v1'
-      ? text
-      : { ...text, command: `${verb} ${workload.kind.toLowerCase()}/${workload.name}` };
-  const pods = CHANGES.includes(kind) ? null : podsOf(workload);
+
+  const pods = CHANGE_FAULT_KINDS.includes(kind) ? null : podsOf(workload);
   if (pods?.length === 0)
-    return withVerb({ check: 'it has no pods; check its replicas and Events' }, 'describe');
+    return withCommand(
+      { check: 'it has no pods; check its replicas and Events' },
+      'describe',
+      workload,
+    );
   const pod = pods && decisivePod(suspect, pods);
   if (pod) return podStep(pod);
+
   const volume = pods?.[0]?.facts.writableVolume;
-  if (kind === 'Code' && volume !== undefined)
-    return withVerb(
-      { check: `check that volume ${volume} is not full, and ${step.check}`, fix: step.check },
-      command,
-    );
-  const isRefused = symptoms.some(
-    (each) => isRefusedToCallers(each) && subjectKey(each) === workload.uid,
+  if (kind === 'Code' && volume !== undefined) {
+    const check = `check that volume ${volume} is not full, and ${step.check}`;
+    return withCommand({ check, fix: step.check }, verb, workload);
+  }
+
+  const ownSymptoms = symptoms.filter((each) => subjectKey(each) === workload.uid);
+  if (kind === 'Silent' && ownSymptoms.some(isRefusedToCallers))
+    return withCommand(REFUSED_CALLS_STEP, verb, workload);
+  if (kind !== 'Upstream') return withCommand(step, verb, workload);
+  const reportsErrorsItself = ownSymptoms.some(
+    (each) => each.detector === 'ErrorRate' && !isReportedByCallers(each),
   );
-  if (kind === 'Silent' && isRefused) return withVerb(REFUSED, command);
-  const isCaller = symptoms.some(
-    (each) =>
-      each.detector === 'ErrorRate' &&
-      subjectKey(each) === workload.uid &&
-      !isReportedByCallers(each),
-  );
-  if (kind === 'Upstream' && isCaller) return withVerb(CALLER, 'logs');
-  return withVerb(kind === 'Upstream' ? STEPS.Silent : step, command);
+  return reportsErrorsItself
+    ? withCommand(FAILING_CALLER_STEP, 'logs', workload)
+    : withCommand(STEPS.Silent, verb, workload);
 };
 
-const secretsOf = ({ party: { workload } }: Suspect, { podsOf }: AdviceFacts): readonly string[] =>
-  usesOf((workload && podsOf(workload)) ?? []).flatMap(({ kind, name }) =>
-    kind === 'Secret' ? name : [],
-  );
+const secretsOf = ({ party }: Suspect, { podsOf }: AdviceFacts): readonly string[] => {
+  const pods = party.workload && podsOf(party.workload);
+  return usesOf(pods ?? [])
+    .filter(({ kind }) => kind === 'Secret')
+    .map(({ name }) => name);
+};
 
-/** A rotated or revoked password changes nothing that is watched, and a count of errors does not say what they are. */
+/**
+ * Suggests a refused login if the errors have no known class, and the suspect shares a Secret with a database. Secrets
+ * are not watched, so a rotated or revoked password shows nowhere else.
+ */
 const loginHint = (first: Suspect, store: Suspect | undefined, facts: AdviceFacts): string => {
-  if (
-    first.kind !== 'Code' ||
-    store?.kind !== 'Database' ||
-    first.signs.some(({ errors }) => errors)
-  )
-    return '';
+  if (first.kind !== 'Code' || store?.kind !== 'Database') return '';
+  if (first.signs.some(({ errors }) => errors)) return '';
   const shared = secretsOf(first, facts).find((name) => secretsOf(store, facts).includes(name));
   return shared ? `, such as ${store.party.name} refusing the login from Secret ${shared}` : '';
 };
 
 /** True when the API server shows that a suspect cannot serve at all. */
-const isDown = ({ party: { workload } }: Suspect, { podsOf }: AdviceFacts): boolean =>
-  (workload && podsOf(workload))?.every(({ facts }) => !facts.ready) ?? false;
+const isDown = ({ party }: Suspect, { podsOf }: AdviceFacts): boolean => {
+  const pods = party.workload && podsOf(party.workload);
+  return pods?.every(({ facts }) => !facts.ready) ?? false;
+};
 
 /**
  * Recommends what to do about a confirmed cause, or what to check first without one.
@@ -264,7 +285,7 @@ export const adviceFor = (
   const { name, workload } = first.party;
   const order = second === undefined ? name : `${name} (then ${second.party.name})`;
   const { flag, kind } = first;
-  const hint =
+  const flagHint =
     flag && kind !== 'Configuration'
       ? `check whether the flag ${flag.key} was changed; if not, `
       : '';
@@ -274,8 +295,8 @@ export const adviceFor = (
     command: command && `kubectl ${command} -n ${workload?.namespace}`,
   };
   return isConfirmed
-    ? { ...step, subject: name, text: hint + fix }
-    : { ...step, text: `start with ${order}: ${hint}${check}${login}` };
+    ? { ...step, subject: name, text: flagHint + fix }
+    : { ...step, text: `start with ${order}: ${flagHint}${check}${login}` };
 };
 
 const stepOnLead = ({ check, fault }: Decision): string => {
@@ -287,14 +308,14 @@ const stepOnLead = ({ check, fault }: Decision): string => {
   if (errorClass !== undefined) return ERROR_TRAITS[errorClass].nextStep;
   if (kind === 'SlowQuery')
     return 'find the statements that run longest, and look at their query plans';
-  return kind === 'Silent'
-    ? ERROR_TRAITS.Timeout.nextStep
-    : STEPS[kind === 'Unavailable' ? kind : 'Code'].check;
+  if (kind === 'Silent') return ERROR_TRAITS.Timeout.nextStep;
+  return kind === 'Unavailable' ? STEPS.Unavailable.check : STEPS.Code.check;
 };
 
 /** Returns `undefined` unless a log or a probe has decided the cause, or has shown that it is not known. */
 export const adviceOnLead = (decision: Decision): Advice | undefined => {
-  const [{ check, fault, leads }, pod] = [decision, podOfLead(decision)];
+  const { check, fault, leads } = decision;
+  const pod = podOfLead(decision);
   const party = fault?.suspects[0].party;
   if (!leads || !party?.workload) return undefined;
   const { kind, name, namespace, apiVersion } = party.workload;

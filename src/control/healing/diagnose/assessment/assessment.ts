@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Assembles the `Assessment` of an Incident from what the steps of pass.ts have decided: it adds the advice, the victims
- * and the list of changes. Nothing here changes the cause. Pure.
+ * and the list of changes. Nothing here changes the cause.
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -38,7 +38,7 @@ export interface AssessmentInput
   /** The case of the update after `checkObjects`, so an outage may be its cause. */
   readonly reportedCase: IncidentCase | null;
   readonly around: Surroundings;
-  /** The HealingActions of its newest occurrence, oldest first. */
+  /** The HealingActions of the Incident's newest occurrence, oldest first. */
   readonly actions: readonly HealingAction[];
   /** The verdict on the last release, if that is a suspect. */
   readonly verdict: CauseVerdict | undefined;
@@ -54,15 +54,20 @@ export interface FaultInput extends AssessmentInput {
 export const hasFaultToDiagnose = (input: AssessmentInput): input is FaultInput =>
   input.reportedCase !== null && !isFinding(input.reportedCase) && input.weighing !== undefined;
 
-/** For a new leader. A reopened Incident has no diagnosis, but still lists the changes of its last occurrence. */
-export const restored = (status: IncidentStatus | undefined): Findings => {
+/**
+ * Restores the findings for a new leader. A reopened Incident has no diagnosis, so the changes that it still lists
+ * from its last occurrence are ignored.
+ */
+export const findingsFromStatus = (status: IncidentStatus | undefined): Findings => {
   if (status?.diagnosis === undefined) return { reportedCause: undefined, leads: [] };
   const { diagnosis: reportedCause, changes, deploy, unknownChanges } = status;
   const leads = changes?.filter(({ suspect, type }) => suspect || type === 'Secret') ?? [];
   return { reportedCause, changes, deploy, unknownChanges, leads: leads.map(unloggedLead) };
 };
 
-/** Unlike `suspects`, these include the changes that only an earlier leader has seen. */
+/**
+ * Returns the suspect changes. Unlike `Assessment.suspects`, they include those that only an earlier leader has seen.
+ */
 export const suspectRows = ({ leads }: Findings): readonly IncidentChange[] =>
   leads.flatMap(({ row }) => (row.suspect ? row : []));
 
@@ -99,8 +104,10 @@ export const findingsOf = (
   const { namespace } = update.incident.metadata;
   const last = previous.reportedCause;
   // An action is recorded with the newest values.
-  const steady = stage === 'acting' ? undefined : last;
-  const shown = held ? withError(held, current) : withSteadyValues(current, steady, reportedCase);
+  const repeatable = stage === 'acting' ? undefined : last;
+  const shown = held
+    ? withError(held, current)
+    : withSteadyValues(current, repeatable, reportedCase);
   const { advice, nextStep } = fitsNewestAdvice(shown, current, weighing) ? current : shown;
   const reportedCause = {
     ...withVictims(namespace, reportedCase, [shown, last, current], update.coinciding),
@@ -129,13 +136,13 @@ const releaseVerdictOf = (
   return diagnosis?.release?.verdict ?? weighing.fault.release;
 };
 
-/** A probe that fails because of a backend needs no patch. */
+/** Returns whether the probe fails because of a backend, in which case relaxing the probe is no fix. */
 const isProbeSound = (decision: Decision | undefined, fault: Fault | null): boolean => {
   if (decision?.leads) return failsSoundProbe(decision.leads);
   if (decision?.check !== 'Change' || fault === null) return false;
-  const changed = decision.fault?.suspects[0].party.workload;
-  if (!changed) return false;
-  return fault.symptoms.every((each) => subjectKey(each) !== changed.uid);
+  const changedWorkload = decision.fault?.suspects[0].party.workload;
+  if (!changedWorkload) return false;
+  return fault.symptoms.every((each) => subjectKey(each) !== changedWorkload.uid);
 };
 
 /** Adds what the planner and the report derive from the findings. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Puts a `Decision` into the form of `status.diagnosis`, with its evidence, victims and advice. This is wording only:
- * nothing here changes which cause was decided. Pure.
+ * nothing here changes which cause was decided.
  */
 
 import {
@@ -14,6 +14,7 @@ import {
   isSure,
   percentOf,
   type Suspect,
+  type Victim,
 } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { SURE } from '../../../../base/domain/diagnosis/fault.ts';
 import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
@@ -32,7 +33,7 @@ import { symptomsIn } from '../faults/cases.ts';
 import { outagesIn } from '../faults/outages.ts';
 import type { Decision, IncidentCase } from '../model.ts';
 import { type AdviceFacts, adviceFor, adviceOnLead } from './advice.ts';
-import { clause, evidenceFor, identityOf } from './evidence.ts';
+import { clause, evidenceFor, identityOf, uniqueBy } from './evidence.ts';
 import { worstImpact } from './impact.ts';
 
 /** A probability that moves by less is not written again. */
@@ -51,12 +52,28 @@ const detailsOf = ({ errorClass }: Suspect, decision: Decision) => {
   return { ...(errorClass && { errorClass }), ...(pod && { pod }) };
 };
 
+const otherSuspectRow = (suspect: Suspect) => {
+  const [sign] = suspect.signs;
+  return {
+    ...suspectRow(suspect),
+    ...(sign && { evidence: clause(sign.text) }),
+    ...(sign?.observed?.subject === suspect.party.name && { observed: clause(sign.observed.fact) }),
+  };
+};
+
+const victimRow = ({ party, through, text }: Victim) => ({
+  name: party.name.slice(0, MAX.name),
+  ...(party.workload && { workloadUid: party.workload.uid }),
+  through: through.slice(0, MAX.name),
+  suffers: text.slice(0, MAX.text),
+});
+
 const symptomRow = ({ subject, detector }: Evidence) => ({
   workload: `${subject.pod.namespace}/${subject.workload?.name}`,
   detector,
 });
 
-const unlinkedRow = (symptom: Evidence, through: string) => {
+const coincidingRow = (symptom: Evidence, through: string) => {
   const { workload } = symptom.subject;
   const name = workload?.name ?? '';
   const suffers = clause(
@@ -65,13 +82,10 @@ const unlinkedRow = (symptom: Evidence, through: string) => {
   return { name, workloadUid: workload?.uid, through, suffers };
 };
 
-const uniqueBy = <T>(rows: readonly T[], keyOf: (row: T) => string, max: number): T[] =>
-  [...Map.groupBy(rows, keyOf).values()].flatMap((same) => same.slice(0, 1)).slice(0, max);
-
 const uniqueSymptoms = (rows: IncidentDiagnosis['symptoms']) =>
   uniqueBy(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
 
-/** Says why the first suspect is not confirmed as the root cause; `null`: it is. */
+/** Says why the first suspect is not confirmed as the root cause. Returns `null` if it is confirmed. */
 export const doubtAbout = (disturbance: Disturbance | null): string | null => {
   if (disturbance === null) return 'no other telemetry points to a root cause';
   if (isSure(disturbance)) return null;
@@ -95,21 +109,21 @@ const adviceOf = (
   shown: { readonly suspects: readonly Suspect[]; readonly isConfirmed: boolean },
   { podsOf = () => null, weighing }: Context,
 ): Advice => {
-  const { conclusion = {}, suspects = [] } = weighing ?? {};
-  const isReasonFirst = suspects.some(({ check }) => check === 'ReleaseMetReason');
-  const outage = isReasonFirst
+  const { conclusion = {}, suspects: suspectChanges = [] } = weighing ?? {};
+  // A release may only have run into an outage that it did not cause. Then the advice is about that outage.
+  const releaseMetOutage = suspectChanges.some(({ check }) => check === 'ReleaseMetReason');
+  const outage = releaseMetOutage
     ? outagesIn(namespace, incidentCase)[0]?.outage
     : incidentCase.outage;
-  return (
-    (outage?.reason === 'ResponsesStopped' ? adviceOnStop(weighing) : undefined) ??
-    adviceOnCause(conclusion) ??
-    adviceFor(shown.suspects, shown.isConfirmed, {
-      symptoms: symptomsIn(namespace, incidentCase),
-      podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
-      ofOutage: outage?.advice,
-      firstCheck: firstCheck(conclusion),
-    })
-  );
+  const stopAdvice = outage?.reason === 'ResponsesStopped' ? adviceOnStop(weighing) : undefined;
+  const changeAdvice = stopAdvice ?? adviceOnCause(conclusion);
+  if (changeAdvice) return changeAdvice;
+  return adviceFor(shown.suspects, shown.isConfirmed, {
+    symptoms: symptomsIn(namespace, incidentCase),
+    podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
+    ofOutage: outage?.advice,
+    firstCheck: firstCheck(conclusion),
+  });
 };
 
 /** @param namespace of the Incident; text from other namespaces is omitted */
@@ -122,7 +136,7 @@ export const describeDecision = (
   const { symptoms } = incidentCase;
   const { fault: disturbance, release, check } = decision;
   const suspects = (disturbance?.suspects ?? []).filter(
-    (each, at) => at === 0 || percentOf(each) > 0,
+    (each, index) => index === 0 || percentOf(each) > 0,
   );
   const [cause, ...others] = suspects;
   const doubt = doubtAbout(disturbance);
@@ -135,87 +149,79 @@ export const describeDecision = (
     check,
     ...(doubt !== null && { doubt: doubt.slice(0, MAX.text) }),
     ...(release && { release }),
-    others: others.slice(0, MAX.others).map((each) => ({
-      ...suspectRow(each),
-      ...(each.signs[0] && { evidence: clause(each.signs[0].text) }),
-      ...(each.signs[0]?.observed?.subject === each.party.name && {
-        observed: clause(each.signs[0].observed.fact),
-      }),
-    })),
-    chain: (disturbance?.victims ?? []).map(({ party, through, text }) => ({
-      name: party.name.slice(0, MAX.name),
-      ...(party.workload && { workloadUid: party.workload.uid }),
-      through: through.slice(0, MAX.name),
-      suffers: text.slice(0, MAX.text),
-    })),
+    others: others.slice(0, MAX.others).map(otherSuspectRow),
+    chain: (disturbance?.victims ?? []).map(victimRow),
     evidence: evidenceFor(cause, symptomsIn(namespace, incidentCase)),
     symptoms: uniqueSymptoms(symptoms.map(symptomRow)),
     ...adviceFields(advice),
   };
 };
 
-/** Values change in every pass, which is not worth a write. So a diagnosis that adds no fact repeats the last values. */
+/** Identifies what a diagnosis says about the cause, without its measured values. */
+const causeKeyOf = ({ cause, release, doubt = '' }: IncidentDiagnosis): string =>
+  [
+    cause?.name,
+    cause?.kind,
+    cause?.errorClass,
+    cause?.pod,
+    release?.template,
+    release?.check,
+    withoutNumbers(doubt),
+  ].join('/');
+
+/**
+ * Returns the last diagnosis if the current one adds no fact. Measured values change in every pass, which is not worth
+ * a write.
+ */
 export const withSteadyValues = (
   current: IncidentDiagnosis,
   last: IncidentDiagnosis | undefined,
   { outage }: IncidentCase,
 ): IncidentDiagnosis => {
-  const factsOf = ({ cause, release, doubt = '', evidence }: IncidentDiagnosis) => [
-    [
-      cause?.name,
-      cause?.kind,
-      cause?.errorClass,
-      cause?.pod,
-      release?.template,
-      release?.check,
-      withoutNumbers(doubt),
-    ].join('/'),
-    ...evidence.map(identityOf),
-    // Pods are counted, not measured.
-    outage && evidence[0]?.text,
-  ];
   if (last === undefined) return current;
-  const known = factsOf(last);
+  const factsOf = (diagnosis: IncidentDiagnosis) => [
+    causeKeyOf(diagnosis),
+    ...diagnosis.evidence.map(identityOf),
+    // The numbers of an outage are counts of pods, so a change in them is a new fact.
+    outage && diagnosis.evidence[0]?.text,
+  ];
+  const knownFacts = factsOf(last);
+  const addsFact = factsOf(current).some((fact) => !knownFacts.includes(fact));
   const drift = Math.abs((current.cause?.percent ?? 0) - (last.cause?.percent ?? 0));
-  return drift < STEADY_PERCENT && factsOf(current).every((each) => known.includes(each))
-    ? last
-    : current;
+  return drift < STEADY_PERCENT && !addsFact ? last : current;
 };
 
 /**
- * Adds the worst impact so far, and every workload that the same cause has affected.
- * @param coinciding faults of other workloads that only their time links to it
+ * Completes the first of the diagnoses with the worst impact so far, and with every workload that the same cause has
+ * affected according to any of them.
+ * @param coinciding faults of other workloads that began at the same time
  */
 export const withVictims = (
   namespace: string,
   incidentCase: IncidentCase,
-  [kept, ...others]: readonly [IncidentDiagnosis, ...(IncidentDiagnosis | undefined)[]],
+  [shown, ...others]: readonly [IncidentDiagnosis, ...(IncidentDiagnosis | undefined)[]],
   coinciding: readonly IncidentCase[] = [],
 ): IncidentDiagnosis => {
-  const all = [kept, ...others].filter((each) => each !== undefined);
-  const ofCause = all.filter(({ cause }) => cause?.name === kept.cause?.name);
-  const unlinked = coinciding.map(({ symptoms }) => symptoms[0]);
-  const through = kept.cause?.name ?? incidentCase.symptoms[0].subject.workload?.name ?? '';
-  const chain = uniqueBy(
-    [
-      ...ofCause.flatMap((each) => each.chain),
-      ...unlinked.map((each) => unlinkedRow(each, through)).filter(({ name }) => name !== through),
-    ],
-    ({ name }) => name,
-    MAX.rows,
-  );
-  const impact = worstImpact(
-    symptomsIn(namespace, incidentCase),
-    chain,
-    all.find((each) => each.impact)?.impact,
-  );
+  const diagnoses = [shown, ...others].filter((each) => each !== undefined);
+  const withSameCause = diagnoses.filter(({ cause }) => cause?.name === shown.cause?.name);
+  const causeName = shown.cause?.name ?? incidentCase.symptoms[0].subject.workload?.name ?? '';
+
+  const coincidingSymptoms = coinciding.map(({ symptoms }) => symptoms[0]);
+  const coincidingVictims = coincidingSymptoms
+    .map((symptom) => coincidingRow(symptom, causeName))
+    .filter(({ name }) => name !== causeName);
+  const knownVictims = withSameCause.flatMap((each) => each.chain);
+  const chain = uniqueBy([...knownVictims, ...coincidingVictims], ({ name }) => name, MAX.rows);
+
+  const reportedImpact = diagnoses.find((each) => each.impact)?.impact;
+  const impact = worstImpact(symptomsIn(namespace, incidentCase), chain, reportedImpact);
   return {
-    ...kept,
+    ...shown,
     ...(impact && { impact }),
     chain,
     symptoms: uniqueSymptoms([
-      ...ofCause.flatMap(({ symptoms }) => symptoms),
-      ...unlinked.map(symptomRow),
+      ...withSameCause.flatMap(({ symptoms }) => symptoms),
+      ...coincidingSymptoms.map(symptomRow),
     ]),
   };
 };

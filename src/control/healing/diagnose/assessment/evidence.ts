@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Builds `status.diagnosis.evidence`. Pure. */
+/** Builds `status.diagnosis.evidence`: first the signs that point to the cause, then the symptoms that add to them. */
+
 import {
   type IncidentDiagnosis,
   DIAGNOSIS_LIMITS as MAX,
@@ -11,6 +12,7 @@ import { observationRow } from '../../../incidents/evidence.ts';
 
 type Row = IncidentDiagnosis['evidence'][number];
 
+/** Turns a text into a clause that fits into a field of the status. */
 export const clause = (text: string): string => asClause(text).slice(0, MAX.text).toWellFormed();
 
 const rowOf = ({ text, observed, traceIds }: Sign): Row => ({
@@ -20,58 +22,67 @@ const rowOf = ({ text, observed, traceIds }: Sign): Row => ({
   traceIds: traceIds.slice(0, MAX.traces),
 });
 
-/** The same for two rows that differ only in their measured values. */
+/** Returns the same key for two rows that differ only in their measured values. */
 export const identityOf = ({ subject, type, topic, text }: Row): string =>
   topic === undefined ? text : `${subject} ${type} ${topic}`;
 
-export const evidenceFor = (cause: Suspect | undefined, symptoms: readonly Evidence[]): Row[] => {
-  // The advice refers to the statement, so the limit on evidence must not drop it.
-  const isFirst = ({ detector }: Evidence): number =>
-    Number(cause?.kind === 'SlowQuery' && detector === 'SlowQuery');
-  const own = cause?.signs.slice(0, MAX.signs - 1) ?? [];
-  const isRepeated = (symptom: Evidence): boolean => {
-    // The comparison of a release has the same share of errors.
-    if (symptom.detector === 'ErrorRate')
-      return symptoms.some(
-        (each) =>
-          each.detector === 'RolloutRegression' &&
-          each.classification === 'errors' &&
-          each.subject.workload?.uid === symptom.subject.workload?.uid,
-      );
-    // The database and its client report the same statement.
-    const { topic } = observationIn(symptom);
-    return (
-      symptom.detector === 'SlowQuery' && own.some(({ observed }) => observed?.topic === topic)
+/** Keeps the first row with each key, and at most `max` rows. */
+export const uniqueBy = <T>(rows: readonly T[], keyOf: (row: T) => string, max: number): T[] =>
+  [...Map.groupBy(rows, keyOf).values()].flatMap((same) => same.slice(0, 1)).slice(0, max);
+
+/** Returns whether another symptom, or a sign of the cause, already says what this symptom says. */
+const isRepeated = (
+  symptom: Evidence,
+  symptoms: readonly Evidence[],
+  causeSigns: readonly Sign[],
+): boolean => {
+  // The comparison of a release has the same share of errors.
+  if (symptom.detector === 'ErrorRate')
+    return symptoms.some(
+      (each) =>
+        each.detector === 'RolloutRegression' &&
+        each.classification === 'errors' &&
+        each.subject.workload?.uid === symptom.subject.workload?.uid,
     );
-  };
-  const further = symptoms
-    .filter((each) => !isRepeated(each))
-    .toSorted((a, b) => isFirst(b) - isFirst(a))
-    .map((each) => ({
-      text: each.summary,
-      observed: observationIn(each),
-      traceIds: each.symptom?.traceIds ?? [],
-    }));
-  return [...Map.groupBy([...own, ...further].map(rowOf), identityOf).values()]
-    .flatMap((same) => same.slice(0, 1))
-    .slice(0, MAX.signs);
+  if (symptom.detector !== 'SlowQuery') return false;
+  // The database and its client report the same statement.
+  const { topic } = observationIn(symptom);
+  return causeSigns.some(({ observed }) => observed?.topic === topic);
 };
 
-/** A cause can be proven, and its diagnosis held, before enough spans have shown the error. That is added later. */
+export const evidenceFor = (cause: Suspect | undefined, symptoms: readonly Evidence[]): Row[] => {
+  const causeSigns = cause?.signs.slice(0, MAX.signs - 1) ?? [];
+  // The advice refers to the slow statement, so the limit on rows must not drop it.
+  const priorityOf = ({ detector }: Evidence): number =>
+    Number(cause?.kind === 'SlowQuery' && detector === 'SlowQuery');
+  const symptomSigns = symptoms
+    .filter((symptom) => !isRepeated(symptom, symptoms, causeSigns))
+    .toSorted((a, b) => priorityOf(b) - priorityOf(a))
+    .map((symptom) => ({
+      text: symptom.summary,
+      observed: observationIn(symptom),
+      traceIds: symptom.symptom?.traceIds ?? [],
+    }));
+  return uniqueBy([...causeSigns, ...symptomSigns].map(rowOf), identityOf, MAX.signs);
+};
+
+/**
+ * Adds the cause's error, or else its response status, to the evidence of a held diagnosis. A cause can be proven, and
+ * so be held, before enough spans have shown the error.
+ */
 export const withError = (
   held: IncidentDiagnosis,
   current: IncidentDiagnosis,
 ): IncidentDiagnosis => {
-  const name = held.cause?.name;
-  // The rows of an earlier release have no type, and may have the error already.
-  if (name !== current.cause?.name || held.evidence.some(({ type }) => type === undefined))
-    return held;
-  const best = ['Error', 'Status']
-    .flatMap((wanted) =>
-      [...held.evidence, ...current.evidence].filter(({ type }) => type === wanted),
-    )
-    .find(({ subject }) => subject === name);
-  return best === undefined || held.evidence.includes(best)
-    ? held
-    : { ...held, evidence: [...held.evidence.slice(0, MAX.signs - 1), best] };
+  const causeName = held.cause?.name;
+  if (causeName !== current.cause?.name) return held;
+  // Rows that an older version of Homeostat wrote have no type, and may have the error already.
+  if (held.evidence.some(({ type }) => type === undefined)) return held;
+  const rows = [...held.evidence, ...current.evidence].filter(
+    ({ subject }) => subject === causeName,
+  );
+  const errorRow =
+    rows.find(({ type }) => type === 'Error') ?? rows.find(({ type }) => type === 'Status');
+  if (errorRow === undefined || held.evidence.includes(errorRow)) return held;
+  return { ...held, evidence: [...held.evidence.slice(0, MAX.signs - 1), errorRow] };
 };

@@ -2,7 +2,7 @@
 /**
  * The step of pass.ts that decides between the cause that an Incident already reports and the one that this pass has
  * decided. A fix destroys the evidence of its cause, and so does time. So a cause that was confirmed or acted on is
- * held until it expires, or until a pass finds something stronger. Its suspect changes are held with it. Pure.
+ * held until it expires, or until a pass finds something stronger. Its suspect changes are held with it.
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -32,7 +32,10 @@ type DiagnosisTest = (diagnosis: IncidentDiagnosis) => boolean;
 
 const provesBadRelease: DiagnosisTest = ({ release }) => release?.verdict === 'Cause';
 
-/** A callee looks silent for a while after its pods are back, whatever took them away. */
+/**
+ * Returns whether a diagnosis confirms where the fault is. `Silent` does not count: a callee looks silent for a while
+ * after its pods are back, whatever took them away.
+ */
 const confirmsPlace: DiagnosisTest = ({ doubt, cause }) =>
   doubt === undefined && cause?.kind !== 'Silent';
 
@@ -51,6 +54,7 @@ const hasExpired = ({ stage, held, heldLeads, weighing }: HoldFacts): boolean =>
   return hasSameOnset(weighing, held);
 };
 
+/** The held cause is a release that the ranking no longer suspects, and pods of another template exist. */
 const isReleaseBeingReplaced = ({ held, reportedCase, podsOf }: HoldFacts): boolean => {
   const { cause, release } = held;
   const suspects = reportedCase.disturbance?.suspects ?? [];
@@ -59,7 +63,10 @@ const isReleaseBeingReplaced = ({ held, reportedCase, podsOf }: HoldFacts): bool
   return (podsOf(workload) ?? []).some(({ facts }) => facts.templateHash !== release.template);
 };
 
-/** The onset has left the window of the analysis, or only an earlier leader has seen the edit. */
+/**
+ * This pass cannot evaluate the suspect change: the onset has left the window of the analysis, or only an earlier
+ * leader has seen the edit.
+ */
 const isSuspectOutOfReach = ({ held, heldLeads, weighing }: HoldFacts): boolean => {
   const suspects = heldLeads.filter(({ row }) => row.suspect);
   if (suspects.length === 0) return false;

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the worst harm that a fault has done to users. Pure. */
+/**
+ * Finds the worst harm that a fault has done to users, for `status.diagnosis.impact`. To compare errors with delays,
+ * each symptom gets a severity: the failed requests per thousand, where a slow request counts as part of a failed one.
+ */
+
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { type Evidence, observationIn } from '../../../../base/domain/evidence/evidence.ts';
 import { timeText } from '../../../../base/domain/runtime/clock.ts';
@@ -7,44 +11,63 @@ import { clause } from './evidence.ts';
 
 type Impact = NonNullable<IncidentDiagnosis['impact']>;
 
-/** A request that takes this long counts as half a failed one, and none counts as more. */
-const GIVEN_UP_MS = 10_000;
-/** A smaller rise is not worth a write. */
-const WORSE = 1.15;
+/** A request that takes this long, or longer, counts as half a failed request. */
+const WORST_DELAY_MS = 10_000;
+/** The reported impact is replaced only by one that is this much worse. A smaller rise is not worth a write. */
+const MIN_RISE_FACTOR = 1.15;
 
-const impactOf = (symptom: Evidence): Impact[] => {
-  const { subject, measures, newestSampleMs, classification } = symptom;
+const MAX_SEVERITY = 1_000;
+
+const harmedShareOf = ({ measures, classification }: Evidence): number => {
   const { errorShare, slowShare = 1, latencyMs, meanMs, boundMs, waitMs } = measures;
   const delayMs = classification === 'slow' ? (latencyMs ?? meanMs ?? boundMs) : waitMs;
-  const share = errorShare ?? (slowShare * Math.min(1, (delayMs ?? 0) / GIVEN_UP_MS)) / 2;
-  if (!(share > 0) || subject.workload === null) return [];
-  const workload = subject.workload.name;
-  const { fact, brief, past } = observationIn(symptom);
-  return [
-    {
-      workload,
-      text: clause(fact),
-      ...(brief && past && { brief, past }),
-      severity: Math.ceil(1_000 * Math.min(1, share)),
-      observedAt: timeText(newestSampleMs),
-    },
-  ];
+  const delayWeight = Math.min(1, (delayMs ?? 0) / WORST_DELAY_MS);
+  return errorShare ?? (slowShare * delayWeight) / 2;
 };
 
-/** Users see only what the last caller passes on, so a service counts only if none of its callers is harmed. */
+const impactOf = (symptom: Evidence): Impact | undefined => {
+  const { subject, newestSampleMs } = symptom;
+  const share = harmedShareOf(symptom);
+  const isHarmful = share > 0;
+  if (!isHarmful || subject.workload === null) return undefined;
+  const { fact, brief, past } = observationIn(symptom);
+  return {
+    workload: subject.workload.name,
+    text: clause(fact),
+    ...(brief && past && { brief, past }),
+    severity: Math.ceil(MAX_SEVERITY * Math.min(1, share)),
+    observedAt: timeText(newestSampleMs),
+  };
+};
+
+/** Returns the names of all workloads that a harmed workload calls, directly or through others. */
+const calledByHarmed = (
+  impacts: readonly Impact[],
+  chain: IncidentDiagnosis['chain'],
+): ReadonlySet<string> => {
+  const calleesOf = (caller: string) =>
+    chain.filter(({ name }) => name === caller).map(({ through }) => through);
+  const called = new Set(impacts.flatMap(({ workload }) => calleesOf(workload)));
+  // The loop also visits the names that it adds.
+  for (const name of called) for (const callee of calleesOf(name)) called.add(callee);
+  return called;
+};
+
+/** Users see only what the outermost caller passes on, so a service counts only if none of its callers is harmed. */
 export const worstImpact = (
   symptoms: readonly Evidence[],
   chain: IncidentDiagnosis['chain'],
-  before: Impact | undefined,
+  reported: Impact | undefined,
 ): Impact | undefined => {
-  // The comparison of a release counts only the requests of the new pods.
-  const whole = symptoms.filter(({ detector }) => detector !== 'RolloutRegression');
-  const all = [...(before ? [before] : []), ...whole.flatMap(impactOf)];
-  const calleesOf = (caller: string) =>
-    chain.filter(({ name }) => name === caller).map(({ through }) => through);
-  const behind = new Set(all.flatMap(({ workload }) => calleesOf(workload)));
-  for (const name of behind) for (const callee of calleesOf(name)) behind.add(callee);
-  const rank = (each: Impact): number => (each === before ? WORSE : 1) * each.severity;
-  const isBehind = ({ workload }: Impact): number => Number(behind.has(workload));
-  return all.sort((a, b) => isBehind(a) - isBehind(b) || rank(b) - rank(a))[0];
+  const current = symptoms
+    // The comparison of a release counts only the requests of the new pods.
+    .filter(({ detector }) => detector !== 'RolloutRegression')
+    .flatMap((symptom) => impactOf(symptom) ?? []);
+  const impacts = reported ? [reported, ...current] : current;
+  const inner = calledByHarmed(impacts, chain);
+  const outermostFirst = (a: Impact, b: Impact): number =>
+    Number(inner.has(a.workload)) - Number(inner.has(b.workload));
+  const weightOf = (impact: Impact): number =>
+    impact === reported ? MIN_RISE_FACTOR * impact.severity : impact.severity;
+  return impacts.sort((a, b) => outermostFirst(a, b) || weightOf(b) - weightOf(a))[0];
 };

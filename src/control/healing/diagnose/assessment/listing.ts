@@ -1,54 +1,68 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Lists what changed before a fault. The log forgets, so what an earlier pass has listed stays. Pure. */
+/**
+ * Lists the changes before a fault, for `status.changes`, `status.deploy` and `status.unknownChanges`. The change log
+ * drops old entries and starts empty after a restart, so what an earlier pass has listed stays listed.
+ */
 
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { deployOf } from '../changes/deploy.ts';
 import { type ChangeLead, isSameWrite } from '../changes/leads.ts';
-import { isListed, listed } from '../changes/rows.ts';
+import { isListed, mergeRows } from '../changes/rows.ts';
 import { hasSameOnset, type Weighing } from '../changes/weighing.ts';
 import type { Findings, Listing } from '../model.ts';
 
-const detailOf = (deploy: Listing['deploy']): number =>
+const amountOfDetail = (deploy: Listing['deploy']): number =>
   (deploy?.objects.length ?? 0) + Number(deploy?.migration !== undefined);
 
-/** A process that has started since knows less of the same deploy. */
+/**
+ * Describes the deploy behind the suspects. A restarted operator knows less about it, so the fuller description wins.
+ */
 const deployFor = (leads: readonly ChangeLead[], { deployed }: Weighing, previous: Listing) => {
   const suspects = leads.filter(({ row }) => row.suspect);
-  const current =
-    deployed &&
-    deployOf(
-      deployed,
-      suspects.map(({ row }) => row),
-    );
-  const isSame =
-    suspects.length > 0 &&
-    suspects.every(({ change }) => previous.leads.some((each) => isSameWrite(each.change, change)));
-  return isSame && detailOf(previous.deploy) > detailOf(current) ? previous.deploy : current;
+  const suspectRows = suspects.map(({ row }) => row);
+  const current = deployed && deployOf(deployed, suspectRows);
+  const wasListed = ({ change }: ChangeLead): boolean =>
+    previous.leads.some((lead) => isSameWrite(lead.change, change));
+  const isSameDeploy = suspects.length > 0 && suspects.every(wasListed);
+  const knewMore = amountOfDetail(previous.deploy) > amountOfDetail(current);
+  return isSameDeploy && knewMore ? previous.deploy : current;
+};
+
+/** Returns the recent changes of this and earlier passes. Only the leads are suspects, so these rows lose that flag. */
+const otherRows = (diagnosis: IncidentDiagnosis, weighing: Weighing, previous: Findings) => {
+  const current = hasSameOnset(weighing, diagnosis) ? weighing.rows : [];
+  const earlier = (previous.changes ?? []).filter((row) => !isListed(current, row));
+  return [...current, ...earlier]
+    .filter(({ time }) => time !== undefined)
+    .map(({ suspect: _, undoCommand: __, ...row }) => row);
+};
+
+/** Returns the kinds of changes that may be missing. For the same onset, this list can only shrink. */
+const unknownKinds = (
+  diagnosis: IncidentDiagnosis,
+  weighing: Weighing,
+  previous: Findings,
+): string[] => {
+  const wasListedBefore =
+    previous.changes !== undefined && previous.reportedCause?.since === diagnosis.since;
+  if (!wasListedBefore) return [...weighing.unknown];
+  const earlier = previous.unknownChanges ?? [];
+  if (!hasSameOnset(weighing, diagnosis)) return [...earlier];
+  return earlier.filter((kind) => weighing.unknown.includes(kind));
 };
 
 export const listingOf = (
   diagnosis: IncidentDiagnosis,
   leads: readonly ChangeLead[],
-  now: Weighing,
+  weighing: Weighing,
   previous: Findings,
 ): Listing => {
-  const isCurrent = hasSameOnset(now, diagnosis);
-  const rows = isCurrent ? now.rows : [];
-  const others = [...rows, ...(previous.changes ?? []).filter((row) => !isListed(rows, row))]
-    .filter(({ time }) => time !== undefined)
-    .map(({ suspect: _, undoCommand: __, ...row }) => row);
-  const wasObserved =
-    previous.changes !== undefined && previous.reportedCause?.since === diagnosis.since;
-  const unknown = wasObserved
-    ? (previous.unknownChanges ?? []).filter((kind) => !isCurrent || now.unknown.includes(kind))
-    : [...now.unknown];
+  const leadRows = leads.map(({ row }) => row);
+  const unknown = unknownKinds(diagnosis, weighing, previous);
   return {
     leads,
-    changes: listed(
-      leads.map(({ row }) => row),
-      others,
-    ),
-    deploy: deployFor(leads, now, previous),
+    changes: mergeRows(leadRows, otherRows(diagnosis, weighing, previous)),
+    deploy: deployFor(leads, weighing, previous),
     unknownChanges: unknown.length === 0 ? undefined : unknown,
   };
 };

@@ -1,37 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Remembers from one pass to the next what was reported about each unresolved Incident. An entry lasts for one term of
+ * leadership, because another leader may write the Incident afterwards. Without an entry, the Incident's status is
+ * used.
+ */
 
 import type { Incident } from '../../../../api/incident.ts';
 import { type IncidentReport, isUnresolved } from '../../../incidents/status.ts';
 import { type Tracked, trackedFromStatus } from '../faults/tracked.ts';
 import type { Findings } from '../model.ts';
-import { restored } from './assessment.ts';
+import { findingsFromStatus } from './assessment.ts';
 
 interface Entry {
   readonly findings: Findings;
   readonly tracked: Tracked;
+  /** Aborted when this replica stops being the leader. */
   readonly term: AbortSignal;
 }
 
-/** Keeps what is known about each unresolved Incident for one term, after which another leader may have added to it. */
 export class FindingsMemory {
   readonly #byUid = new Map<string, Entry>();
 
   of(incident: Incident): Findings {
-    return this.#entryOf(incident)?.findings ?? restored(incident.status);
+    return this.#entryOf(incident)?.findings ?? findingsFromStatus(incident.status);
   }
 
   readonly trackedOf = (incident: Incident): Tracked => {
-    const kept = this.#entryOf(incident);
-    return kept ? { ...kept.tracked, incident } : trackedFromStatus(incident);
+    const entry = this.#entryOf(incident);
+    return entry ? { ...entry.tracked, incident } : trackedFromStatus(incident);
   };
 
-  keep(before: Tracked, own: Findings, report: IncidentReport, term: AbortSignal): void {
-    // The report's advice takes the refusal into account, and stays as it is once the fault has ended.
-    const { diagnosis = own.reportedCause, deploy = own.deploy, outage, harm, foldedInto } = report;
-    const { problems: listed = before.listed, actions = before.actions, supersededBy } = report;
-    const [{ incident }, { changes }] = [before, own];
+  keep(before: Tracked, findings: Findings, report: IncidentReport, term: AbortSignal): void {
+    // What was reported takes precedence: its advice also reflects refused fixes, and must stay once the fault ends.
+    const { diagnosis = findings.reportedCause, deploy = findings.deploy } = report;
+    const { problems: listed = before.listed, actions = before.actions } = report;
+    const { outage, harm, foldedInto, supersededBy } = report;
+    const { incident } = before;
+    const { changes } = findings;
     this.#byUid.set(incident.metadata.uid, {
-      findings: { ...own, reportedCause: diagnosis, deploy },
+      findings: { ...findings, reportedCause: diagnosis, deploy },
       tracked: {
         incident,
         listed,
@@ -48,18 +55,19 @@ export class FindingsMemory {
   }
 
   #entryOf({ metadata }: Incident): Entry | undefined {
-    const kept = this.#byUid.get(metadata.uid);
-    return kept?.term.aborted ? undefined : kept;
+    const entry = this.#byUid.get(metadata.uid);
+    return entry?.term.aborted ? undefined : entry;
   }
 
-  /** Each occurrence gets its own diagnosis, so this also forgets the Incidents that were just reopened. */
+  /** Forgets the resolved Incidents, and also those that were just reopened: each occurrence gets its own diagnosis. */
   retain(incidents: readonly Incident[]): void {
     if (this.#byUid.size === 0) return;
-    const uids = new Set(
+    const wasJustReopened = ({ status }: Incident) => status && !status.diagnosis;
+    const keptUids = new Set(
       incidents
-        .filter((each) => isUnresolved(each) && (!each.status || each.status.diagnosis))
+        .filter((each) => isUnresolved(each) && !wasJustReopened(each))
         .map(({ metadata }) => metadata.uid),
     );
-    for (const uid of this.#byUid.keys()) if (!uids.has(uid)) this.#byUid.delete(uid);
+    for (const uid of this.#byUid.keys()) if (!keptUids.has(uid)) this.#byUid.delete(uid);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The last step of pass.ts that changes the reported cause. A release that was only suspected becomes the confirmed
- * cause once its rollback has helped. Pure.
+ * cause once its rollback has helped.
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';

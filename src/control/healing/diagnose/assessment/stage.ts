@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How far the response to an Incident has come. Pure. */
+/**
+ * Decides how far the response to an Incident has come, from its HealingActions. `Stage` in model.ts explains the four
+ * results. hold.ts reads the stage to decide whether the reported cause may still change.
+ */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
@@ -18,22 +21,36 @@ import { isWorseHarm } from '../grouping/expiry.ts';
 import type { IncidentCase, Stage } from '../model.ts';
 import type { AssessmentInput } from './assessment.ts';
 
-/** Finds a rollback that has finished and was verified, while a symptom from before it still fires. */
+/**
+ * Finds a rollback that did not help: its verification has ended, and a symptom from before the rollback still fires.
+ */
 export const needlessRollback = (
   actions: readonly HealingAction[],
   incidentCase: IncidentCase | null,
 ): HealingAction | undefined =>
-  actions.findLast((record) => {
-    const { phase, reason, verification } = record.status ?? {};
+  actions.findLast((action) => {
+    if (!restoresTemplate(actionIdOf(action))) return false;
+    const { phase, reason, verification } = action.status ?? {};
+    if (reason !== 'Ineffective' && phase !== 'Inconclusive') return false;
     const finishedMs = Date.parse(verification?.startedAt ?? '');
-    return (
-      restoresTemplate(actionIdOf(record)) &&
-      (reason === 'Ineffective' || phase === 'Inconclusive') &&
-      incidentCase?.symptoms.some(
-        (each) => subjectKey(each) === record.spec.workload.uid && beganAtMs(each) < finishedMs,
-      ) === true
+    return (incidentCase?.symptoms ?? []).some(
+      (symptom) =>
+        subjectKey(symptom) === action.spec.workload.uid && beganAtMs(symptom) < finishedMs,
     );
   });
+
+/** Returns whether an action commits the Incident to its diagnosis. */
+const settlesDiagnosis = (
+  action: HealingAction,
+  diagnosis: IncidentDiagnosis | undefined,
+): boolean => {
+  if (isOverwritten(action)) return false;
+  if (isTrial(action) && !isApplied(action)) return false;
+  // While a fix for an unconfirmed cause awaits approval, the approver should still get a better diagnosis.
+  const isUnconfirmed = diagnosis?.doubt !== undefined && diagnosis.release === undefined;
+  if (isUnconfirmed && isAwaitingApproval(action)) return false;
+  return isOpen(action) || phaseOf(action) === 'Simulated' || action.status?.actedAt !== undefined;
+};
 
 export const stageOf = (
   { update, reportedCase, actions }: AssessmentInput,
@@ -42,16 +59,7 @@ export const stageOf = (
   if (update.isCauseOutdated) return 'refuted';
   if (needlessRollback(actions, reportedCase) !== undefined)
     return diagnosis?.cause?.kind === 'Rollout' ? 'refuted' : 'open';
-  const { doubt, release } = diagnosis ?? {};
-  // The approver of an unconfirmed fix should see a better diagnosis.
-  const isUnconfirmed = doubt !== undefined && release === undefined;
-  const hasLedToAction = actions
-    .filter((each) => !isOverwritten(each))
-    .filter((each) => !isTrial(each) || isApplied(each))
-    .filter((each) => !(isUnconfirmed && isAwaitingApproval(each)))
-    .some(
-      (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
-    );
+  const hasLedToAction = actions.some((action) => settlesDiagnosis(action, diagnosis));
   if (reportedCase && diagnosis && isWorseHarm(reportedCase, diagnosis, hasLedToAction))
     return 'refuted';
   return hasLedToAction ? 'settled' : 'open';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The step of pass.ts for the Incidents of a leak and of a quorum group. Their cause is observed directly, so the table
- * of checks does not run for them. The faults that they explain only add victims to their diagnosis. Pure.
+ * of checks does not run for them. The faults that they explain only add victims to their diagnosis.
  */
 
 import type { Incident, Violation } from '../../../../api/incident.ts';

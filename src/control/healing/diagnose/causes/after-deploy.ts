@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A deploy just before a fault is the likeliest cause, so its Incident need not wait for another to show. Pure. */
+/**
+ * Finds the deploys just before a fault. Such a deploy is the likeliest cause, so the Incident need not wait for
+ * evidence of another cause.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import {
@@ -11,7 +14,10 @@ import { AT_ONCE_MS, BEFORE_MS } from '../../../../base/domain/diagnosis/changes
 import type { Fault, Surroundings } from '../model.ts';
 import { backendsOf, clientOf, livingPods, onsetOf } from './surroundings.ts';
 
-/** Without plain restarts: people restart what already fails. */
+/**
+ * Returns the workload's deploys since shortly before the onset. Plain restarts are left out, because users restart
+ * what already fails.
+ */
 export const deploysBefore = (
   fault: Fault,
   workload: WorkloadRef,
@@ -22,25 +28,28 @@ export const deploysBefore = (
     .filter((each) => isDeploy(each) && !isPlainRestart(each));
 
 /**
- * Returns whether failures began with the only deploy of the workload or a backend, and outlast it. Its own release
- * does not count: while its verdict is open, a request could get ahead of an automatic rollback.
+ * Returns whether the failures began with a deploy of exactly one workload, the client or a backend, and have continued
+ * after its pods became Ready. A new template of the client does not count: while the verdict on that release is open,
+ * an approval request could get ahead of an automatic rollback.
  */
 export const outlastsDeploy = (fault: Fault, around: Surroundings): boolean => {
   const client = clientOf(fault);
-  const failingMs = Math.max(...fault.symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? []));
-  if (client === undefined || failingMs === -Infinity) return false;
+  const failureTimes = fault.symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? []);
+  if (client === undefined || failureTimes.length === 0) return false;
   if (deploysBefore(fault, client, around).some(({ kind }) => kind === 'Template')) return false;
-  const [deployed, second] = [client, ...backendsOf(around, client.uid).map(({ server }) => server)]
-    .map((each) => ({ uid: each.uid, deploys: deploysBefore(fault, each, around) }))
+
+  const backends = backendsOf(around, client.uid).map(({ server }) => server);
+  const [deployed, alsoDeployed] = [client, ...backends]
+    .map((workload) => ({ uid: workload.uid, deploys: deploysBefore(fault, workload, around) }))
     .filter(({ deploys }) => deploys.length > 0);
-  if (deployed === undefined || second) return false;
-  const timesMs = deployed.deploys.map(({ atMs }) => atMs);
-  const readyMs = livingPods(around, deployed.uid).map((pod) => pod.readySinceMs ?? Infinity);
-  // An onset is the start of a scrape.
-  const beganMs = onsetOf(fault) + fault.symptoms[0].sampleIntervalMs;
-  return (
-    Math.min(...timesMs) <= beganMs &&
-    readyMs.length > 0 &&
-    failingMs > Math.max(...timesMs, ...readyMs) + AT_ONCE_MS
-  );
+  if (deployed === undefined || alsoDeployed) return false;
+
+  const deployTimes = deployed.deploys.map(({ atMs }) => atMs);
+  const readyTimes = livingPods(around, deployed.uid).map((pod) => pod.readySinceMs ?? Infinity);
+  if (readyTimes.length === 0) return false;
+  // The onset is the start of a scrape interval, so the fault may have begun as late as its end.
+  const latestOnsetMs = onsetOf(fault) + fault.symptoms[0].sampleIntervalMs;
+  const beganAfterDeploy = Math.min(...deployTimes) <= latestOnsetMs;
+  const completedMs = Math.max(...deployTimes, ...readyTimes);
+  return beganAfterDeploy && Math.max(...failureTimes) > completedMs + AT_ONCE_MS;
 };

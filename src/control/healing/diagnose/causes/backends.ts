@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The checks in which the pods of a backend explain its client. They read objects only, so they may merge Incidents. Pure. */
+/**
+ * The checks `BackendDown` and `BackendRestarted`, in which the pods of a backend explain why its client fails. They
+ * read only Kubernetes objects and no logs, so their result is trusted to merge two Incidents.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { isEdit, isOwnChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
@@ -10,29 +13,35 @@ import {
   type Suspect,
 } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { type FaultKind, isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
-import { AFTERMATH_MS, beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import {
+  AFTERMATH_MS,
+  beganAtMs,
+  type Evidence,
+  subjectKey,
+} from '../../../../base/domain/evidence/evidence.ts';
 import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { detectsRequestFaults, isFinding, isLeaking } from '../faults/cases.ts';
 import type { Backend, Fault, Surroundings } from '../model.ts';
 import {
+  blameBackend,
   clientOf,
   declaredBackendsOf,
   isStore,
   isWithoutReason,
   livingPods,
-  movedTo,
   onsetOf,
   suspectAt,
 } from './surroundings.ts';
 
-/** A client's probes and pools notice an outage late, and its onset is the start of a scrape. */
-const NEAR_MS = { before: 120_000, after: 75_000 } as const;
+/** The window is wide because a client's probes and pools notice an outage late, and onsets are estimates. */
+const NEAR_ONSET_MS = { before: 120_000, after: 75_000 } as const;
 /** A change of the client within this time before the onset competes with its backend. */
 const CHANGED_MS = 90_000;
-/** With more, a crash loop may be days old. */
+/** A crash loop with more restarts may be days old. */
 const MAX_NEW_RESTARTS = 6;
+/** The symptoms that a failing backend can cause in its client. */
 const CLIENT_DETECTORS = [
   'ErrorRate',
   'Latency',
@@ -41,62 +50,75 @@ const CLIENT_DETECTORS = [
   'RolloutRegression',
 ];
 
-export const isNear = (atMs: UnixMs, fault: Fault): boolean =>
-  atMs >= onsetOf(fault) - NEAR_MS.before && atMs <= onsetOf(fault) + NEAR_MS.after;
+export const isNearOnset = (atMs: UnixMs, fault: Fault): boolean =>
+  atMs >= onsetOf(fault) - NEAR_ONSET_MS.before && atMs <= onsetOf(fault) + NEAR_ONSET_MS.after;
 
+/** Returns whether a user's edit of the template, a ConfigMap or a flag was made or loaded around the onset. */
 const wasJustChanged = (workload: WorkloadRef, fault: Fault, { state }: Surroundings): boolean => {
-  const fromMs = onsetOf(fault) - CHANGED_MS;
+  const onsetMs = onsetOf(fault);
+  const fromMs = onsetMs - CHANGED_MS;
   return state.changes
     .of(workload, 0)
     .filter((each) => ['Template', 'ConfigMap', 'Flag'].includes(each.kind) && isEdit(each))
     .filter((each) => !isOwnChange(each) && !(each.kind === 'Template' && isRestartOnly(each)))
     .some(
-      ({ atMs, loadedMs = 0 }) =>
-        atMs >= fromMs || (loadedMs >= fromMs && loadedMs <= onsetOf(fault)),
+      ({ atMs, loadedMs = 0 }) => atMs >= fromMs || (loadedMs >= fromMs && loadedMs <= onsetMs),
     );
 };
 
-/** Finds the client, unless it has a reason of its own. */
+const mayComeFromBackend = ({ outage, detector }: Evidence): boolean => {
+  if (!outage) return CLIENT_DETECTORS.includes(detector);
+  return isProgramFailure(outage.reason) && outage.reason !== 'OOMKilled';
+};
+
+/** Returns whether the client's own release, flag or single pod is the confirmed cause. */
+const hasProvenOwnCause = (
+  client: WorkloadRef,
+  { disturbance }: Fault,
+  around: Surroundings,
+): boolean => {
+  if (disturbance === null || !isSure(disturbance)) return false;
+  const [{ release, flag, podUid }] = disturbance.suspects;
+  if (release || flag) return true;
+  if (!podUid) return false;
+  return livingPods(around, client.uid).some(({ facts }) => facts.uid !== podUid && facts.ready);
+};
+
+/** Returns the failing workload, unless it has a reason of its own to fail. */
 const unexplainedClient = (fault: Fault, around: Surroundings): WorkloadRef | undefined => {
-  const [{ disturbance, symptoms }, client] = [fault, clientOf(fault)];
+  const client = clientOf(fault);
   if (client === undefined || isFinding(fault) || isLeaking(fault)) return undefined;
-  const { kind = 'Code', release, flag, podUid } = disturbance?.suspects[0] ?? {};
-  const hasOtherReadyPod = livingPods(around, client.uid).some(
-    ({ facts }) => podUid && facts.uid !== podUid && facts.ready,
-  );
-  const isProven =
-    disturbance !== null && isSure(disturbance) && Boolean(release || flag || hasOtherReadyPod);
-  const mayBeVictim =
-    (isWithoutReason(kind) || isCausedByChange(kind)) &&
-    symptoms.every(({ outage, detector }) =>
-      outage
-        ? isProgramFailure(outage.reason) && outage.reason !== 'OOMKilled'
-        : CLIENT_DETECTORS.includes(detector),
-    );
-  return mayBeVictim && !isProven && !wasJustChanged(client, fault, around) ? client : undefined;
+  const kind = fault.disturbance?.suspects[0].kind ?? 'Code';
+  if (!isWithoutReason(kind) && !isCausedByChange(kind)) return undefined;
+  if (!fault.symptoms.every(mayComeFromBackend)) return undefined;
+  if (hasProvenOwnCause(client, fault, around) || wasJustChanged(client, fault, around))
+    return undefined;
+  return client;
 };
 
-/** A Secret or a release does not say who calls whom, unless only one of the two is a store. The deepest come first. */
-const calledBy = (client: WorkloadRef, around: Surroundings): readonly Backend[] =>
-  declaredBackendsOf(around, client.uid)
-    .filter(
-      ({ sources, server }) =>
-        sources.some(({ type }) => type === 'Setting') || isStore(around, server),
-    )
-    .filter(
-      ({ server }) =>
-        isStore(around, server) ||
-        !declaredBackendsOf(around, server.uid).some((each) => each.server.uid === client.uid),
-    )
-    .toReversed();
+/**
+ * Returns the backends that the client is known to call, the deepest first. A shared Secret or release does not say
+ * who calls whom, so such a link counts only for a store.
+ */
+const calledBy = (client: WorkloadRef, around: Surroundings): readonly Backend[] => {
+  const isCalled = ({ sources, server }: Backend): boolean => {
+    if (isStore(around, server)) return true;
+    if (!sources.some(({ type }) => type === 'Setting')) return false;
+    const callsClient = declaredBackendsOf(around, server.uid).some(
+      (each) => each.server.uid === client.uid,
+    );
+    return !callsClient;
+  };
+  return declaredBackendsOf(around, client.uid).filter(isCalled).toReversed();
+};
 
 const hasCrashed = ({ facts }: ObservedPod, fault: Fault): boolean =>
   facts.containers.some(
     ({ lastTermination: end, restartCount }) =>
-      restartCount > 1 && end !== null && end.finishedAtMs >= onsetOf(fault) - NEAR_MS.before,
+      restartCount > 1 && end !== null && end.finishedAtMs >= onsetOf(fault) - NEAR_ONSET_MS.before,
   );
 
-const factAt = ({ server }: Backend, kind: FaultKind, text: string): Suspect => ({
+const certainSuspect = ({ server }: Backend, kind: FaultKind, text: string): Suspect => ({
   ...suspectAt(server, kind, 1, text),
   isFact: true,
 });
@@ -108,58 +130,65 @@ export interface BackendFacts extends Surroundings {
 
 type Check = (fault: Fault, around: BackendFacts) => Disturbance | undefined;
 
-/** In a crash loop a pod's own times move with each run, so a symptom dates the outage if there is one. Infinity: nothing does. */
+/**
+ * Estimates when a backend went down, or returns Infinity if nothing shows that. The times of a pod in a crash loop
+ * move with each run, so an earlier symptom of the backend takes precedence.
+ */
 const downSinceMs = ({ server: { uid }, changes }: Backend, around: BackendFacts): UnixMs => {
-  const symptoms = around.faults
+  const symptomTimes = around.faults
     .flatMap((each) => each.symptoms)
-    .filter((each) => subjectKey(each) === uid && (each.outage || each.detector === 'CrashLoop'));
+    .filter((each) => subjectKey(each) === uid && (each.outage || each.detector === 'CrashLoop'))
+    .map(beganAtMs);
   const pods = livingPods(around, uid).map(({ facts }) => facts);
-  const isUndated = pods.every(({ containers }) =>
+  if (pods.length === 0) {
+    // A StatefulSet creates the next pod only when the previous one is gone, so a restart can leave no pod.
+    const restartMs = changes.findLast(isRestartOnly)?.atMs ?? Infinity;
+    return Math.min(restartMs, ...symptomTimes);
+  }
+  const isOldCrashLoop = pods.every(({ containers }) =>
     containers.some(({ restartCount }) => restartCount > MAX_NEW_RESTARTS),
   );
-  const ofPods = Math.max(...pods.map((each) => each.notReadySinceMs ?? each.createdAtMs));
-  // A StatefulSet creates the next pod only when the previous one is gone.
-  const restart = pods.length === 0 ? changes.findLast(isRestartOnly) : undefined;
-  return Math.min(restart?.atMs ?? (isUndated ? Infinity : ofPods), ...symptoms.map(beganAtMs));
+  if (isOldCrashLoop) return Math.min(...symptomTimes);
+  const lastPodDownMs = Math.max(...pods.map((pod) => pod.notReadySinceMs ?? pod.createdAtMs));
+  return Math.min(lastPodDownMs, ...symptomTimes);
+};
+
+const wentDownAtOnset = (backend: Backend, fault: Fault, around: BackendFacts): boolean => {
+  const pods = livingPods(around, backend.server.uid);
+  // Without a readiness probe, a crashing pod is Ready for a moment after each start.
+  const isBetweenCrashes = (pod: ObservedPod): boolean =>
+    hasCrashed(pod, fault) && around.nowMs - (pod.readySinceMs ?? 0) < AFTERMATH_MS;
+  if (!pods.every((pod) => !pod.facts.ready || isBetweenCrashes(pod))) return false;
+  // If a deploy has stopped the backend or is replacing it, the verdict on that change decides.
+  if (backend.state === 'Stopped') return false;
+  if (pods.every(({ isStarting }) => isStarting) && wasJustChanged(backend.server, fault, around))
+    return false;
+  return isNearOnset(downSinceMs(backend, around), fault);
 };
 
 export const backendDown: Check = (fault, around) => {
   const client = unexplainedClient(fault, around);
   if (client === undefined) return undefined;
-  for (const backend of calledBy(client, around)) {
-    const pods = livingPods(around, backend.server.uid);
-    const crashes = pods.some((each) => hasCrashed(each, fault));
-    // Without a readiness probe, a crashing pod is Ready for a moment after each start.
-    const isDown = pods.every(
-      (each) =>
-        !each.facts.ready ||
-        (hasCrashed(each, fault) && around.nowMs - (each.readySinceMs ?? 0) < AFTERMATH_MS),
-    );
-    // The verdict on its change decides while a deploy is replacing it, or has stopped it.
-    const isChanging =
-      backend.state === 'Stopped' ||
-      (pods.every(({ isStarting }) => isStarting) && wasJustChanged(backend.server, fault, around));
-    if (isDown && !isChanging && isNear(downSinceMs(backend, around), fault))
-      return movedTo(
-        crashes
-          ? factAt(backend, 'Crash', 'its containers keep terminating')
-          : factAt(backend, 'Unavailable', 'it has no Ready pod'),
-        client,
-        fault,
-        null,
-      );
-  }
-  return undefined;
+  const backend = calledBy(client, around).find((each) => wentDownAtOnset(each, fault, around));
+  if (backend === undefined) return undefined;
+  const isCrashing = livingPods(around, backend.server.uid).some((pod) => hasCrashed(pod, fault));
+  const cause = isCrashing
+    ? certainSuspect(backend, 'Crash', 'its containers keep terminating')
+    : certainSuspect(backend, 'Unavailable', 'it has no Ready pod');
+  return blameBackend(cause, client, fault, null);
 };
 
-/** Whatever ended before the returned time cannot explain the fault. A container in its back-off proves nothing. */
-export const failsBeyondMs = (
+/**
+ * Returns the time until which a cause must have lasted to explain the client's latest failures. A container in its
+ * back-off is known to fail only until its last exit.
+ */
+export const mustLastUntilMs = (
   client: WorkloadRef,
   { symptoms }: Fault,
   around: Surroundings,
 ): UnixMs => {
   const pods = livingPods(around, client.uid).map(({ facts }) => facts);
-  const ofPods = pods
+  const podFailureTimes = pods
     .filter(({ ready }) => !ready)
     .flatMap(({ containers }) => containers)
     .map(({ startedAtMs, lastTermination: end }) =>
@@ -167,38 +196,39 @@ export const failsBeyondMs = (
         ? around.nowMs
         : (end?.finishedAtMs ?? 0),
     );
-  const ofRequests = symptoms
+  const requestFailureTimes = symptoms
     .filter((each) => detectsRequestFaults(each) && pods.some(({ ready }) => ready))
     .map(
       ({ symptom, newestSampleMs }) => symptom?.failingMs ?? symptom?.harmSeenMs ?? newestSampleMs,
     );
-  return Math.max(...ofPods, ...ofRequests) - AFTERMATH_MS;
+  return Math.max(...podFailureTimes, ...requestFailureTimes) - AFTERMATH_MS;
 };
 
-/** Replicas that are replaced one by one interrupt nothing. */
+/** Only a backend with one pod counts, because replicas that are replaced one by one interrupt nothing. */
 export const backendRestarted: Check = (fault, around) => {
   const client = unexplainedClient(fault, around);
   if (client === undefined) return undefined;
-  const backend = calledBy(client, around).find((each) => {
-    const [pod, second] = livingPods(around, each.server.uid);
-    if (!pod?.readySinceMs || second || wasJustChanged(each.server, fault, around)) return false;
-    const startsMs = [
+  const restartedAtOnset = ({ server }: Backend): boolean => {
+    const [pod, secondPod] = livingPods(around, server.uid);
+    if (!pod?.readySinceMs || secondPod || wasJustChanged(server, fault, around)) return false;
+    const restartTimes = [
       pod.facts.createdAtMs,
       ...pod.facts.containers.flatMap(({ lastTermination }) => lastTermination?.finishedAtMs ?? []),
     ];
-    return (
-      startsMs.some((ms) => isNear(ms, fault)) &&
-      pod.readySinceMs >=
-        Math.max(onsetOf(fault) - AFTER_MS.steps, failsBeyondMs(client, fault, around))
+    if (!restartTimes.some((ms) => isNearOnset(ms, fault))) return false;
+    // A pod that was back before this time explains neither the onset nor the latest failures.
+    const downUntilMs = Math.max(
+      onsetOf(fault) - AFTER_MS.steps,
+      mustLastUntilMs(client, fault, around),
     );
-  });
-  return (
-    backend &&
-    movedTo(
-      factAt(backend, 'Unavailable', 'its only pod restarted as the failures began'),
-      client,
-      fault,
-      null,
-    )
+    return pod.readySinceMs >= downUntilMs;
+  };
+  const backend = calledBy(client, around).find(restartedAtOnset);
+  if (backend === undefined) return undefined;
+  const cause = certainSuspect(
+    backend,
+    'Unavailable',
+    'its only pod restarted as the failures began',
   );
+  return blameBackend(cause, client, fault, null);
 };

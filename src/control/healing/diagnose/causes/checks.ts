@@ -1,4 +1,11 @@
 import {
+  /**
+   * The table of the checks that decide a cause, and one function for each step of the table. pass.ts calls these
+   * functions in order. A check takes a fault and returns it with a better first suspect, or `undefined` if the check
+   * does not apply. Within a step, the first check that applies wins. `CAUSE_CHECKS` in base/domain/diagnosis/cause.ts
+   * describes each check in a sentence.
+   */
+
   type BackendCheck,
   blamesBackend,
   type CauseCheck,
@@ -198,7 +205,10 @@ export const checkChanges = (fault: RankedFault | null, facts: DecisionFacts): R
 export const checkLeads = (leads: Leads): RankedFault | null =>
   firstResult(CHECKS.leads, leads) ?? leads.fault.disturbance;
 
-/** Counts from the onset. It is short because the notification waits with the Incident. */
+/**
+ * How long after the onset an Incident may wait for a sample of CPU time. The notification waits too, so this is
+ * short.
+ */
 const MAX_CPU_WAIT_MS = 90_000;
 
 /** Returns whether requests hang, and only the next sample of CPU time can tell the workload from its backends. */

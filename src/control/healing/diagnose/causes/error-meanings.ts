@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What each class of errors says about where a fault is, and what to do about it. */
+/**
+ * Reads from a logged error where the fault is: in the process that logged it, in a server's response, or in a call
+ * that got no response.
+ */
 
 import { type ErrorClue, textOfError } from '../../../../base/domain/diagnosis/clue.ts';
 import {
@@ -7,19 +10,22 @@ import {
   type ErrorOrigin,
 } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 
-const EMBEDDED =
+const EMBEDDED_DATABASE_ERROR =
   /sqlite|no such (?:table|column)|has no column named|database (?:table )?is locked|readonly database|disk image|not a database|database or disk/i;
 const DATABASE_DRIVER_ERROR =
   /SQL ?STATE|psycopg|asyncpg|\bpq:|PG::|PSQL|mysql|mariadb|redis|mongo|ReplyError|\bER_[A-Z]|ORA-\d|\b(?:NOPERM|WRONGTYPE|MISCONF|OOM command)|denied (?:for|to) |no permissions? to|must be owner|row-level|could not extend|wrong kind of value|lock (?:wait )?timeout|deadlock/i;
 
-/** `undefined`: the error has no class. */
+/**
+ * Returns where an error comes from, or `undefined` if it has no class. Where the class allows both the process and a
+ * server, the text decides.
+ */
 export const originOf = (error: ErrorClue): Exclude<ErrorOrigin, 'Either'> | undefined => {
   const { classes, server, source } = error;
   const logLine = textOfError(error);
   const origin = classes[0] && ERROR_TRAITS[classes[0]].origin;
   if (source === 'State' && origin !== 'Call') return 'Process';
   if (origin !== 'Either') return origin;
-  if (EMBEDDED.test(logLine)) return 'Process';
+  if (EMBEDDED_DATABASE_ERROR.test(logLine)) return 'Process';
   const isResponse =
     server !== undefined ||
     DATABASE_DRIVER_ERROR.test(logLine) ||
@@ -35,7 +41,10 @@ const STATEMENT_TIMEOUT =
 export const isStatementTimeout = (error: ErrorClue): boolean =>
   error.classes[0] === 'Timeout' && STATEMENT_TIMEOUT.test(textOfError(error));
 
-/** The client has waited for it in vain. A limit of the server may just be too low. */
+/**
+ * Returns whether the client canceled the statement after waiting in vain. A timeout of the server says less, because
+ * that limit may just be too low.
+ */
 export const wasGivenUp = (error: ErrorClue): boolean =>
   /due to user request/.test(textOfError(error));
 
@@ -45,8 +54,11 @@ const wordsOf = (error: ErrorClue): readonly string[] =>
     .toLowerCase()
     .match(/\p{L}{2,}/gu) ?? [];
 
-/** A driver wraps the words of its server, whatever they are. */
-export const repeats = (ofClient: ErrorClue, ofServer: ErrorClue): boolean => {
-  const [own, end] = [wordsOf(ofClient).join(' '), wordsOf(ofServer).slice(-REPEATED_WORDS)];
-  return end.length === REPEATED_WORDS && own.includes(end.join(' '));
+/**
+ * Returns whether a client's error contains the last words of a server's error. Drivers wrap what their server says.
+ */
+export const quotesServerError = (clientError: ErrorClue, serverError: ErrorClue): boolean => {
+  const clientText = wordsOf(clientError).join(' ');
+  const lastWords = wordsOf(serverError).slice(-REPEATED_WORDS);
+  return lastWords.length === REPEATED_WORDS && clientText.includes(lastWords.join(' '));
 };

@@ -1,151 +1,188 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The checks for requests that wait. What hangs seldom logs anything, so they go by CPU time and probes. Pure. */
+/**
+ * The checks for requests that hang. A program that hangs seldom logs anything, so these checks mostly read CPU time
+ * and probes. checks.ts has their order, and leads.ts the helpers that they share.
+ */
 
 import type { CpuClue, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { Leads } from '../model.ts';
 import { isStatementTimeout, originOf, wasGivenUp } from './error-meanings.ts';
 import {
-  type Check,
+  blameSuspect,
   cluesAt,
+  type FollowLead,
   failsSoundProbe,
-  LIKELY,
-  named,
-  only,
-  SOUND_MS,
+  LEAD_PROBABILITY,
+  mainErrorOf,
+  PROBE_PROVEN_MS,
   serverOf,
+  soleItem,
   storeBehind,
-  tellingError,
 } from './leads.ts';
 import { declaredBackendsOf, isStore, livingPods, onsetOf, suspectAt } from './surroundings.ts';
 
-/** Its own error may be what leaves a backend without work. */
-const waitsForCall = ({ own, hangs }: Leads): boolean =>
-  own === undefined || originOf(own) === undefined ? hangs : originOf(own) === 'Call';
-
 /**
- * A probe wakes a program that runs, unless that is blocked in a call, so of the probed ones the deepest is frozen. Those
- * without a probe may only lack work, so of them the nearest is.
+ * Returns whether the client waits for a call. If it fails with another error, that error may be why a backend is
+ * idle.
  */
-const stoppedFirst = (leads: Leads): CpuClue | undefined => {
-  const { clues, client, backends, wasTried } = leads;
-  const stopped = [...(wasTried ? [] : [client]), ...backends.map(({ server }) => server)]
-    .flatMap((each) => cluesAt(clues, 'Cpu', each))
-    .filter((each) => each.stopped.length > 0);
-  const probed = stopped.findLast((each) => each.stopped.some(({ isProbed }) => isProbed));
-  return probed ?? (waitsForCall(leads) ? stopped[0] : undefined);
+const waitsForCall = ({ own: clientError, hangs }: Leads): boolean => {
+  const origin = clientError && originOf(clientError);
+  return origin === undefined ? hangs : origin === 'Call';
 };
 
-export const frozen: Check = (leads) => {
-  const clue = stoppedFirst(leads);
+/**
+ * Picks the frozen workload among those that use no CPU time. A probe wakes a program unless that is blocked in a call,
+ * so among probed workloads the deepest in the chain of calls is frozen. A workload without a probe may only lack work,
+ * so among those the nearest to the client is.
+ */
+const frozenWorkloadClue = (leads: Leads): CpuClue | undefined => {
+  const { clues, client, backends, wasTried } = leads;
+  const servers = backends.map(({ server }) => server);
+  const candidates = wasTried ? servers : [client, ...servers];
+  const idle = candidates
+    .flatMap((workload) => cluesAt(clues, 'Cpu', workload))
+    .filter(({ stopped }) => stopped.length > 0);
+  const deepestProbed = idle.findLast(({ stopped }) => stopped.some(({ isProbed }) => isProbed));
+  if (deepestProbed) return deepestProbed;
+  return waitsForCall(leads) ? idle[0] : undefined;
+};
+
+export const frozen: FollowLead = (leads) => {
+  const clue = frozenWorkloadClue(leads);
   if (clue === undefined) return undefined;
   const { workload, stopped } = clue;
-  const pod = livingPods(leads.around, workload.uid).length > 1 ? only(stopped) : undefined;
+  const pod = livingPods(leads.around, workload.uid).length > 1 ? soleItem(stopped) : undefined;
   const text = `${pod ? `its pod ${pod.name}` : 'it'} has used no CPU time since the failures began`;
-  return named(
+  return blameSuspect(
     leads,
-    { ...suspectAt(workload, 'Silent', LIKELY, text), podUid: pod?.uid ?? null },
+    { ...suspectAt(workload, 'Silent', LEAD_PROBABILITY, text), podUid: pod?.uid ?? null },
     'a program that waits for something else may use none either',
   );
 };
 
-/** Connections pile up behind statements that wait, so a server that runs out of them says nothing new. */
-const cancelledStatement = ({ errors, client, backends }: Leads): ErrorClue | undefined => {
-  const saysMore = [client, ...backends.map(({ server }) => server)]
-    .flatMap((each) => tellingError(errors, each) ?? [])
-    .some(
-      (each) =>
-        (originOf(each) ?? 'Call') !== 'Call' &&
-        each.classes[0] !== 'TooManyConnections' &&
-        each.classes[0] !== 'ProgramBug',
-    );
-  return saysMore ? undefined : errors.findLast(isStatementTimeout);
+/** Connections pile up and code fails behind statements that wait, so those errors give no other reason. */
+const givesOtherReason = (error: ErrorClue): boolean => {
+  const origin = originOf(error);
+  if (origin === undefined || origin === 'Call') return false;
+  return error.classes[0] !== 'TooManyConnections' && error.classes[0] !== 'ProgramBug';
 };
 
-/** A database that cancels a statement still runs. It was either working on it, or waiting. */
-export const statementsWait: Check = (leads) => {
+/** Finds the error of a canceled statement, unless the client or a backend logs another reason. */
+const canceledStatement = ({ errors, client, backends }: Leads): ErrorClue | undefined => {
+  const hasOtherReason = [client, ...backends.map(({ server }) => server)]
+    .flatMap((workload) => mainErrorOf(errors, workload) ?? [])
+    .some(givesOtherReason);
+  return hasOtherReason ? undefined : errors.findLast(isStatementTimeout);
+};
+
+/**
+ * A database that cancels a statement still runs. Its CPU use shows whether it was working on the statement or
+ * waiting.
+ */
+export const statementsWait: FollowLead = (leads) => {
   const { around, clues, client, hangs } = leads;
-  const error = cancelledStatement(leads);
-  const isLoggedByStore =
-    error && error.workload.uid !== client.uid && isStore(around, error.workload);
-  const first = isLoggedByStore ? error.workload : error && serverOf(leads, error);
-  if (!error || !first) return undefined;
-  const store = storeBehind(leads, first);
+  const error = canceledStatement(leads);
+  if (!error) return undefined;
+  const isLoggedByStore = error.workload.uid !== client.uid && isStore(around, error.workload);
+  const server = isLoggedByStore ? error.workload : serverOf(leads, error);
+  if (!server) return undefined;
+
+  const store = storeBehind(leads, server);
   const cpu = cluesAt(clues, 'Cpu', store).find(({ seenMs }) => seenMs >= error.firstMs);
   const text = 'its statements are canceled before they complete';
-  if (cpu?.isBusy)
-    return named(
-      leads,
-      suspectAt(store, 'SlowQuery', LIKELY, `${text}, and its CPU use has risen`),
+  if (cpu?.isBusy) {
+    const suspect = suspectAt(
+      store,
+      'SlowQuery',
+      LEAD_PROBABILITY,
+      `${text}, and its CPU use has risen`,
     );
-  if (cpu?.isBusy !== false || !(hangs || wasGivenUp(error)))
-    return named(leads, { ...suspectAt(store, 'Database', LIKELY, text), errorClass: 'Timeout' });
-  return named(
-    leads,
-    {
-      ...suspectAt(store, 'Database', LIKELY, `${text}, though its CPU use has not risen`),
-      errorClass: 'Locked',
-    },
-    'a slow disk would make its statements wait too',
-  );
+    return blameSuspect(leads, suspect);
+  }
+  const waitsForLock = cpu?.isBusy === false && (hangs || wasGivenUp(error));
+  if (waitsForLock) {
+    const suspect = suspectAt(
+      store,
+      'Database',
+      LEAD_PROBABILITY,
+      `${text}, though its CPU use has not risen`,
+    );
+    return blameSuspect(
+      leads,
+      { ...suspect, errorClass: 'Locked' },
+      'a slow disk would make its statements wait too',
+    );
+  }
+  const suspect = suspectAt(store, 'Database', LEAD_PROBABILITY, text);
+  return blameSuspect(leads, { ...suspect, errorClass: 'Timeout' });
 };
 
-/** A slow statement logs nothing by default. More requests would keep the client busy too. */
-export const backendBusy: Check = (leads) => {
+/**
+ * Blames the only busy store of a client that waits. By default, a slow statement logs nothing. The client must be
+ * idle, because more requests would keep both busy.
+ */
+export const backendBusy: FollowLead = (leads) => {
   const { clues, client, around, hangs } = leads;
-  const [busy, second] = declaredBackendsOf(around, client.uid)
+  const [busyStore, anotherBusyStore] = declaredBackendsOf(around, client.uid)
     .filter(({ server }) => isStore(around, server))
     .flatMap(({ server }) => cluesAt(clues, 'Cpu', server))
     .filter(({ isBusy }) => isBusy);
   const isClientIdle = cluesAt(clues, 'Cpu', client).some(({ isBusy }) => isBusy === false);
-  if (!busy || second || !isClientIdle || !(hangs || waitsForCall(leads))) return undefined;
+  if (!busyStore || anotherBusyStore || !isClientIdle) return undefined;
+  if (!hangs && !waitsForCall(leads)) return undefined;
   const text = `its CPU use has risen, while ${client.name} waits and uses no more than before`;
-  return named(
+  return blameSuspect(
     leads,
-    suspectAt(busy.workload, 'SlowQuery', LIKELY, text),
+    suspectAt(busyStore.workload, 'SlowQuery', LEAD_PROBABILITY, text),
     'nothing observes its statements',
   );
 };
 
-const timesOut = ({ clues, client }: Leads): boolean =>
+const clientProbeTimesOut = ({ clues, client }: Leads): boolean =>
   cluesAt(clues, 'Probe', client).some(({ result }) => result === 'Timeout');
 
-export const newProcessHangs: Check = (leads) => {
-  const { fault, client, around, wasTried } = leads;
-  const backend = only(leads.backends);
-  const hangs = fault.disturbance?.suspects[0].kind === 'Silent' || timesOut(leads);
-  const wasKilledAgain =
-    failsSoundProbe(leads) &&
-    livingPods(around, client.uid)
-      .flatMap(({ facts }) => facts.containers)
-      .some(
-        ({ lastTermination: end }) =>
-          end && end.finishedAtMs - (end.ranMs ?? Infinity) > onsetOf(fault),
-      );
-  if (!backend || !hangs || !(wasTried || wasKilledAgain)) return undefined;
+/** Returns whether the kubelet has killed a container of the client that started after the onset. */
+const wasKilledAgain = (leads: Leads): boolean =>
+  failsSoundProbe(leads) &&
+  livingPods(leads.around, leads.client.uid)
+    .flatMap(({ facts }) => facts.containers)
+    .some(({ lastTermination: end }) => {
+      if (!end) return false;
+      const startedMs = end.finishedAtMs - (end.ranMs ?? Infinity);
+      return startedMs > onsetOf(leads.fault);
+    });
+
+/** If a new process of the client hangs like the old one, the fault is likely in its only backend. */
+export const newProcessHangs: FollowLead = (leads) => {
+  const { fault, client, wasTried } = leads;
+  const backend = soleItem(leads.backends);
+  const hangs = fault.disturbance?.suspects[0].kind === 'Silent' || clientProbeTimesOut(leads);
+  if (!backend || !hangs) return undefined;
+  if (!wasTried && !wasKilledAgain(leads)) return undefined;
   const text = `it is the only known backend of ${client.name}, whose new processes hang too`;
-  return named(
+  return blameSuspect(
     leads,
-    suspectAt(backend.server, 'Silent', LIKELY, text),
+    suspectAt(backend.server, 'Silent', LEAD_PROBABILITY, text),
     'nothing observes the calls to it',
   );
 };
 
-/** With a backend, the probe may only be waiting for that. */
-export const probeTimesOut: Check = (leads) => {
+/** Blames the client only if it seems to call nothing. Otherwise its probe may just be waiting for a backend. */
+export const probeTimesOut: FollowLead = (leads) => {
   const { client, clues, around, own, fault } = leads;
   const mayCall =
     own !== undefined ||
     cluesAt(clues, 'Dependency', client).length > 0 ||
     around.calleesOf(client.uid).length > 0;
   const pods = livingPods(around, client.uid);
-  const hasServed = pods.every(({ facts }) => facts.createdAtMs < onsetOf(fault) - SOUND_MS);
+  const hasServed = pods.every(({ facts }) => facts.createdAtMs < onsetOf(fault) - PROBE_PROVEN_MS);
   const isNotReady = fault.symptoms.some(({ outage }) => outage?.reason === 'NotReady');
-  if (mayCall || !isNotReady || !timesOut(leads) || pods.length !== 1 || !hasServed)
-    return undefined;
+  if (mayCall || pods.length !== 1 || !hasServed) return undefined;
+  if (!isNotReady || !clientProbeTimesOut(leads)) return undefined;
   const text = 'its probe has begun to time out, and it has no known backend';
-  return named(
+  return blameSuspect(
     leads,
-    { ...suspectAt(client, 'Code', LIKELY, text), errorClass: 'Timeout' },
+    { ...suspectAt(client, 'Code', LEAD_PROBABILITY, text), errorClass: 'Timeout' },
     'it may be waiting for something that is not known',
   );
 };

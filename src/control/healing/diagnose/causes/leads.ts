@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the checks that follow logs, probes and CPU time have to go by, where nothing else says why a workload fails.
- * Clients can write into logs, so they run last: they confirm nothing, and neither grouping nor an undo waits for them. Pure.
+ * Collects the leads of a fault, and has the helpers that the checks of the step `leads` share. A *lead* is a hint
+ * from logs, probes or CPU time. The *client* is the failing workload, and its *backends* are the workloads that it
+ * may call.
+ *
+ * Anyone who sends a request can write into a log. So these checks run last and confirm no cause, and neither the
+ * grouping nor an undo waits for them.
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
@@ -21,32 +25,44 @@ import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-trait
 import { isLeftOver } from '../../../incidents/text/diagnosis.ts';
 import { detectsDelay } from '../faults/cases.ts';
 import type { Decision, Fault, Leads, Surroundings } from '../model.ts';
-import { failsBeyondMs } from './backends.ts';
+import { mustLastUntilMs } from './backends.ts';
 import { originOf } from './error-meanings.ts';
 import {
   backendsOf,
+  blameBackend,
   isStore,
   livingPods,
-  movedTo,
   onsetOf,
   suspectAt,
   withFirst,
 } from './surroundings.ts';
 
-export const LIKELY = 0.7;
+/** The probability of a suspect that a lead points to. It is too low to confirm a cause. */
+export const LEAD_PROBABILITY = 0.7;
+/** The usual doubt about such a suspect. */
 export const ONLY_LOGS = 'only logs show it';
-/** Pods that are this much older than the onset have shown that their probe fits. */
-export const SOUND_MS = 120_000;
+/** A pod that is this much older than the onset has shown that its probe is configured correctly. */
+export const PROBE_PROVEN_MS = 120_000;
 /**
  * After the onset: when two samples of CPU time are expected, and when they are no longer waited for. The onset is the
  * start of a scrape, so the fault may have begun later, and a sample takes up to a minute to arrive.
  */
 const CPU_DUE_MS = { from: 70_000, until: 120_000 } as const;
 /** Errors a minute. Probes and monitors leave some in every pod, so the sum alone would grow with the replicas. */
-const OFTEN = { inOnePod: 12, inAll: 20 } as const;
+const FREQUENT_PER_MINUTE = { inOnePod: 12, inAll: 20 } as const;
+/** How many times a log must have an error, depending on whether the error continues. */
+const MIN_COUNT = { continuing: 2, ended: 6 } as const;
+/** A failed call ranks after every error that gives a reason. */
+const CALL_RANK_OFFSET = 100;
+/** An error may be this many times rarer than the most frequent one. A usual error may have risen by chance. */
+const MAX_RARITY = { usual: 2, new: 5 } as const;
+/** The most that `notKnown` leaves to a suspect whose fault is only a symptom. */
+const MAX_SYMPTOM_PROBABILITY = 0.5;
 
-export type Check = (leads: Leads) => Disturbance | undefined;
+/** A check of the step `leads`. It returns the fault with a new first suspect, or `undefined` if it does not apply. */
+export type FollowLead = (leads: Leads) => Disturbance | undefined;
 
+/** Returns the clues of one type about one workload. */
 export const cluesAt = <Type extends Clue['type']>(
   clues: readonly Clue[],
   type: Type,
@@ -57,37 +73,47 @@ export const cluesAt = <Type extends Clue['type']>(
       each.type === type && each.workload.uid === uid,
   );
 
-/** Healthy programs log errors too. A failing one repeats its error, and without a baseline that must be often. */
-const standsOut = ({ source, count, continues, perMinute, pods }: ErrorClue): boolean =>
-  source !== 'Log' ||
-  (count >= (continues ? 2 : 6) &&
-    (perMinute.before !== null ||
-      (perMinute.after >= OFTEN.inOnePod && perMinute.after * pods.length >= OFTEN.inAll)));
-
-/** Lower for an error that says more. Code that gets no result from a call often fails like a bug. */
-const rankOf = (error: ErrorClue): number => {
-  const [first = 'ProgramBug'] = error.classes;
-  if (first === 'ProgramBug') return Infinity;
-  return rankOfClass(first) + (originOf(error) === 'Call' ? 100 : 0);
+/**
+ * Healthy programs log errors too. So an error must repeat, and be frequent if its rate before the onset is unknown.
+ */
+const isSignificant = ({ source, count, continues, perMinute, pods }: ErrorClue): boolean => {
+  if (source !== 'Log') return true;
+  if (count < (continues ? MIN_COUNT.continuing : MIN_COUNT.ended)) return false;
+  if (perMinute.before !== null) return true;
+  return (
+    perMinute.after >= FREQUENT_PER_MINUTE.inOnePod &&
+    perMinute.after * pods.length >= FREQUENT_PER_MINUTE.inAll
+  );
 };
 
 /**
- * An error that is much rarer than another is unlikely to be what fails the requests. One request often leaves several,
- * of which the most specific has the reason.
+ * Lower for an error that says more. A bug ranks last, because code that gets no result from a call often fails like
+ * one.
  */
-export const tellingError = (
+const rankOf = (error: ErrorClue): number => {
+  const [errorClass = 'ProgramBug'] = error.classes;
+  if (errorClass === 'ProgramBug') return Infinity;
+  return rankOfClass(errorClass) + (originOf(error) === 'Call' ? CALL_RANK_OFFSET : 0);
+};
+
+/**
+ * Picks the error of a workload that best explains its failures. An error that is much rarer than another is unlikely to
+ * be what fails the requests. One request often leaves several errors, of which the most specific has the reason.
+ */
+export const mainErrorOf = (
   errors: readonly ErrorClue[],
   workload: WorkloadRef,
 ): ErrorClue | undefined => {
-  const own = cluesAt(errors, 'Error', workload);
-  const most = Math.max(...own.map(({ count }) => count));
-  // A usual error may seem to have risen by chance.
-  const frequent = own.filter(
-    ({ count, source, perMinute }) =>
-      source !== 'Log' || (perMinute.before ? 2 : 5) * count >= most,
-  );
-  const first = frequent.find((each) => rankOf(each) < Infinity);
-  if (first === undefined || first.source === 'Crash') return first ?? frequent[0];
+  const workloadErrors = cluesAt(errors, 'Error', workload);
+  const highestCount = Math.max(...workloadErrors.map(({ count }) => count));
+  const frequent = workloadErrors.filter(({ count, source, perMinute }) => {
+    const maxRarity = perMinute.before ? MAX_RARITY.usual : MAX_RARITY.new;
+    return source !== 'Log' || maxRarity * count >= highestCount;
+  });
+  const first = frequent.find((error) => rankOf(error) < Infinity);
+  if (first === undefined) return frequent[0];
+  if (first.source === 'Crash') return first;
+  // Among the errors that may come from the same requests as the first, the most specific wins.
   return frequent
     .filter(({ source, continues }) => source === first.source && continues === first.continues)
     .filter(({ count }) => 2 * count >= first.count)
@@ -95,15 +121,15 @@ export const tellingError = (
 };
 
 /**
- * Pods that are not Ready get no requests, so the silence of their logs does not show that an error has ended.
- * @returns the time until which it must have lasted
+ * Returns about when a workload got its last requests, or Infinity if it may still get some. Pods that are not Ready get
+ * none, so their silent logs do not show that an error has ended.
  */
 const lastRequestsMs = (around: Surroundings, { uid }: WorkloadRef): UnixMs => {
   const pods = livingPods(around, uid).map(({ facts }) => facts);
-  const hasRestarted = backendsOf(around, uid).some(({ restartedMs }) => restartedMs !== undefined);
-  return pods.length === 0 || hasRestarted || pods.some(({ ready }) => ready)
-    ? Infinity
-    : Math.max(...pods.map(({ notReadySinceMs }) => notReadySinceMs ?? Infinity)) - AFTER_MS.steps;
+  if (pods.length === 0 || pods.some(({ ready }) => ready)) return Infinity;
+  if (backendsOf(around, uid).some(({ restartedMs }) => restartedMs !== undefined)) return Infinity;
+  const lastUnreadyMs = Math.max(...pods.map(({ notReadySinceMs }) => notReadySinceMs ?? Infinity));
+  return lastUnreadyMs - AFTER_MS.steps;
 };
 
 export const leadsOf = (
@@ -114,14 +140,20 @@ export const leadsOf = (
 ): Leads => {
   const { clues } = around.investigationOf(client.uid);
   const onsetMs = onsetOf(fault);
-  const fromMs = Math.min(failsBeyondMs(client, fault, around), lastRequestsMs(around, client));
+  const lastedUntilMs = Math.min(
+    mustLastUntilMs(client, fault, around),
+    lastRequestsMs(around, client),
+  );
   const errors = clues
     .filter((each) => each.type === 'Error')
-    .filter((each) => (each.continues || each.lastMs >= fromMs) && standsOut(each));
+    .filter((each) => (each.continues || each.lastMs >= lastedUntilMs) && isSignificant(each));
   const hangs =
     ['Silent', 'Slow'].includes(fault.disturbance?.suspects[0].kind ?? '') ||
     fault.symptoms.some(detectsDelay) ||
     cluesAt(clues, 'Probe', client).some(({ result }) => result === 'Timeout');
+  const lacksCpuSample = clues.some(
+    (clue) => clue.type === 'Cpu' && clue.seenMs < onsetMs + CPU_DUE_MS.from,
+  );
   return {
     fault,
     client,
@@ -130,106 +162,114 @@ export const leadsOf = (
     errors,
     wasTried,
     hangs,
-    awaitsCpu:
-      hangs &&
-      around.nowMs < onsetMs + CPU_DUE_MS.until &&
-      clues.some((each) => each.type === 'Cpu' && each.seenMs < onsetMs + CPU_DUE_MS.from),
-    own: tellingError(errors, client),
+    awaitsCpu: hangs && around.nowMs < onsetMs + CPU_DUE_MS.until && lacksCpuSample,
+    own: mainErrorOf(errors, client),
     backends: backendsOf(around, client.uid),
   };
 };
 
-export const only = <T>(all: readonly T[]): T | undefined =>
+/** Returns the item of a list that has exactly one. */
+export const soleItem = <T>(all: readonly T[]): T | undefined =>
   all.length === 1 ? all[0] : undefined;
 
-export const whatOf = ({ classes: [first] }: ErrorClue): string =>
+export const describeError = ({ classes: [first] }: ErrorClue): string =>
   first ? ERROR_TRAITS[first].description : 'a new error';
 
-/** The kubelet kills a container some time before that is reported as an outage. */
-const isKilledByProbe = ({ fault, client, clues }: Leads): boolean =>
-  fault.symptoms.some(({ outage }) => outage?.reason === 'KilledByProbe') ||
-  (fault.disturbance?.suspects[0].kind === 'Crash' &&
-    cluesAt(clues, 'Probe', client).some(
-      ({ probe, result }) => probe === 'Liveness' && (result === 'Status' || result === 'Timeout'),
-    ));
+/**
+ * The kubelet kills a container some time before that is reported as an outage, so a failing liveness probe counts
+ * too.
+ */
+const isKilledByProbe = ({ fault, client, clues }: Leads): boolean => {
+  if (fault.symptoms.some(({ outage }) => outage?.reason === 'KilledByProbe')) return true;
+  if (fault.disturbance?.suspects[0].kind !== 'Crash') return false;
+  return cluesAt(clues, 'Probe', client).some(
+    ({ probe, result }) => probe === 'Liveness' && (result === 'Status' || result === 'Timeout'),
+  );
+};
 
-/** A probe that has passed for long, and then fails in every replica, shows what they share and no fault of its own. */
+/**
+ * Returns whether a probe that has long passed now fails in every replica. That points to something that the replicas
+ * depend on, and not to the probe.
+ */
 export const failsSoundProbe = (leads: Leads): boolean => {
   const { fault, client, around, backends } = leads;
-  const pods = livingPods(around, client.uid);
   const isNotReady = fault.symptoms.some(
     (each) => subjectKey(each) === client.uid && each.outage?.reason === 'NotReady',
   );
-  return (
-    (isNotReady || isKilledByProbe(leads)) &&
-    (pods.length > 1 || backends.length > 0) &&
-    pods.some(({ facts }) => facts.createdAtMs < onsetOf(fault) - SOUND_MS) &&
-    pods.every(({ readySinceMs }) => (readySinceMs ?? Infinity) > onsetOf(fault))
-  );
+  if (!isNotReady && !isKilledByProbe(leads)) return false;
+  const pods = livingPods(around, client.uid);
+  const onsetMs = onsetOf(fault);
+  const mayShareCause = pods.length > 1 || backends.length > 0;
+  const hasLongPassed = pods.some(({ facts }) => facts.createdAtMs < onsetMs - PROBE_PROVEN_MS);
+  const hasFailedInAll = pods.every(({ readySinceMs }) => (readySinceMs ?? Infinity) > onsetMs);
+  return mayShareCause && hasLongPassed && hasFailedInAll;
 };
 
 const isKilledBySoundProbe = (leads: Leads): boolean =>
   isKilledByProbe(leads) && failsSoundProbe(leads);
 
-/** A place that was confirmed stays so if the lead is there too. */
-export const named = (leads: Leads, suspect: Suspect, doubt = ONLY_LOGS): Disturbance => {
+/**
+ * Returns the fault with the suspect of a lead as its cause. The result has a doubt, unless the ranking had already
+ * confirmed the same workload.
+ */
+export const blameSuspect = (leads: Leads, suspect: Suspect, doubt = ONLY_LOGS): Disturbance => {
   const { fault, client } = leads;
   const { disturbance } = fault;
-  if (suspect.party.workload?.uid !== client.uid) return movedTo(suspect, client, fault, doubt);
+  if (suspect.party.workload?.uid !== client.uid)
+    return blameBackend(suspect, client, fault, doubt);
   if (disturbance === null)
     return { onsetMs: onsetOf(fault), suspects: [suspect], doubt, victims: [] };
-  const [{ signs, kind }] = disturbance.suspects;
-  if (!isSure(disturbance) || (suspect.podUid === null && isKilledBySoundProbe(leads)))
-    return {
-      ...disturbance,
-      doubt,
-      suspects: [{ ...suspect, signs: [...suspect.signs, ...signs] }],
-    };
+
+  const [ranked] = disturbance.suspects;
+  const signs = [...suspect.signs, ...ranked.signs];
+  const crashIsOnlySymptom = suspect.podUid === null && isKilledBySoundProbe(leads);
+  if (!isSure(disturbance) || crashIsOnlySymptom)
+    return { ...disturbance, doubt, suspects: [{ ...suspect, signs }] };
   const { errorClass, podUid } = suspect;
-  return withFirst(disturbance, {
-    errorClass,
-    podUid,
-    kind: suspect.kind === 'Code' ? kind : suspect.kind,
-    signs: [...suspect.signs, ...signs],
-  });
+  const kind = suspect.kind === 'Code' ? ranked.kind : suspect.kind;
+  return withFirst(disturbance, { errorClass, podUid, kind, signs });
 };
 
-export const ofError = (
-  at: WorkloadRef,
+export const suspectFromError = (
+  workload: WorkloadRef,
   kind: FaultKind,
   error: ErrorClue,
   text: string,
 ): Suspect => ({
-  ...suspectAt(at, kind, LIKELY, text),
+  ...suspectAt(workload, kind, LEAD_PROBABILITY, text),
   errorClass: error.classes[0],
 });
 
-export const behind = ({ clues }: Leads, { uid }: WorkloadRef): readonly WorkloadRef[] =>
+export const directBackendsOf = ({ clues }: Leads, { uid }: WorkloadRef): readonly WorkloadRef[] =>
   clues.flatMap((each) =>
     each.type === 'Dependency' && each.workload.uid === uid ? (each.server ?? []) : [],
   );
 
-/** Without a host, it is known only if there is no choice. */
+/**
+ * Finds the server that an error is about. If the error names no host, the server is known only if there is no choice.
+ */
 export const serverOf = (leads: Leads, error: ErrorClue): WorkloadRef | undefined => {
   if (error.server || error.host) return error.server;
-  const { uid } = error.workload;
-  const hasOthers = leads.clues.some(
-    (each) => each.type === 'Dependency' && each.workload.uid === uid && !each.server,
+  const linked = directBackendsOf(leads, error.workload);
+  const secondHop = linked.flatMap((backend) => directBackendsOf(leads, backend));
+  const firstHop = linked.filter((backend) => secondHop.every(({ uid }) => uid !== backend.uid));
+
+  const onlyStore = soleItem(firstHop.filter((backend) => isStore(leads.around, backend)));
+  if (onlyStore && originOf(error) === 'Server') return onlyStore;
+  const callsUnknownServer = cluesAt(leads.clues, 'Dependency', error.workload).some(
+    ({ server }) => !server,
   );
-  const linked = behind(leads, error.workload);
-  const further = linked.flatMap((each) => behind(leads, each));
-  const all = linked.filter((each) => further.every((other) => other.uid !== each.uid));
-  return (
-    only(all.filter((each) => isStore(leads.around, each) && originOf(error) === 'Server')) ??
-    (hasOthers ? undefined : only(all))
-  );
+  return callsUnknownServer ? undefined : soleItem(firstHop);
 };
 
-/** A proxy passes the response of its database on. */
-export const storeBehind = (leads: Leads, server: WorkloadRef): WorkloadRef =>
-  isStore(leads.around, server)
-    ? server
-    : (only(behind(leads, server).filter((each) => isStore(leads.around, each))) ?? server);
+/**
+ * Returns the only store behind a proxy, which passes the store's responses on. Otherwise returns the server itself.
+ */
+export const storeBehind = (leads: Leads, server: WorkloadRef): WorkloadRef => {
+  if (isStore(leads.around, server)) return server;
+  const stores = directBackendsOf(leads, server).filter((each) => isStore(leads.around, each));
+  return soleItem(stores) ?? server;
+};
 
 /** Says why what Kubernetes or a proxy reports is only a symptom. */
 const whyOnlySymptom = (leads: Leads): string | undefined => {
@@ -247,19 +287,18 @@ const whyOnlySymptom = (leads: Leads): string | undefined => {
     : undefined;
 };
 
-/** Claims only where the fault shows, and lists the backends as the next places to look at. */
-export const notKnown: Check = (leads) => {
-  const {
-    fault: { disturbance },
-    client,
-    backends,
-    around,
-  } = leads;
+/** The last check. It claims only where the fault shows, and lists the backends as the next suspects. */
+export const notKnown: FollowLead = (leads) => {
+  const { fault, client, backends, around } = leads;
+  const { disturbance } = fault;
   if (disturbance === null) return undefined;
-  const [[first, ...others], why] = [disturbance.suspects, whyOnlySymptom(leads)];
-  if (why === undefined && (isSure(disturbance) || !isLeftOver(first.kind))) return undefined;
-  const probability = Math.min(first.probability, 0.5);
-  const next = backends.map(({ server }) =>
+  const [first, ...others] = disturbance.suspects;
+  const symptomDoubt = whyOnlySymptom(leads);
+  const rankingSaysEnough = isSure(disturbance) || !isLeftOver(first.kind);
+  if (symptomDoubt === undefined && rankingSaysEnough) return undefined;
+
+  const probability = Math.min(first.probability, MAX_SYMPTOM_PROBABILITY);
+  const backendSuspects = backends.map(({ server }) =>
     suspectAt(
       server,
       isStore(around, server) ? 'Database' : 'Code',
@@ -267,15 +306,16 @@ export const notKnown: Check = (leads) => {
       `${client.name} may depend on it, and nothing shows whether it works`,
     ),
   );
-  const rest = others.filter(({ party }) => next.every((each) => each.party.name !== party.name));
+  const remaining = others.filter(({ party }) =>
+    backendSuspects.every((each) => each.party.name !== party.name),
+  );
+  const clientSuspect: Suspect = symptomDoubt
+    ? { ...first, kind: 'Code', probability, isFact: false }
+    : first;
   return {
     ...disturbance,
-    doubt: why ?? disturbance.doubt,
-    suspects: [
-      why ? { ...first, kind: 'Code', probability, isFact: false } : first,
-      ...next,
-      ...rest,
-    ],
+    doubt: symptomDoubt ?? disturbance.doubt,
+    suspects: [clientSuspect, ...backendSuspects, ...remaining],
   };
 };
 

@@ -1,202 +1,219 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The checks that follow what a workload and its backends log. Pure. */
+/**
+ * The checks that follow what a failing workload, the client, and its backends log. `Leads.own` is the client's main
+ * error. checks.ts has the order of the checks, and leads.ts the helpers that they share.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
 import type { Leads } from '../model.ts';
-import { isNear } from './backends.ts';
-import { originOf, repeats } from './error-meanings.ts';
+import { isNearOnset } from './backends.ts';
+import { originOf, quotesServerError } from './error-meanings.ts';
 import {
-  behind,
-  type Check,
+  blameSuspect,
   cluesAt,
-  LIKELY,
-  named,
+  describeError,
+  directBackendsOf,
+  type FollowLead,
+  LEAD_PROBABILITY,
+  mainErrorOf,
   ONLY_LOGS,
-  ofError,
   serverOf,
   storeBehind,
-  tellingError,
-  whatOf,
+  suspectFromError,
 } from './leads.ts';
 import { declaredBackendsOf, isStore, onsetOf, suspectAt } from './surroundings.ts';
 
 const kindAt = ({ around }: Leads, server: WorkloadRef): FaultKind =>
   isStore(around, server) ? 'Database' : 'Code';
 
-export const noSpace: Check = (leads) => {
-  const { clues, errors, backends, fault, own } = leads;
-  const logged = clues
-    .filter((each) => each.type === 'Volume')
+/** Finds a volume whose workload logs that it has no space left. */
+const loggedFullVolume = ({ clues, errors }: Leads) =>
+  clues
+    .filter((clue) => clue.type === 'Volume')
     .find(({ workload }) =>
       errors.some((each) => each.workload.uid === workload.uid && each.classes.includes('NoSpace')),
     );
-  const [measured] = backends.flatMap(({ server }) =>
-    (fault.disturbance?.fullClaims ?? []).flatMap(({ workloadUid, claim }) =>
-      workloadUid === server.uid && (own?.classes[0] ?? 'NoSpace') === 'NoSpace'
-        ? { workload: server, claim }
-        : [],
-    ),
-  );
-  const full = logged ?? measured;
-  return (
-    full &&
-    named(
-      leads,
-      {
-        ...suspectAt(full.workload, 'Volume', LIKELY, `volume ${full.claim} has no space left`),
-        errorClass: 'NoSpace',
-      },
-      logged ? ONLY_LOGS : 'a full volume need not fail requests',
-    )
-  );
+
+/** Finds a backend's volume that metrics show as full, unless the client logs another kind of error. */
+const measuredFullVolume = ({ backends, fault, own }: Leads) => {
+  const clientErrorClass = own?.classes[0];
+  if (clientErrorClass !== undefined && clientErrorClass !== 'NoSpace') return undefined;
+  for (const { server } of backends) {
+    const full = fault.disturbance?.fullClaims?.find(
+      ({ workloadUid }) => workloadUid === server.uid,
+    );
+    if (full) return { workload: server, claim: full.claim };
+  }
+  return undefined;
 };
 
-/** Where only a port suggests the call, the time must. */
-const isCalled = ({ around, client, fault, own }: Leads, error: ErrorClue): boolean =>
-  own !== undefined ||
-  declaredBackendsOf(around, client.uid).some(({ server }) => server.uid === error.workload.uid) ||
-  (Math.abs(error.firstMs - onsetOf(fault)) <= AFTER_MS.reported &&
-    (error.source !== 'Log' || error.count >= 10));
+export const noSpace: FollowLead = (leads) => {
+  const logged = loggedFullVolume(leads);
+  const volume = logged ?? measuredFullVolume(leads);
+  if (volume === undefined) return undefined;
+  const text = `volume ${volume.claim} has no space left`;
+  const suspect = suspectAt(volume.workload, 'Volume', LEAD_PROBABILITY, text);
+  const doubt = logged ? ONLY_LOGS : 'a full volume need not fail requests';
+  return blameSuspect(leads, { ...suspect, errorClass: 'NoSpace' }, doubt);
+};
+
+/** How often a backend must log an error if only its port suggests that the client calls it. */
+const MIN_COUNT_IF_UNDECLARED = 10;
 
 /**
- * Servers log what other clients get wrong too, so the client must not tell another story.
- * @returns 2: the client has the same error. 1: nothing speaks against it. 0: it explains nothing.
+ * Returns whether the client seems to call the backend with this error. Without other evidence, the timing must fit.
  */
+const isCalled = ({ around, client, fault, own }: Leads, error: ErrorClue): boolean => {
+  if (own !== undefined) return true;
+  if (
+    declaredBackendsOf(around, client.uid).some(({ server }) => server.uid === error.workload.uid)
+  )
+    return true;
+  const beganAtOnset = Math.abs(error.firstMs - onsetOf(fault)) <= AFTER_MS.reported;
+  return beganAtOnset && (error.source !== 'Log' || error.count >= MIN_COUNT_IF_UNDECLARED);
+};
+
+/** How well a backend's error explains the client's failures. */
+const FIT = { none: 0, plausible: 1, sameError: 2 } as const;
+
+/** Servers also log what other clients get wrong, so the client's own error must not point elsewhere. */
 const fitOf = (leads: Leads, error: ErrorClue): number => {
   const { own, clues } = leads;
   const origin = originOf(error);
-  if (origin === 'Call') return 0;
-  if (own && (own.classes.some((each) => error.classes.includes(each)) || repeats(own, error)))
-    return 2;
+  if (origin === 'Call') return FIT.none;
+  const sharesClass = own?.classes.some((each) => error.classes.includes(each));
+  if (own && (sharesClass || quotesServerError(own, error))) return FIT.sameError;
+
   const isOnPath =
     !own?.server ||
-    [own.server, ...behind(leads, own.server)].some(({ uid }) => uid === error.workload.uid);
-  const isOwn = own && originOf(own) === 'Process' && own.classes[0] !== 'ProgramBug';
+    [own.server, ...directBackendsOf(leads, own.server)].some(
+      ({ uid }) => uid === error.workload.uid,
+    );
+  const clientFailsByItself = own && originOf(own) === 'Process' && own.classes[0] !== 'ProgramBug';
+  if (!isOnPath || clientFailsByItself) return FIT.none;
   const failsRequests =
     origin !== undefined || cluesAt(clues, 'Responses', error.workload).length > 0;
-  const isNew = error.source !== 'Log' || error.perMinute.before !== null;
-  return Number(isOnPath && !isOwn && failsRequests && isNew && isCalled(leads, error));
+  const isKnownToBeNew = error.source !== 'Log' || error.perMinute.before !== null;
+  return failsRequests && isKnownToBeNew && isCalled(leads, error) ? FIT.plausible : FIT.none;
 };
 
-/** Of those that fit best, the deepest. */
+/** Picks the backend error that fits best. On a tie a store wins, and then the deepest backend. */
 export const errorOfBackend = (leads: Leads): ErrorClue | undefined => {
   const scoreOf = (error: ErrorClue): number =>
     2 * fitOf(leads, error) + Number(isStore(leads.around, error.workload));
   return leads.backends
-    .flatMap(({ server }) => tellingError(leads.errors, server) ?? [])
-    .filter((each) => fitOf(leads, each) > 0)
+    .flatMap(({ server }) => mainErrorOf(leads.errors, server) ?? [])
+    .filter((each) => fitOf(leads, each) > FIT.none)
     .sort((a, b) => scoreOf(a) - scoreOf(b))
     .at(-1);
 };
 
-export const backendError: Check = (leads) => {
+/** Blames a backend that logs an error which fits the client's failures. */
+export const backendError: FollowLead = (leads) => {
   const error = errorOfBackend(leads);
   if (error === undefined) return undefined;
   const isPaused = error.source === 'State' && error.classes[0] === 'ServerState';
-  const what = isPaused ? 'that it is paused or in maintenance' : whatOf(error);
-  return named(
+  const description = isPaused ? 'that it is paused or in maintenance' : describeError(error);
+  const kind = isPaused ? 'Silent' : kindAt(leads, error.workload);
+  const text = `it logs ${description} since ${leads.client.name} began to fail`;
+  return blameSuspect(leads, suspectFromError(error.workload, kind, error, text));
+};
+
+/** Blames the backend whose error response the client logs. */
+export const backendRejects: FollowLead = (leads) => {
+  const { own, client } = leads;
+  if (!own || originOf(own) !== 'Server') return undefined;
+  const responder = serverOf(leads, own);
+  if (!responder) return undefined;
+  const server = storeBehind(leads, responder);
+  const text = `its client ${client.name} logs ${describeError(own)}`;
+  return blameSuspect(leads, suspectFromError(server, kindAt(leads, server), own, text));
+};
+
+/** Blames the client for an error that arises in its own process. */
+export const ownError: FollowLead = (leads) => {
+  const { own, client } = leads;
+  if (!own || originOf(own) !== 'Process') return undefined;
+  return blameSuspect(
     leads,
-    ofError(
-      error.workload,
-      isPaused ? 'Silent' : kindAt(leads, error.workload),
-      error,
-      `it logs ${what} since ${leads.client.name} began to fail`,
-    ),
+    suspectFromError(client, 'Code', own, `it logs ${describeError(own)}`),
   );
 };
 
-export const backendRejects: Check = (leads) => {
-  const { own, client } = leads;
-  const first = own && originOf(own) === 'Server' ? serverOf(leads, own) : undefined;
-  if (!own || !first) return undefined;
-  const server = storeBehind(leads, first);
-  return named(
-    leads,
-    ofError(server, kindAt(leads, server), own, `its client ${client.name} logs ${whatOf(own)}`),
-  );
-};
+const isCallError = (error: ErrorClue | undefined): error is ErrorClue =>
+  error !== undefined && originOf(error) === 'Call' && error.classes[0] !== 'PoolExhausted';
 
-export const ownError: Check = (leads) => {
-  const { own, client } = leads;
-  return own && originOf(own) === 'Process'
-    ? named(leads, ofError(client, 'Code', own, `it logs ${whatOf(own)}`))
-    : undefined;
-};
-
-export const backendSilent: Check = (leads) => {
+/** Finds the deepest failed call to a known server. A proxy that cannot reach its server says more than its client. */
+const deepestCallError = (leads: Leads): ErrorClue | undefined => {
   const { own, errors, backends } = leads;
-  const isCallError = (error?: ErrorClue): error is ErrorClue =>
-    error !== undefined && originOf(error) === 'Call' && error.classes[0] !== 'PoolExhausted';
-  // A proxy that cannot reach its server says more than its client does.
-  const error = [
-    own,
-    ...backends
-      .filter(({ server }) => !own?.server || own.server.uid === server.uid)
-      .map(({ server }) => tellingError(errors, server)),
-  ]
-    .filter(isCallError)
-    .findLast((each) => serverOf(leads, each));
-  const backend =
-    error && backends.find(({ server }) => server.uid === serverOf(leads, error)?.uid);
-  if (!error || !backend) return undefined;
+  const backendErrors = backends
+    .filter(({ server }) => !own?.server || own.server.uid === server.uid)
+    .map(({ server }) => mainErrorOf(errors, server));
+  return [own, ...backendErrors].filter(isCallError).findLast((error) => serverOf(leads, error));
+};
+
+/** Blames a backend that its caller cannot reach. */
+export const backendSilent: FollowLead = (leads) => {
+  const error = deepestCallError(leads);
+  if (!error) return undefined;
+  const serverUid = serverOf(leads, error)?.uid;
+  const backend = leads.backends.find(({ server }) => server.uid === serverUid);
+  if (!backend) return undefined;
+
   const { server, state, restartedMs } = backend;
   const isUp = state === 'Ready' || state === 'Degraded';
-  // The client may be keeping dead connections, and a proxy may only wait for its own server.
-  const mayBeStale =
-    (restartedMs !== undefined || error.classes[0] === 'ConnectionLost') &&
-    !error.survivesRestart &&
-    !leads.wasTried;
-  const mayWait = error.classes.includes('Timeout') && behind(leads, server).length > 0;
-  if (isUp && (mayBeStale || mayWait)) return undefined;
-  return named(
+  const mayHaveDroppedConnections =
+    restartedMs !== undefined || error.classes[0] === 'ConnectionLost';
+  const clientMayKeepDeadConnections =
+    mayHaveDroppedConnections && !error.survivesRestart && !leads.wasTried;
+  const mayWaitForOwnServer =
+    error.classes.includes('Timeout') && directBackendsOf(leads, server).length > 0;
+  if (isUp && (clientMayKeepDeadConnections || mayWaitForOwnServer)) return undefined;
+
+  const text = `its client ${error.workload.name} logs ${describeError(error)}`;
+  return blameSuspect(
     leads,
-    ofError(
-      server,
-      isUp ? 'Silent' : 'Unavailable',
-      error,
-      `its client ${error.workload.name} logs ${whatOf(error)}`,
-    ),
+    suspectFromError(server, isUp ? 'Silent' : 'Unavailable', error, text),
   );
 };
 
-/** `BackendDown` leaves out a backend that only its port suggests, and one that a deploy is replacing. */
-export const backendNotReady: Check = (leads) => {
-  const down = leads.backends.findLast(
-    ({ state, changes, unreadySinceMs = changes.at(-1)?.atMs ?? 0 }) =>
-      state === 'Down' && isNear(unreadySinceMs, leads.fault),
-  );
+/**
+ * Blames a backend that is down but that `BackendDown` leaves out: only its port suggests the call, or a deploy is
+ * replacing it.
+ */
+export const backendNotReady: FollowLead = (leads) => {
+  const backend = leads.backends.findLast(({ state, changes, unreadySinceMs }) => {
+    const downSinceMs = unreadySinceMs ?? changes.at(-1)?.atMs ?? 0;
+    return state === 'Down' && isNearOnset(downSinceMs, leads.fault);
+  });
+  if (backend === undefined) return undefined;
   const text = `it has had no Ready pod since about when ${leads.client.name} began to fail`;
-  return (
-    down &&
-    named(
-      leads,
-      suspectAt(down.server, 'Unavailable', LIKELY, text),
-      'nothing observes the calls to it',
-    )
-  );
+  const suspect = suspectAt(backend.server, 'Unavailable', LEAD_PROBABILITY, text);
+  return blameSuspect(leads, suspect, 'nothing observes the calls to it');
 };
 
-/** A program that fails on a call logs why. One that responds with 503 and logs no error means to. */
-export const maintenance: Check = (leads) => {
+/**
+ * A program that fails on a call logs why. So a program that responds with 503 and logs no error does that on purpose.
+ */
+export const maintenance: FollowLead = (leads) => {
   const { clues, client, errors, around } = leads;
   const { checked } = around.investigationOf(client.uid);
-  const isQuiet =
-    errors.length === 0 &&
-    leads.backends.every(({ state }) => state === 'Ready') &&
-    checked.some(({ what }) => what === 'Logs') &&
-    checked.every(({ what, result }) => what !== 'Logs' || result === 'Read');
-  const refuses = [
+  const logReads = checked.filter(({ what }) => what === 'Logs');
+  const allLogsWereRead = logReads.length > 0 && logReads.every(({ result }) => result === 'Read');
+  const backendsAreReady = leads.backends.every(({ state }) => state === 'Ready');
+  const isQuiet = errors.length === 0 && allLogsWereRead && backendsAreReady;
+  const respondsWith503 = [
     ...cluesAt(clues, 'Responses', client).filter(({ continues }) => continues),
     ...cluesAt(clues, 'Probe', client),
   ].some(({ status }) => status === 503);
-  if (!isQuiet || !refuses || leads.hangs) return undefined;
+  if (!isQuiet || !respondsWith503 || leads.hangs) return undefined;
   const text = 'it responds with status 503, and neither it nor a backend logs a new error';
-  return named(
+  return blameSuspect(
     leads,
-    { ...suspectAt(client, 'Code', LIKELY, text), errorClass: 'ServerState' },
+    { ...suspectAt(client, 'Code', LEAD_PROBABILITY, text), errorClass: 'ServerState' },
     'a program may also respond so because of a dependency',
   );
 };

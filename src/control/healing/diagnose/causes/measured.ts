@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The checks that complete a ranked fault with what the analysis cannot see. Pure. */
+/**
+ * The checks that correct a ranked fault with objects and metrics that the analysis does not weigh: the workloads in
+ * the cluster, volumes, proxies and CPU limits. They read no logs, so guards may rely on their results.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Disturbance } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Surroundings } from '../model.ts';
 import { suspectAt, withFirst } from './surroundings.ts';
+
+/** What these checks read besides the fault. */
 export interface MeasuredInput {
   readonly state: Surroundings['state'];
   /** Describes the container that metrics-server shows at its CPU limit. */
@@ -15,21 +20,25 @@ export interface MeasuredInput {
 
 type Check = (fault: Disturbance, facts: MeasuredInput) => Disturbance | undefined;
 
-/** The analysis knows a callee by the pods that last answered, which belong to the predecessor of a recreated workload. */
+/**
+ * Points the fault at the successor of a workload that was deleted and created again. The analysis knows a callee by
+ * the pods that last responded, which belong to the old workload.
+ */
 export const recreated: Check = (fault, { state }) => {
   const [{ party }] = fault.suspects;
-  const known = party.workload;
-  const workload =
-    known &&
-    state
-      .workloads(known.namespace)
-      .find(({ ref }) => ref.kind === known.kind && ref.name === known.name)?.ref;
-  return !workload || workload.uid === known?.uid
-    ? undefined
-    : withFirst(fault, { party: { ...party, workload } });
+  const ranked = party.workload;
+  if (!ranked) return undefined;
+  const workload = state
+    .workloads(ranked.namespace)
+    .find(({ ref }) => ref.kind === ranked.kind && ref.name === ranked.name)?.ref;
+  if (!workload || workload.uid === ranked.uid) return undefined;
+  return withFirst(fault, { party: { ...party, workload } });
 };
 
-/** The fault stays, because nothing else may report it. */
+/**
+ * Doubts a proxy that only passes on the failures of a backend. The fault is kept, because nothing else may report
+ * these failures.
+ */
 export const proxyPassesOn: Check = (fault) => {
   if (fault.passedOn === undefined) return undefined;
   const why = fault.passedOn.isTrusted
@@ -42,29 +51,19 @@ export const proxyPassesOn: Check = (fault) => {
   };
 };
 
-/** Some volumes are always full, so this confirms no cause, and a confirmed one only gains the evidence. */
+/**
+ * Some volumes are always full. So this confirms no cause, and a confirmed cause or a crash only gains the evidence.
+ */
 export const volumeFull: Check = (fault) => {
-  const [
-    {
-      party: { workload },
-      kind,
-      signs,
-    },
-  ] = fault.suspects;
+  const [{ party, kind, signs }] = fault.suspects;
+  const { workload } = party;
   const full = fault.fullClaims?.find(({ workloadUid }) => workloadUid === workload?.uid);
   if (!workload || !full || !['Code', 'Crash', 'Database'].includes(kind)) return undefined;
-  const own = suspectAt(
-    workload,
-    kind,
-    1,
-    `volume ${full.claim} has run out of ${full.what}`,
-  ).signs;
-  return withFirst(
-    fault,
-    fault.doubt === null || kind === 'Crash'
-      ? { signs: signs.toSpliced(1, 0, ...own) }
-      : { kind: 'Volume', signs: [...own, ...signs] },
-  );
+  const text = `volume ${full.claim} has run out of ${full.what}`;
+  const volumeSigns = suspectAt(workload, kind, 1, text).signs;
+  if (fault.doubt === null || kind === 'Crash')
+    return withFirst(fault, { signs: signs.toSpliced(1, 0, ...volumeSigns) });
+  return withFirst(fault, { kind: 'Volume', signs: [...volumeSigns, ...signs] });
 };
 
 export const overload: Check = (fault) => {
@@ -73,52 +72,37 @@ export const overload: Check = (fault) => {
   const [before, now] = [fault.overload.before, fault.overload.now].map((rate) =>
     Number(rate.toPrecision(2)),
   );
-  const own = suspectAt(
+  const surge = suspectAt(
     party.workload,
     'Surge',
     1,
     `it is overloaded: requests rose from ${before} to ${now} a second, as the ingress controller reports`,
   );
-  return { ...fault, doubt: null, suspects: [{ ...own, signs: [...own.signs, ...signs] }] };
+  return { ...fault, doubt: null, suspects: [{ ...surge, signs: [...surge.signs, ...signs] }] };
 };
 
 export const cpuLimit: Check = (fault, { throttlingOf }) => {
-  const [
-    {
-      party: { workload },
-      kind,
-      signs,
-    },
-  ] = fault.suspects;
-  if (workload === null || (kind !== 'Slow' && kind !== 'Network')) return undefined;
-  const text = throttlingOf(workload, fault.onsetMs);
-  return text === undefined
-    ? undefined
-    : withFirst(fault, {
-        kind: 'Cpu',
-        signs: [...suspectAt(workload, kind, 1, text).signs, ...signs],
-      });
+  const [{ party, kind, signs }] = fault.suspects;
+  if (party.workload === null || (kind !== 'Slow' && kind !== 'Network')) return undefined;
+  const text = throttlingOf(party.workload, fault.onsetMs);
+  if (text === undefined) return undefined;
+  const cpuSigns = suspectAt(party.workload, kind, 1, text).signs;
+  return withFirst(fault, { kind: 'Cpu', signs: [...cpuSigns, ...signs] });
 };
 
-/** The analysis counts pods, so it takes a workload whose pods cannot be created for one that was scaled to zero. */
+/** The analysis counts pods, so it mistakes a workload whose pods cannot be created for one that was scaled to zero. */
 export const podsMissing: Check = (fault, { state }) => {
-  const [
-    {
-      party: { workload },
-      kind,
-    },
-  ] = fault.suspects;
-  const isMissing =
-    kind === 'Scaling' &&
-    workload !== null &&
-    state.podsOf(workload.uid).every(({ facts }) => facts.deleting) &&
-    state
-      .workloads(workload.namespace)
-      .some(({ ref, desiredReplicas }) => ref.uid === workload.uid && desiredReplicas > 0);
-  return isMissing ? withFirst(fault, { kind: 'Unavailable' }) : undefined;
+  const [{ party, kind }] = fault.suspects;
+  const { workload } = party;
+  if (kind !== 'Scaling' || workload === null) return undefined;
+  if (state.podsOf(workload.uid).some(({ facts }) => !facts.deleting)) return undefined;
+  const wantsPods = state
+    .workloads(workload.namespace)
+    .some(({ ref, desiredReplicas }) => ref.uid === workload.uid && desiredReplicas > 0);
+  return wantsPods ? withFirst(fault, { kind: 'Unavailable' }) : undefined;
 };
 
-/** A restart cannot fix a wrong setting, and may spread it. */
+/** Doubts a cause whose ConfigMaps could not be read. A setting may be wrong, which a restart would only spread. */
 export const settingsUnread: Check = (fault, { hasUnreadSettings }) =>
   fault.doubt === null && hasUnreadSettings(fault.suspects[0].party.workload?.uid ?? '')
     ? { ...fault, doubt: 'the ConfigMaps of the suspected workload could not be read' }

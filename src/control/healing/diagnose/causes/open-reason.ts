@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Decides whether the leads of a fault are followed. Clients can write into logs, so leads count only where the earlier
- * steps have found where a workload fails, but not why. pass.ts calls `leadsToFollow` just before `checkLeads`. Pure.
+ * steps have found where a workload fails, but not why. pass.ts calls `leadsToFollow` just before `checkLeads`.
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -27,11 +27,12 @@ export interface DecisionFacts {
   readonly actions?: readonly HealingAction[];
 }
 
-/** Such changes are suspected only for lack of anything better. */
+/** Changes that did not arrive with the fault are suspected only for lack of anything better. */
 const noSuspectCameWithFault = ({ suspects, fault }: Weighing): boolean =>
   suspects.length > 0 &&
   suspects.every((each) => !cameWith(each.change, fault) && !beganWithPods(each, fault));
 
+/** Returns whether the earlier steps have left open why the workload fails. The first rule that applies decides. */
 export const isReasonOpen = (fault: Fault, { weighing, verdict }: DecisionFacts): boolean => {
   const { disturbance, symptoms } = fault;
   if (symptoms.every(({ outage }) => outage?.isUnexplained)) return true;

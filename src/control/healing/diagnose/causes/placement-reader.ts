@@ -14,7 +14,7 @@ import { isNodeLoss } from '../faults/outages.ts';
 import type { PlacedWorkload, Placements } from './shared-places.ts';
 
 /** Nodes seldom change their zone, and the list may be long. */
-const ZONES_MS = 300_000;
+const ZONES_CACHE_MS = 300_000;
 
 type Zones = ReadonlyMap<string, string | undefined>;
 
@@ -22,17 +22,20 @@ const namespaceOf = ({ suspects: [{ party }] }: Disturbance): string | undefined
   party.workload?.namespace ?? party.namespace;
 
 /** A zone is a suspect only with two lost nodes, or two workloads with faulty pods. */
-const maySpanNodes = (
+const mayBlameZone = (
   faults: readonly Disturbance[],
   workloads: readonly PlacedWorkload[],
 ): boolean => {
-  const lost = workloads
+  const podsOnLostNodes = workloads
     .flatMap(({ pods }) => pods)
     .filter(({ trouble }) => trouble?.state === 'NodeLost');
-  const faulty = faults
+  const suspectsWithFaultyPods = faults
     .flatMap(({ suspects }) => suspects)
     .filter(({ pods }) => pods !== undefined);
-  return new Set(lost.map(({ facts }) => facts.nodeName)).size > 1 || faulty.length > 1;
+  return (
+    new Set(podsOnLostNodes.map(({ facts }) => facts.nodeName)).size > 1 ||
+    suspectsWithFaultyPods.length > 1
+  );
 };
 
 /** The ranked faults of one namespace, and where its pods run. */
@@ -66,7 +69,7 @@ export class PlacementReader {
       const workloads = state
         .workloads(namespace)
         .map(({ ref }) => ({ workload: ref, pods: state.podsOf(ref.uid) }));
-      const zones = maySpanNodes(faults, workloads) ? await this.#readZones() : undefined;
+      const zones = mayBlameZone(faults, workloads) ? await this.#readZones() : undefined;
       const placements = {
         namespace,
         hasOutage: withLostNode.has(namespace),
@@ -80,7 +83,7 @@ export class PlacementReader {
 
   /** Without the permission to list nodes, no zone is known, and the nodes are named. */
   #readZones(): Promise<Zones> {
-    return this.#zones.throttle('', ZONES_MS, async () => {
+    return this.#zones.throttle('', ZONES_CACHE_MS, async () => {
       const nodes = await readNodes(this.#ports);
       return new Map(
         nodes.kind === 'known' ? nodes.value.map(({ name, labels }) => [name, labels[ZONE]]) : [],

@@ -31,6 +31,7 @@ export class RankingReader {
     await this.#readCallees(symptoms);
     const nowMs = clock.wallMs();
     const query = async () => (await analysis.query({ kind: 'disturbances', nowMs })).disturbances;
+    // Kubernetes reports the reason for an outage, so outages alone need no ranking.
     const ranking = symptoms.every(isOutage) ? [] : await query();
     const hasSentChanges = await this.#changes.sendToAnalysis(ranking);
     return hasSentChanges ? await query() : ranking;
@@ -40,12 +41,12 @@ export class RankingReader {
   async #readCallees(symptoms: readonly Evidence[]): Promise<void> {
     const unresponsive = symptoms.filter(isReportedByCallers);
     const byNamespace = Map.groupBy(unresponsive, ({ subject }) => subject.pod.namespace);
-    for (const [namespace, own] of byNamespace) {
-      if (new Set(own.map(subjectKey)).size < 2) continue;
+    for (const [namespace, reported] of byNamespace) {
+      if (new Set(reported.map(subjectKey)).size < 2) continue;
       const callers = this.#ports.state.workloads(namespace).slice(0, MAX_CALLERS);
       await this.#changes.refresh(
         callers.map(({ ref }) => ({ workload: ref, role: 'other' })),
-        Math.min(...own.map(beganAtMs)),
+        Math.min(...reported.map(beganAtMs)),
       );
     }
   }

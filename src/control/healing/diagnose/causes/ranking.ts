@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns a ranked fault into the `Cause` that remedies and guards may know. Pure. */
+/**
+ * Turns a ranked fault into the actionable cause, the `Cause` that remedies and guards rely on. Guards call this again
+ * through pass.ts, with a fresh ranking, just before an action runs.
+ */
 
 import type { Plan } from '../../../../base/domain/actions/healing.ts';
 import type { Cause } from '../../../../base/domain/diagnosis/cause.ts';
@@ -17,8 +20,8 @@ import type { Fault, Surroundings } from '../model.ts';
 import { declaredBackendsOf } from './surroundings.ts';
 
 /** Returns what a namespace's remedies and guards may know of a fault. */
-export const causeIn = (namespace: string, whole: Disturbance): Cause => {
-  const fault = visibleIn(namespace, whole);
+export const causeIn = (namespace: string, unredacted: Disturbance): Cause => {
+  const fault = visibleIn(namespace, unredacted);
   const [{ party, kind, podUid, release, flag }] = fault.suspects;
   return {
     party,
@@ -36,7 +39,7 @@ export const causeIn = (namespace: string, whole: Disturbance): Cause => {
   };
 };
 
-/** Returns the evidence that a workload still causes a fault, the strongest first; `undefined`: it causes none. */
+/** Returns the evidence that a workload still causes a fault, the strongest first, or `undefined` if it causes none. */
 export const lastingEvidence = (
   { disturbances }: FaultRanking,
   namespace: string,
@@ -74,6 +77,7 @@ export const causeOutsideWorkload = (
   const uid = trial?.callerUid ?? workload.uid;
   const liesOutside = (fault: Disturbance): boolean => {
     const [{ kind, isFact }] = fault.suspects;
+    // A node or a zone counts only against a trial or a plan from a rule.
     if (isShared(kind)) return Boolean(trial ?? rule);
     if (!isFact || !isSure(fault) || rankedCause?.release) return false;
     return declaredBackendsOf(around, uid).some(({ server }) => isRootOf(fault, server.uid));

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Joins the faults that several workloads have because of one node or zone. Only the pods and the telemetry of one
- * namespace are compared. The cause then has no workload, so this can prevent an action, but never start one. Pure.
+ * The check `SharedPlace`. It joins the faults that several workloads have because of one *place*, a node or a zone. A
+ * place is at fault if it is lost, or if workloads fail only in their pods there. Only the pods and the telemetry of
+ * one namespace are compared. The cause then has no workload, so this can prevent an action, but never start one.
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
@@ -20,9 +21,11 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 /** Faults that begin within this time are simultaneous. A lost node is reported a minute after its calls began to fail. */
 export const TOGETHER_MS = 180_000;
 /** A workload's fault is in a place if this share of its observations is. */
-const MOST = 0.9;
+const MIN_SHARE_IN_PLACE = 0.9;
 const PROBABILITY = { confirmed: 0.99, likely: 0.75 } as const;
 const MAX_NAMED = 3;
+/** Each failing workload, and each that also has healthy replicas elsewhere, is one piece of evidence against chance. */
+const MIN_EVIDENCE = { likely: 3, confirmed: 4 } as const;
 
 /** A workload with its pods. */
 export interface PlacedWorkload {
@@ -38,7 +41,7 @@ export interface Placements {
   readonly workloads: readonly PlacedWorkload[];
   /** A workload is unavailable because of a lost node. */
   readonly hasOutage?: boolean;
-  /** `undefined`: not known. */
+  /** Returns `undefined` if the zone is not known. */
   readonly zoneOf: (node: string) => string | undefined;
 }
 
@@ -47,7 +50,7 @@ interface Place {
   readonly kind: 'Node' | 'Zone';
   readonly name: string;
   readonly onsetMs: UnixMs;
-  /** What shows it, as a clause. */
+  /** The evidence, as a clause. */
   readonly text: string;
   readonly doubt: string | null;
   readonly isFact?: boolean;
@@ -57,15 +60,16 @@ interface Place {
   })[];
 }
 
-const listed = (names: readonly string[]): string =>
-  names.slice(0, MAX_NAMED).join(', ') +
-  (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '');
+const shortList = (names: readonly string[]): string => {
+  const shown = names.slice(0, MAX_NAMED).join(', ');
+  return names.length > MAX_NAMED ? `${shown} and ${names.length - MAX_NAMED} more` : shown;
+};
 
 const namesOf = (victims: Place['victims']): string =>
-  listed(victims.map(({ workload }) => workload.name).sort());
+  shortList(victims.map(({ workload }) => workload.name).sort());
 
-/** Splits items into runs, each of which begins within {@link TOGETHER_MS}. */
-const simultaneous = <T extends { readonly onsetMs: UnixMs }>(
+/** Splits items into groups, whose onsets are within {@link TOGETHER_MS} of the first in the group. */
+const groupSimultaneous = <T extends { readonly onsetMs: UnixMs }>(
   all: readonly T[],
 ): readonly (readonly [T, ...T[]])[] => {
   const runs: [T, ...T[]][] = [];
@@ -78,34 +82,44 @@ const simultaneous = <T extends { readonly onsetMs: UnixMs }>(
 };
 
 const servingNodes = (pods: readonly ObservedPod[]): readonly string[] =>
-  pods.flatMap(({ facts }) => (facts.ready && facts.nodeName) || []);
+  pods.flatMap(({ facts }) => (facts.ready && facts.nodeName ? [facts.nodeName] : []));
 
-const lostPlaces = ({ workloads, zoneOf }: Placements): readonly Place[] => {
-  const lost = workloads.flatMap(({ workload, pods }) =>
+/** Returns the zone of several lost nodes, if they share one and no pod is Ready in it any more. */
+const lostZoneOf = (
+  nodes: readonly string[],
+  { workloads, zoneOf }: Placements,
+): string | undefined => {
+  if (nodes.length < 2) return undefined;
+  const [zone, ...otherZones] = new Set(nodes.map(zoneOf));
+  if (otherZones.length > 0) return undefined;
+  const stillServes = workloads.some(({ pods }) =>
+    servingNodes(pods).some((node) => zoneOf(node) === zone),
+  );
+  return stillServes ? undefined : zone;
+};
+
+/** Finds the nodes or zones that were lost with the pods of at least two workloads. */
+const lostPlaces = (placements: Placements): readonly Place[] => {
+  const lostPods = placements.workloads.flatMap(({ workload, pods }) =>
     pods.flatMap(({ facts: { name, nodeName: node }, trouble }) =>
       trouble?.state === 'NodeLost' && node !== null
         ? { workload, node, onsetMs: trouble.sinceMs, text: `pod ${name} is ${trouble.text}` }
         : [],
     ),
   );
-  return simultaneous(lost).flatMap((pods): readonly Place[] => {
-    const victims = [
-      ...new Map(
-        pods.map(({ workload, text }) => [workload.uid, { workload, text, traceIds: [] }]),
-      ).values(),
-    ];
+  return groupSimultaneous(lostPods).flatMap((pods): readonly Place[] => {
+    const victimsByUid = new Map(
+      pods.map(({ workload, text }) => [workload.uid, { workload, text, traceIds: [] }]),
+    );
+    const victims = [...victimsByUid.values()];
     if (victims.length < 2) return [];
     const nodes = [...new Set(pods.map(({ node }) => node))].sort();
-    const [zone, ...otherZones] = new Set(nodes.length > 1 ? nodes.map(zoneOf) : []);
-    const isZone =
-      zone !== undefined &&
-      otherZones.length === 0 &&
-      workloads.every((each) => servingNodes(each.pods).every((node) => zoneOf(node) !== zone));
-    const subject = nodes.length > 1 ? `nodes ${listed(nodes)} are` : 'it is';
+    const zone = lostZoneOf(nodes, placements);
+    const subject = nodes.length > 1 ? `nodes ${shortList(nodes)} are` : 'it is';
     return [
       {
-        kind: isZone ? 'Zone' : 'Node',
-        name: isZone ? zone : listed(nodes),
+        kind: zone === undefined ? 'Node' : 'Zone',
+        name: zone ?? shortList(nodes),
         onsetMs: pods[0].onsetMs,
         text: `${subject} not Ready, with ${counted(pods.length, 'pod')} of ${namesOf(victims)}`,
         doubt: null,
@@ -116,44 +130,51 @@ const lostPlaces = ({ workloads, zoneOf }: Placements): readonly Place[] => {
   });
 };
 
-/** The workloads whose own fault is confined to one place. `hasContrast`: it has pods elsewhere, which are free of it. */
+/** Finds the workloads whose own fault shows in only one place. */
 const confinedFaults = (
   disturbances: readonly Disturbance[],
   { workloads }: Placements,
   placeOf: (node: string) => string | undefined,
 ) => {
-  const suspects = new Map(
+  const suspectsByUid = new Map(
     disturbances
       .flatMap(({ suspects }) => suspects)
       .filter((each) => each.pods && !isCausedByChange(each.kind))
       .map((each) => [each.party.workload?.uid, each]),
   );
   return workloads.flatMap(({ workload, pods }) => {
-    const { pods: shown, signs: [sign] = [] } = suspects.get(workload.uid) ?? {};
-    if (shown === undefined) return [];
-    const nodes = new Map(pods.map(({ facts }) => [facts.uid, facts.nodeName ?? '']));
-    const seenOn = shown.uids.flatMap((uid) => nodes.get(uid) || []);
-    const [place, there = []] =
-      [...Map.groupBy(seenOn, placeOf)].find(
-        ([, { length }]) => length >= MOST * shown.uids.length,
-      ) ?? [];
-    const hasContrast = servingNodes(pods).some((node) => placeOf(node) !== place);
-    if (place === undefined || !(hasContrast || shown.isOwn)) return [];
+    const suspect = suspectsByUid.get(workload.uid);
+    if (suspect?.pods === undefined) return [];
+    // A pod appears in `uids` once for each observation of the fault.
+    const { uids, isOwn, sinceMs } = suspect.pods;
+    const nodeByPod = new Map(pods.map(({ facts }) => [facts.uid, facts.nodeName ?? '']));
+    const observedNodes = uids.flatMap((uid) => nodeByPod.get(uid) || []);
+    const mainPlace = [...Map.groupBy(observedNodes, placeOf)].find(
+      ([, { length }]) => length >= MIN_SHARE_IN_PLACE * uids.length,
+    );
+    const [place, nodes = []] = mainPlace ?? [];
+    if (place === undefined) return [];
+    const servesElsewhere = servingNodes(pods).some((node) => placeOf(node) !== place);
+    if (!servesElsewhere && !isOwn) return [];
+
+    const [sign] = suspect.signs;
     const isVisible = sign?.namespace === workload.namespace;
-    const text = isVisible ? factIn(sign) : 'its pods there have the fault';
     return {
       workload,
       place,
-      nodes: there,
-      hasContrast,
-      onsetMs: shown.sinceMs,
-      text,
+      nodes,
+      servesElsewhere,
+      onsetMs: sinceMs,
+      text: isVisible ? factIn(sign) : 'its pods there have the fault',
       traceIds: isVisible ? sign.traceIds : [],
     };
   });
 };
 
-/** A place that is Ready shows only by comparison, so where everything runs in one, it is never blamed. */
+/**
+ * Finds the places that are Ready but make several workloads fail. Only a comparison shows that, so a place in which
+ * everything runs is never blamed.
+ */
 const faultyPlaces = (
   kind: Place['kind'],
   disturbances: readonly Disturbance[],
@@ -164,54 +185,64 @@ const faultyPlaces = (
     confinedFaults(disturbances, placements, placeOf),
     ({ place }) => place,
   );
-  return [...byPlace.values()].flatMap(simultaneous).flatMap((victims): readonly Place[] => {
+  return [...byPlace.values()].flatMap(groupSimultaneous).flatMap((victims): readonly Place[] => {
     const [{ place: name, onsetMs }] = victims;
-    const contrasts = victims.filter(({ hasContrast }) => hasContrast).length;
-    const isUsedElsewhere = placements.workloads.some(({ pods }) =>
+    const evidence =
+      victims.length + victims.filter(({ servesElsewhere }) => servesElsewhere).length;
+    if (victims.length < 2 || evidence < MIN_EVIDENCE.likely) return [];
+    const usesOtherPlaces = placements.workloads.some(({ pods }) =>
       servingNodes(pods).some((node) => placeOf(node) !== name),
     );
-    const isSpread = new Set(victims.flatMap(({ nodes }) => nodes)).size > 1;
-    // Each workload, and each healthy replica elsewhere, makes chance less likely.
-    const weight = victims.length + contrasts;
-    if (victims.length < 2 || weight < 3 || !isUsedElsewhere || (kind === 'Zone' && !isSpread))
-      return [];
+    const spansNodes = new Set(victims.flatMap(({ nodes }) => nodes)).size > 1;
+    if (!usesOtherPlaces || (kind === 'Zone' && !spansNodes)) return [];
     const text = `${namesOf(victims)} began to have faults at the same time, and only in their pods there`;
     const doubt =
-      weight > 3 ? null : `the faulty pods may share the ${kind.toLowerCase()} by chance`;
+      evidence >= MIN_EVIDENCE.confirmed
+        ? null
+        : `the faulty pods may share the ${kind.toLowerCase()} by chance`;
     return [{ kind, name, onsetMs, text, doubt, victims }];
   });
 };
 
-/** A fault belongs to a place if its cause is there, or is in doubt while someone whom it concerns is there. */
-const isMember = (fault: Disturbance, place: Place): boolean => {
+/**
+ * A fault belongs to a place if its cause runs there. If its cause is in doubt, any suspect or victim there is enough.
+ */
+const belongsToPlace = (fault: Disturbance, place: Place): boolean => {
   const isThere = ({ party }: { readonly party: Party }): boolean =>
     place.victims.some(({ workload }) => workload.uid === party.workload?.uid);
   const [first] = fault.suspects;
   if (isCausedByChange(first.kind) || Math.abs(fault.onsetMs - place.onsetMs) > TOGETHER_MS)
     return false;
-  return isThere(first) || (!isSure(fault) && [...fault.suspects, ...fault.victims].some(isThere));
+  if (isThere(first)) return true;
+  return !isSure(fault) && [...fault.suspects, ...fault.victims].some(isThere);
 };
 
-export const joined = (
+/** Builds the one fault that replaces `members`. The place is its cause, and their causes become its victims. */
+export const faultAtPlace = (
   place: Place,
   members: readonly Disturbance[],
   namespace: string,
 ): Disturbance => {
   const { kind, text, doubt, isFact = false } = place;
   const name = `${kind.toLowerCase()} ${place.name}`;
-  const there = place.victims.map(({ workload, text }) => ({
+  const placeVictims = place.victims.map(({ workload, text }) => ({
     party: { name: workload.name, workload },
     through: name,
     text,
     namespace,
   }));
-  const roots = members.map(({ suspects: [{ party, signs }] }) => ({
+  const memberCauses = members.map(({ suspects: [{ party, signs }] }) => ({
     party,
     through: name,
     text: factIn(signs[0]),
     namespace: signs[0]?.namespace,
   }));
-  const all: readonly Victim[] = [...there, ...roots, ...members.flatMap(({ victims }) => victims)];
+  const victims: readonly Victim[] = [
+    ...placeVictims,
+    ...memberCauses,
+    ...members.flatMap((each) => each.victims),
+  ];
+  const victimsByParty = Map.groupBy(victims, ({ party }) => party.workload?.uid ?? party.name);
   const signs = [
     { ...stated(name, text, { topic: 'place' }), namespace, traceIds: [] },
     ...place.victims.slice(0, 2).map(({ workload, text, traceIds }) => ({
@@ -234,15 +265,14 @@ export const joined = (
       },
     ],
     doubt,
-    victims: [
-      ...Map.groupBy(all, ({ party }) => party.workload?.uid ?? party.name).values(),
-    ].flatMap((same) => same.slice(0, 1)),
+    victims: [...victimsByParty.values()].flatMap((duplicates) => duplicates.slice(0, 1)),
   };
 };
 
 /**
- * Replaces the faults that share a place by one. It comes last, so that a workload's other fault is found first.
- * @param disturbances those whose first suspect is in the namespace
+ * Replaces the faults that share a place by one fault. That comes last in the list, so that a search for a workload's
+ * fault finds its other faults first.
+ * @param disturbances the faults whose first suspect is in the namespace
  */
 export const withSharedPlaces = (
   disturbances: readonly Disturbance[],
@@ -255,17 +285,16 @@ export const withSharedPlaces = (
     ...faultyPlaces('Node', disturbances, placements),
   ];
   const byPlace = Map.groupBy(disturbances, (fault) =>
-    places.find((each) => isMember(fault, each)),
+    places.find((place) => belongsToPlace(fault, place)),
   );
-  return [
-    ...(byPlace.get(undefined) ?? []),
-    // A node that was lost long ago must not take the symptoms of a newer loss.
-    ...places
-      .toSorted((a, b) => b.onsetMs - a.onsetMs)
-      .flatMap((place) => {
-        const members =
-          byPlace.get(place) ?? (placements.hasOutage && lost.includes(place) ? [] : undefined);
-        return members === undefined ? [] : joined(place, members, placements.namespace);
-      }),
-  ];
+  // A lost node that causes an outage is a fault even if no ranked fault belongs to it.
+  const isFault = (place: Place) =>
+    byPlace.has(place) || (placements.hasOutage && lost.includes(place));
+  const placeFaults = places
+    .filter(isFault)
+    // The newest first: a node that was lost long ago must not take the symptoms of a newer loss.
+    .toSorted((a, b) => b.onsetMs - a.onsetMs)
+    .map((place) => faultAtPlace(place, byPlace.get(place) ?? [], placements.namespace));
+  const otherFaults = byPlace.get(undefined) ?? [];
+  return [...otherFaults, ...placeFaults];
 };

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the checks may look up besides the telemetry, and the helpers that they share. No I/O. */
+/**
+ * The helpers that the checks share. Some look up a workload's backends and pods in the `Surroundings`, and the others
+ * build or change the suspects of a fault. None does I/O.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
-import type { CluesOf, Investigation } from '../../../../base/domain/diagnosis/clue.ts';
+import type { Clue, CluesOf, Investigation } from '../../../../base/domain/diagnosis/clue.ts';
 import {
   type Disturbance,
   isRootOf,
@@ -24,54 +27,57 @@ export const investigationsOf = (
   cluesOf: CluesOf,
 ): ReadonlyMap<string, Investigation> => {
   const investigations = new Map<string, Investigation>();
-  for (const [uid, own] of Map.groupBy(symptoms, subjectKey)) {
-    const workload = own[0]?.subject.workload;
-    if (workload) investigations.set(uid, cluesOf(workload, Math.min(...own.map(beganAtMs))));
+  for (const [uid, ownSymptoms] of Map.groupBy(symptoms, subjectKey)) {
+    const workload = ownSymptoms[0]?.subject.workload;
+    if (workload)
+      investigations.set(uid, cluesOf(workload, Math.min(...ownSymptoms.map(beganAtMs))));
   }
   return investigations;
 };
 
-/** The nearest first, each once. */
+/** Returns the backends that a workload may call, without duplicates, the nearest first. */
 export const backendsOf = (
   around: Surroundings,
   uid: string,
-  counts = (_: Backend) => true,
-): readonly Backend[] =>
-  around
-    .investigationOf(uid)
-    .clues.filter(
-      (each): each is Backend =>
-        each.type === 'Dependency' && each.server !== undefined && each.server.uid !== uid,
-    )
-    .filter(counts)
-    .filter(
-      ({ server }, at, all) => at === all.findIndex((each) => each.server.uid === server.uid),
-    );
+  isWanted = (_: Backend) => true,
+): readonly Backend[] => {
+  const isBackend = (clue: Clue): clue is Backend =>
+    clue.type === 'Dependency' && clue.server !== undefined && clue.server.uid !== uid;
+  const links = around.investigationOf(uid).clues.filter(isBackend).filter(isWanted);
+  return links.filter(
+    ({ server }, index) => index === links.findIndex((link) => link.server.uid === server.uid),
+  );
+};
 
-/** The backends that objects link to a workload, at both hops. Anybody may put a host into a log, and a port is a guess. */
-export const declaredBackendsOf = (around: Surroundings, uid: string): readonly Backend[] =>
-  backendsOf(around, uid, ({ sources }) =>
+/**
+ * Returns only the backends that Kubernetes objects link to a workload, directly or through another such backend. A
+ * host in a log is not trusted, and a matching port is a guess.
+ */
+export const declaredBackendsOf = (around: Surroundings, uid: string): readonly Backend[] => {
+  const declared = backendsOf(around, uid, ({ sources }) =>
     sources.some(({ type }) => type !== 'Error' && type !== 'Port'),
-  ).filter(
-    ({ hop, workload }, _, all) =>
-      hop === 1 || all.some(({ server }) => server.uid === workload.uid),
   );
+  return declared.filter(
+    ({ hop, workload: caller }) =>
+      hop === 1 || declared.some(({ server }) => server.uid === caller.uid),
+  );
+};
 
-/** The workloads behind a Service that its settings name, and that has been deleted. */
-const formerBackendsOf = ({ state, investigationOf }: Surroundings, uid: string) =>
-  investigationOf(uid).clues.flatMap((clue) =>
-    clue.type === 'Dependency' &&
-    clue.state === 'Missing' &&
-    clue.sources.some(({ type }) => type === 'Setting')
-      ? state
-          .workloads(clue.workload.namespace)
-          .filter(({ ref }) =>
-            state.changes
-              .of(ref, 0)
-              .some(({ object }) => object.kind === 'Service' && object.name === clue.host),
-          )
-      : [],
-  );
+/** Returns the workloads that were behind a deleted Service which the settings of a workload still name. */
+const backendsOfDeletedServices = ({ state, investigationOf }: Surroundings, uid: string) => {
+  const hadService = (workload: WorkloadRef, name: string): boolean =>
+    state.changes
+      .of(workload, 0)
+      .some(({ object }) => object.kind === 'Service' && object.name === name);
+  return investigationOf(uid)
+    .clues.filter((clue) => clue.type === 'Dependency')
+    .filter(
+      (clue) => clue.state === 'Missing' && clue.sources.some(({ type }) => type === 'Setting'),
+    )
+    .flatMap(({ workload, host }) =>
+      state.workloads(workload.namespace).filter(({ ref }) => hadService(ref, host)),
+    );
+};
 
 /** Returns whether one workload depends on the other, or both on a third. */
 export const areLinked = (around: Surroundings, one: string, other: string): boolean => {
@@ -79,30 +85,33 @@ export const areLinked = (around: Surroundings, one: string, other: string): boo
     const reached = new Set([uid]);
     for (const each of reached) {
       for (const { server } of declaredBackendsOf(around, each)) reached.add(server.uid);
-      for (const { ref } of formerBackendsOf(around, each)) reached.add(ref.uid);
+      for (const { ref } of backendsOfDeletedServices(around, each)) reached.add(ref.uid);
       for (const { workload, name } of around.calleesOf(each)) reached.add(workload?.uid ?? name);
     }
     return reached;
   };
-  const ofOne = reachOf(one);
-  return [...reachOf(other)].some((uid) => ofOne.has(uid));
+  const reachedByOne = reachOf(one);
+  return [...reachOf(other)].some((uid) => reachedByOne.has(uid));
 };
 
 export const livingPods = ({ state }: Surroundings, uid: string): readonly ObservedPod[] =>
   state.podsOf(uid).filter(({ facts }) => !facts.deleting);
 
-/** Returns whether it keeps files, or is named like a database. */
-export const isStore = (around: Surroundings, { uid, name }: WorkloadRef): boolean =>
-  livingPods(around, uid).some(
-    ({ facts }) =>
-      whyStateful(facts) ||
-      [name, ...facts.containers.map((each) => each.name)].some((each) => STORE_NAME.test(each)),
-  );
-
 const STORE_NAME =
   /(?:^|-)(?:db|database|cache|postgres(?:ql)?|mysql|mariadb|redis|valkey|memcached|mongo(?:db)?)$/;
 
-/** @param text a clause about the workload, without any quote of a log */
+/** Returns whether a workload is a *store*: its pods keep files, or it is named like a database or a cache. */
+export const isStore = (around: Surroundings, { uid, name }: WorkloadRef): boolean =>
+  livingPods(around, uid).some(({ facts }) => {
+    if (whyStateful(facts)) return true;
+    const names = [name, ...facts.containers.map((container) => container.name)];
+    return names.some((each) => STORE_NAME.test(each));
+  });
+
+/**
+ * Builds a suspect with one sign.
+ * @param text a clause about the workload, without any quote of a log
+ */
 export const suspectAt = (
   workload: WorkloadRef,
   kind: FaultKind,
@@ -122,6 +131,7 @@ export const suspectAt = (
   ],
 });
 
+/** Changes some fields of a fault's first suspect. */
 export const withFirst = (fault: Disturbance, fields: Partial<Suspect>): Disturbance => {
   const [first, ...others] = fault.suspects;
   return { ...fault, suspects: [{ ...first, ...fields }, ...others] };
@@ -131,14 +141,14 @@ export const onsetOf = ({ disturbance, symptoms }: Fault): UnixMs =>
   disturbance?.onsetMs ?? beganAtMs(symptoms[0]);
 
 /** Makes a backend the cause, and its client the first victim. */
-export const movedTo = (
+export const blameBackend = (
   cause: Suspect,
   client: WorkloadRef,
   fault: Fault,
   doubt: string | null,
 ): Disturbance => {
   const { name, namespace } = client;
-  const own = {
+  const clientAsVictim = {
     party: { name, workload: client },
     through: cause.party.name,
     text: `it depends on ${cause.party.name}`,
@@ -147,13 +157,21 @@ export const movedTo = (
   const others = (fault.disturbance?.victims ?? []).filter(
     ({ party }) => party.name !== cause.party.name,
   );
-  return { onsetMs: onsetOf(fault), suspects: [cause], doubt, victims: [own, ...others] };
+  return {
+    onsetMs: onsetOf(fault),
+    suspects: [cause],
+    doubt,
+    victims: [clientAsVictim, ...others],
+  };
 };
 
 /** Finds the workload in which a fault shows, unless the telemetry has traced it to another. */
-export const clientOf = ({ disturbance, symptoms }: Fault): WorkloadRef | undefined =>
-  symptoms.find((each) => disturbance === null || isRootOf(disturbance, subjectKey(each)))?.subject
-    .workload ?? undefined;
+export const clientOf = ({ disturbance, symptoms }: Fault): WorkloadRef | undefined => {
+  const symptom = symptoms.find(
+    (each) => disturbance === null || isRootOf(disturbance, subjectKey(each)),
+  );
+  return symptom?.subject.workload ?? undefined;
+};
 
 /** These kinds say how a workload fails, but not why. */
 export const isWithoutReason = (kind: FaultKind): boolean =>

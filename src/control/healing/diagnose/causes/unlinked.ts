@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * A step of pass.ts. Without traces, the analysis lists all workloads that began to fail together under the one with the
- * largest rise. This step splits off those that nothing but the time links to that suspect. Pure.
+ * largest rise. This step splits off those that nothing but the time links to that suspect.
  */
 
 import type {
@@ -14,31 +14,35 @@ import { detectsFailures } from '../faults/cases.ts';
 import type { RankedFault, Surroundings } from '../model.ts';
 import { areLinked } from './surroundings.ts';
 
-/** A lack of rivals confirms nothing, so it raises a probability to this at most. */
+/** A lack of other suspects confirms nothing, so it raises a probability to this at most. */
 const MAX_UNCONFIRMED = 0.6;
 
 const uidOf = ({ party }: Suspect | Victim): string => party.workload?.uid ?? '';
 
-const symptomsOf = (firing: readonly Evidence[], at: Suspect | Victim): readonly Evidence[] =>
-  firing.filter((each) => subjectKey(each) === uidOf(at));
+const symptomsOf = (firing: readonly Evidence[], member: Suspect | Victim): readonly Evidence[] =>
+  firing.filter((each) => subjectKey(each) === uidOf(member));
 
-/** Drops the rivals that only the time links to the first suspect. Those without a symptom give up their share. */
-const dropUnlinkedRivals = (
+/**
+ * Drops the other suspects that only the time links to the first. The first gains the probability of those without a
+ * symptom.
+ */
+const dropUnlinkedSuspects = (
   fault: RankedFault,
   firing: readonly Evidence[],
   around: Surroundings,
 ): RankedFault => {
-  const [first, ...rivals] = fault.suspects;
-  const dropped = rivals.filter(
+  const [first, ...others] = fault.suspects;
+  const dropped = others.filter(
     (each) => each.isUnlinked && !areLinked(around, uidOf(first), uidOf(each)),
   );
   if (dropped.length === 0) return fault;
   const freedShare = dropped
     .filter((each) => symptomsOf(firing, each).length === 0)
     .reduce((sum, { probability }) => sum + probability, 0);
+  // `|| 0` replaces the NaN of 0 / 0.
   const rescaled = first.probability / (1 - freedShare) || 0;
   const probability = Math.max(first.probability, Math.min(MAX_UNCONFIRMED, rescaled));
-  const kept = rivals.filter((each) => !dropped.includes(each));
+  const kept = others.filter((each) => !dropped.includes(each));
   return { ...fault, suspects: [{ ...first, probability }, ...kept] };
 };
 
@@ -51,12 +55,12 @@ const ownFaultOf = (
   const suspect = suspects.find((each) => uidOf(each) === uidOf(victim));
   const symptoms = symptomsOf(firing, victim);
   if (suspect === undefined || symptoms.length === 0) return undefined;
-  const rivals = suspects
+  const others = suspects
     .filter((each) => each !== suspect)
     .map((each): Suspect => ({ ...each, isUnlinked: true }));
   return {
     onsetMs: Math.min(...symptoms.map(beganAtMs)),
-    suspects: [suspect, ...rivals],
+    suspects: [suspect, ...others],
     doubt: 'no conclusive evidence shows that the fault originates here',
     victims: [],
   };
@@ -79,5 +83,5 @@ export const separateUnlinked = (
   const separate = fault.victims.filter(isSeparate);
   const remaining = { ...fault, victims: fault.victims.filter((each) => !separate.includes(each)) };
   const splitOff = separate.flatMap((victim) => ownFaultOf(victim, fault, firing) ?? []);
-  return [remaining, ...splitOff].map((each) => dropUnlinkedRivals(each, firing, around));
+  return [remaining, ...splitOff].map((each) => dropUnlinkedSuspects(each, firing, around));
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a workload depended on when it was healthy. Traces miss the calls of many clients, but their settings name the host. No I/O. */
+/**
+ * Finds what a workload depended on while it was healthy, from its manifests of that time. Traces miss the calls of
+ * many clients, but their settings name the host.
+ */
 
 import type { Versions } from '../../../../base/domain/actions/revert.ts';
 import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
@@ -16,7 +19,7 @@ import { fitsLabels } from '../../detect/availability/services.ts';
 
 export interface Needs {
   readonly configMaps: readonly string[];
-  /** Each word of its settings that could be the name of a Service. */
+  /** Each word in the workload's settings that could be the name of a Service. */
   readonly hosts: ReadonlySet<string>;
 }
 
@@ -34,7 +37,7 @@ export const needsOf = (versions: Versions, workload: ObjectName, beforeMs: Unix
   return { configMaps, hosts: new Set(settings.join(' ').split(/[^\w-]+/)) };
 };
 
-/** Returns the test for a workload behind one of the hosts. */
+/** Returns a function that tests whether a workload is behind a Service that one of the hosts names. */
 export const addressedBy = (
   state: Pick<ClusterState, 'services' | 'podsOf' | 'workloads'>,
   namespace: string,
@@ -42,17 +45,19 @@ export const addressedBy = (
 ): ((workloadUid: string) => boolean) => {
   const services = state
     .services()
-    .filter((each) => each.namespace === namespace && hosts.has(each.name));
-  // One that has just been scaled up again has no pod yet.
-  const stopped = state
+    .filter((service) => service.namespace === namespace && hosts.has(service.name));
+  // These are matched by the labels of their template. A workload that was just scaled up again has no pod yet.
+  const withoutPods = state
     .workloads(namespace)
-    .filter((each) => each.desiredReplicas === 0 || state.podsOf(each.ref.uid).length === 0);
-  return (uid) =>
-    services.some(
-      (service) =>
-        stopped.some((each) => each.ref.uid === uid && fitsLabels(service, each)) ||
-        state
-          .podsOf(uid)
-          .some(({ facts }) => selectorMatches({ matchLabels: service.selector }, facts.labels)),
+    .filter(
+      ({ ref, desiredReplicas }) => desiredReplicas === 0 || state.podsOf(ref.uid).length === 0,
     );
+  return (uid) =>
+    services.some((service) => {
+      if (withoutPods.some((workload) => workload.ref.uid === uid && fitsLabels(service, workload)))
+        return true;
+      return state
+        .podsOf(uid)
+        .some(({ facts }) => selectorMatches({ matchLabels: service.selector }, facts.labels));
+    });
 };

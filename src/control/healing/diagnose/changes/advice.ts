@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a user should do about a suspect change or a Secret. Pure. */
+/**
+ * Words what a user should do about a suspect change or a Secret. assessment/diagnosis.ts uses this for the first
+ * advice. The report then calls `withWholeAdvice` and `withDependents`, which correct it for a whole deploy and for
+ * other workloads.
+ */
 
 import type { IncidentDeploy } from '../../../../api/deploy.ts';
 import type { ManualStep } from '../../../../api/replication.ts';
@@ -17,7 +21,19 @@ import { deployOf } from './deploy.ts';
 import { afterMigration, undoStep } from './owner-command.ts';
 import type { Weighing } from './weighing.ts';
 
+/** The longest `purpose` that a manual step may have. */
 const MAX_PURPOSE = 1_024;
+/** Precedes the advice on a cause that is in doubt. */
+const IF_CONFIRMED = 'if the evidence fits, ';
+/** With these reasons Homeostat has refused to undo a change, and the report has a manual step instead. */
+const REFUSAL_REASONS = ['TargetBusy', 'NoWayBack', 'OwnedByGit'];
+
+/** How to undo a change by hand. */
+interface ManualUndo {
+  readonly text: string;
+  /** The arguments of kubectl. */
+  readonly command?: string;
+}
 
 const withKubectl = (subject: string, text: string, command: string | undefined): Advice => ({
   subject,
@@ -25,43 +41,42 @@ const withKubectl = (subject: string, text: string, command: string | undefined)
   command: command && `kubectl ${command}`,
 });
 
-const remedyOf = ({
-  change,
-  workload,
-}: WeighedChange): readonly [text: string, command?: string] => {
+const manualUndoOf = ({ change, workload }: WeighedChange): ManualUndo => {
   const { kind, object, operation, fields, lagMs, loadedMs } = change;
-  const what = `${object.kind} ${object.name}`;
-  const target = `${object.kind.toLowerCase()}/${shellQuoted(object.name)}${object.namespace && ` -n ${object.namespace}`}`;
+  const label = `${object.kind} ${object.name}`;
+  const namespaceFlag = object.namespace && ` -n ${object.namespace}`;
+  const target = `${object.kind.toLowerCase()}/${shellQuoted(object.name)}${namespaceFlag}`;
   if (operation === 'Deleted')
-    return [`create ${what} again from its manifest, unless it was deleted on purpose`];
+    return { text: `create ${label} again from its manifest, unless it was deleted on purpose` };
   if (kind === 'Template')
-    return [
-      `return ${what} to its last revision from before the fault`,
-      `${isUndoneByAbort(object.kind) ? 'describe' : 'rollout history'} ${target}`,
-    ];
+    return {
+      text: `return ${label} to its last revision from before the fault`,
+      command: `${isUndoneByAbort(object.kind) ? 'describe' : 'rollout history'} ${target}`,
+    };
   if (kind === 'Replicas')
-    return [
-      `scale ${what} back, unless it was scaled on purpose`,
-      `scale ${target} --replicas=${Number(fields[0]?.from)}`,
-    ];
+    return {
+      text: `scale ${label} back, unless it was scaled on purpose`,
+      command: `scale ${target} --replicas=${Number(fields[0]?.from)}`,
+    };
   if (kind === 'ConfigMap') {
     const needsRestart = lagMs === undefined || loadedMs !== undefined;
-    return [
-      `revert the change to ${what}${needsRestart ? `, then restart ${workload.name}` : ''}`,
-      // It is usually created again because it is immutable.
-      operation === 'Recreated'
-        ? `replace --force -n ${object.namespace} -f PREVIOUS_CONFIGMAP`
-        : `edit ${target}`,
-    ];
+    return {
+      text: `revert the change to ${label}${needsRestart ? `, then restart ${workload.name}` : ''}`,
+      // A ConfigMap that was created again is usually immutable, and cannot be edited.
+      command:
+        operation === 'Recreated'
+          ? `replace --force -n ${object.namespace} -f PREVIOUS_CONFIGMAP`
+          : `edit ${target}`,
+    };
   }
-  // A quarantine looks exactly like a fault.
-  const isControl = ['NetworkPolicy', 'Quota', 'Node'].includes(kind);
-  return [
-    isControl
-      ? `review ${what} with its owner, because the change may be deliberate`
-      : `revert the change to ${what}`,
-    `describe ${target}`,
-  ];
+  // A deliberate restriction, such as a quarantine, looks exactly like a fault.
+  const mayBeDeliberate = ['NetworkPolicy', 'Quota', 'Node'].includes(kind);
+  return {
+    text: mayBeDeliberate
+      ? `review ${label} with its owner, because the change may be deliberate`
+      : `revert the change to ${label}`,
+    command: `describe ${target}`,
+  };
 };
 
 /** Returns `undefined` unless a change or a Secret is the cause. */
@@ -74,12 +89,8 @@ export const adviceOnCause = (conclusion: Conclusion): Advice | undefined => {
     return { subject: name, text: purpose, command };
   }
   if (suspect !== undefined) {
-    const [remedy, command] = remedyOf(suspect);
-    return withKubectl(
-      name,
-      `${doubt === undefined ? '' : 'if the evidence fits, '}${remedy}`,
-      command,
-    );
+    const { text, command } = manualUndoOf(suspect);
+    return withKubectl(name, doubt === undefined ? text : IF_CONFIRMED + text, command);
   }
   if (secrets === undefined || secrets.reason === 'Restarted') return undefined;
   const check =
@@ -93,92 +104,104 @@ export const adviceOnCause = (conclusion: Conclusion): Advice | undefined => {
   );
 };
 
-/** Good responses may have been stopped on purpose, so the advice is the command of the change's owner. */
+/**
+ * The advice for a workload whose successful responses have stopped. That may be on purpose, so it prefers the command
+ * of the tool that made the change.
+ */
 export const adviceOnStop = (weighing: Weighing | undefined): Advice | undefined => {
-  const { suspects: [suspect] = [], deployed, leads = [] } = weighing ?? {};
-  if (suspect === undefined) return undefined;
+  const suspect = weighing?.suspects[0];
+  if (weighing === undefined || suspect === undefined) return undefined;
   const { change, workload } = suspect;
-  const [remedy, command] = remedyOf(suspect);
-  const ofDeploy =
-    deployed &&
-    deployOf(
-      deployed,
-      leads.map(({ row }) => row),
-    )?.undo;
-  const [subject, lead] = [workload.name, 'if these requests should be served, '];
-  if (ofDeploy) return { subject, text: lead + ofDeploy.purpose, command: ofDeploy.command };
-  // Kubernetes does not record who deletes an object or a field.
-  const step = undoStep(change, workload.namespace);
-  if (step)
+  const subject = workload.name;
+  const condition = 'if these requests should be served, ';
+
+  const leadRows = weighing.leads.map(({ row }) => row);
+  const deployUndo = weighing.deployed && deployOf(weighing.deployed, leadRows)?.undo;
+  if (deployUndo)
+    return { subject, text: condition + deployUndo.purpose, command: deployUndo.command };
+
+  const { text, command } = manualUndoOf(suspect);
+  // Kubernetes does not record who deletes an object or a field, so a deploy is only a guess.
+  const toolUndo = undoStep(change, workload.namespace);
+  if (toolUndo)
     return {
       subject,
-      text: `${remedy}. If a deploy did this, ${step.purpose}`,
-      command: step.command,
+      text: `${text}. If a deploy did this, ${toolUndo.purpose}`,
+      command: toolUndo.command,
     };
-  return command
-    ? withKubectl(subject, lead + remedy, command)
-    : withKubectl(subject, remedy, `apply -n ${workload.namespace} -f MANIFEST`);
+  if (command) return withKubectl(subject, condition + text, command);
+  return withKubectl(subject, text, `apply -n ${workload.namespace} -f MANIFEST`);
 };
 
-/** Helm would write its stored values over an edit by hand. The advice on one template alone knows its pods. */
-const needsOwnTool = ({ objects, migration, origin }: IncidentDeploy): boolean =>
-  objects.length > 1 ||
-  migration !== undefined ||
-  (origin?.kind === 'Helm' &&
-    objects.every(({ kind }) => kind === 'ConfigMap' || kind === 'Service'));
+/**
+ * Returns whether a deploy should be undone as a whole, with its own tool. For a single template, the usual advice
+ * says more.
+ */
+const needsOwnTool = ({ objects, migration, origin }: IncidentDeploy): boolean => {
+  if (objects.length > 1 || migration !== undefined) return true;
+  // Helm would write its stored values over an edit by hand.
+  return (
+    origin?.kind === 'Helm' &&
+    objects.every(({ kind }) => kind === 'ConfigMap' || kind === 'Service')
+  );
+};
 
-/** An undo by hand breaks other workloads just as a revert would, unless the deploy's tool takes them back too. */
+/**
+ * Replaces the advice to undo an edit if other workloads now depend on it. An undo by hand would break them just as a
+ * revert would, unless the deploy's tool takes them back too.
+ */
 export const withDependents = (
   report: IncidentReport,
-  all: readonly Dependent[] = [],
+  allDependents: readonly Dependent[] = [],
 ): IncidentReport => {
   const { diagnosis, deploy, state } = report;
-  const undone = deploy?.undo ? deploy.objects.map(keyOf) : [];
-  const span = { origin: deploy?.origin, toMs: Date.parse(deploy?.lastTime ?? '') };
-  const dependents = all.filter(
-    (each) => !undone.includes(keyOf(each.workload)) && !isCreatedBy(each, span),
+  const undoneKeys = deploy?.undo ? deploy.objects.map(keyOf) : [];
+  const lastDeploy = { origin: deploy?.origin, toMs: Date.parse(deploy?.lastTime ?? '') };
+  const dependents = allDependents.filter(
+    (each) => !undoneKeys.includes(keyOf(each.workload)) && !isCreatedBy(each, lastDeploy),
   );
-  const step = forwardStep(dependents);
-  if (!diagnosis || !step || state === 'Resolved') return report;
-  const warned = (own: ManualStep): ManualStep =>
-    own.command === deploy?.undo?.command
-      ? {
-          ...own,
-          purpose:
-            `first check that this breaks no other workload: ${dependentsText(dependents)}. Then ${own.purpose}`.slice(
-              0,
-              MAX_PURPOSE,
-            ),
-        }
-      : own;
-  return {
+  const forward = forwardStep(dependents);
+  if (!diagnosis || !forward || state === 'Resolved') return report;
+
+  const withWarning = (step: ManualStep): ManualStep => {
+    if (step.command !== deploy?.undo?.command) return step;
+    const purpose = `first check that this breaks no other workload: ${dependentsText(dependents)}. Then ${step.purpose}`;
+    return { ...step, purpose: purpose.slice(0, MAX_PURPOSE) };
+  };
+  const advice = adviceFields({
+    type: 'NotAlone',
+    text: forward.purpose,
+    command: forward.command,
+  });
+  const corrected = {
     ...report,
-    diagnosis: {
-      ...diagnosis,
-      ...adviceFields({ type: 'NotAlone', text: step.purpose, command: step.command }),
-    },
-    ...(report.manualStep && { manualStep: warned(report.manualStep) }),
-    ...(deploy?.undo &&
-      !deploy.hasDependents && {
-        deploy: { ...deploy, hasDependents: true, undo: warned(deploy.undo) },
-      }),
+    diagnosis: { ...diagnosis, ...advice },
+    ...(report.manualStep && { manualStep: withWarning(report.manualStep) }),
+  };
+  if (!deploy?.undo || deploy.hasDependents) return corrected;
+  return {
+    ...corrected,
+    deploy: { ...deploy, hasDependents: true, undo: withWarning(deploy.undo) },
   };
 };
 
-/** The usual advice is about one object. That may be half of a deploy, or the very fix that was refused. */
+/**
+ * Replaces the advice on one object where that would undo only half of a deploy, or is the very fix that was refused.
+ */
 export const withWholeAdvice = (report: IncidentReport): IncidentReport => {
   const { diagnosis, deploy, manualStep, reason, state } = report;
-  const isWhole = deploy && needsOwnTool(deploy);
-  const ofRefusal = ['TargetBusy', 'NoWayBack', 'OwnedByGit'].includes(reason ?? '') && manualStep;
-  const step = ofRefusal || (isWhole && deploy.undo);
-  if (!diagnosis || !step || state === 'Resolved') return report;
-  const lead = ofRefusal || diagnosis.doubt === undefined ? '' : 'if the evidence fits, ';
-  const advice = {
-    subject: diagnosis.cause?.name,
-    text: lead + step.purpose,
-    command: step.command,
+  if (!diagnosis || state === 'Resolved') return report;
+  const advising = ({ purpose, command }: ManualStep, prefix = ''): IncidentReport => {
+    const advice = adviceFields({
+      subject: diagnosis.cause?.name,
+      text: prefix + purpose,
+      command,
+    });
+    return { ...report, diagnosis: { ...diagnosis, ...advice } };
   };
-  return { ...report, diagnosis: { ...diagnosis, ...adviceFields(advice) } };
+  if (manualStep && REFUSAL_REASONS.includes(reason ?? '')) return advising(manualStep);
+  if (!deploy?.undo || !needsOwnTool(deploy)) return report;
+  return advising(deploy.undo, diagnosis.doubt === undefined ? '' : IF_CONFIRMED);
 };
 
 /** Returns the sentence that precedes the advice on another cause. */
@@ -188,9 +211,8 @@ export const firstCheck = (conclusion: Conclusion): Pick<Advice, 'first' | 'type
       type: 'ReviewFirst',
       first: `First review the change to ${objectsOf(conclusion)}, which may be deliberate`,
     };
-  return (
-    conclusion.secrets && {
-      first: `The pods were only restarted, so first check whether ${objectsOf(conclusion)} changed`,
-    }
-  );
+  if (!conclusion.secrets) return undefined;
+  return {
+    first: `The pods were only restarted, so first check whether ${objectsOf(conclusion)} changed`,
+  };
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads the changes of some workloads from the log, each with what the pods that have it show. No I/O. */
+/**
+ * Reads the changes of the involved workloads from the change log. Each change becomes a `Candidate`, with what the
+ * pods show about it: whether they ran well with the change, and whether it has been undone. weighing.ts then gets a
+ * verdict on each.
+ */
 
 import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
 import {
@@ -24,16 +28,24 @@ import { hasBackend, type Involved } from './involved.ts';
 import { reloadedSecrets } from './secrets.ts';
 
 /** How far back a change of the cause may be. */
-const DAY_MS = 86_400_000;
+const CAUSE_LOOKBACK_MS = 86_400_000;
 /** What is created together with a workload is part of its installation. */
 const INSTALLED_MS = 10_000;
-/** Without a probe, a pod is Ready before its program has read anything. */
+/**
+ * How long a pod must have been Ready to count as healthy. Without a probe, it is Ready before it has read any
+ * setting.
+ */
 const PROVEN_MS = 30_000;
-/** How long before the onset the last pod with a setting was created, and became Ready, for that to be sound. */
-const SOUND_MS = { created: 120_000, ready: 90_000 } as const;
+/** A setting has served well if all pods with it were created, and became Ready, this long before the onset. */
+const SERVED_MS = { created: 120_000, ready: 90_000 } as const;
+/** Objects have their times in whole seconds. */
+const ROUNDING_MS = 1_000;
+/** These faults grow in a process, so they begin long after the change that causes them. */
+const BUILD_UP_KINDS = ['Memory', 'Crash', 'PoolExhausted'];
 
 export type LoggedState = Pick<ClusterState, 'actions' | 'changes' | 'podsOf' | 'workloads'>;
 
+/** One involved workload, with its pods and changes. */
 interface Context extends Involved {
   readonly fault: FaultFacts;
   readonly cause: Suspect | undefined;
@@ -42,25 +54,30 @@ interface Context extends Involved {
   readonly hasBackend: boolean;
 }
 
-const startedWith = (
+const podsStartedWith = (
   { kind, atMs, object }: WorkloadChange,
   { pods }: Context,
 ): readonly ObservedPod[] =>
   kind === 'Template'
     ? pods.filter(({ facts }) => facts.createdAtMs >= atMs - POD_CLOCK_MS)
     : pods.filter(
-        (pod) => pod.facts.createdAtMs > atMs - 1_000 && configMapsOf([pod]).includes(object.name),
+        (pod) =>
+          pod.facts.createdAtMs > atMs - ROUNDING_MS && configMapsOf([pod]).includes(object.name),
       );
 
-/** Ready pods are known to be healthy only if the fault is that others are not, or is in one other pod. */
+/**
+ * Returns whether a healthy pod has the change. Ready pods are known to be healthy only if the fault is confined to
+ * one other pod, or is that other pods are not Ready.
+ */
 const isInHealthyPod = (change: WorkloadChange, context: Context): boolean => {
   const { fault, cause } = context;
   // Memory fills up in one pod after the other.
   if (fault.outage?.reason === 'OOMKilled' || (cause?.ownKind ?? fault.kind) === 'Memory')
     return false;
-  const ofRequests = fault.detectors?.some((each) => each === 'ErrorRate' || each === 'Latency');
-  if (!fault.affectsOnePod && (ofRequests || cause?.isFact !== true)) return false;
-  return startedWith(change, context).some(
+  const harmsRequests = fault.detectors?.some((each) => each === 'ErrorRate' || each === 'Latency');
+  const isOnlyOutage = cause?.isFact === true && !harmsRequests;
+  if (!fault.affectsOnePod && !isOnlyOutage) return false;
+  return podsStartedWith(change, context).some(
     ({ facts, readySinceMs }) =>
       facts.uid !== cause?.podUid &&
       (readySinceMs ?? Infinity) <= fault.onsetMs - PROVEN_MS &&
@@ -68,7 +85,10 @@ const isInHealthyPod = (change: WorkloadChange, context: Context): boolean => {
   );
 };
 
-/** The pods that ran with an edit may be gone, because the failing ones have replaced them. */
+/**
+ * Returns whether pods ran with an edit for a while, until a restart for a changed Secret replaced them with the
+ * failing ones.
+ */
 const ranUntilReload = (
   { loadedMs = Infinity }: WorkloadChange,
   { changes, pods, fault }: Context,
@@ -78,32 +98,30 @@ const ranUntilReload = (
     .some((each) => reloadedSecrets(each, pods).length > 0);
 
 /**
- * Counts of requests do not tell pods apart. But all pods ran with it for minutes, and an untraced backend may have
- * failed instead. What builds up in a process begins later too.
+ * Returns whether all pods ran with a setting for minutes before the fault. That clears the setting only if an
+ * untraced backend may have failed instead, and the fault is not of a kind that builds up.
  */
 const hasServedInAll = (change: WorkloadChange, context: Context): boolean => {
   const { fault, cause, role, hasBackend } = context;
-  const buildsUp = ['Memory', 'Crash', 'PoolExhausted'].includes(
-    cause?.ownKind ?? fault.kind ?? '',
-  );
-  const pods = context.pods.filter(({ facts }) => facts.createdAtMs < fault.onsetMs);
-  const [started, readyMs] = [startedWith(change, context), fault.onsetMs - SOUND_MS.ready];
-  return (
-    role === 'cause' &&
-    hasBackend &&
-    !buildsUp &&
-    fault.release !== 'Cause' &&
-    (change.kind === 'ConfigMap' || isRestartOnly(change)) &&
-    pods.length > 0 &&
-    pods.every(
-      (pod) =>
-        started.includes(pod) &&
-        pod.facts.createdAtMs <= fault.onsetMs - SOUND_MS.created &&
-        ((pod.readySinceMs ?? 0) <= readyMs || (pod.readySinceMs ?? 0) > fault.untilMs),
-    )
-  );
+  if (role !== 'cause' || !hasBackend || fault.release === 'Cause') return false;
+  if (BUILD_UP_KINDS.includes(cause?.ownKind ?? fault.kind ?? '')) return false;
+  if (change.kind !== 'ConfigMap' && !isRestartOnly(change)) return false;
+
+  const podsWithChange = podsStartedWith(change, context);
+  const hasServed = (pod: ObservedPod): boolean => {
+    const readyMs = pod.readySinceMs ?? 0;
+    const isOldEnough = pod.facts.createdAtMs <= fault.onsetMs - SERVED_MS.created;
+    // A pod that became Ready after the fault began had lost its readiness in between.
+    const wasReadyEarly = readyMs <= fault.onsetMs - SERVED_MS.ready || readyMs > fault.untilMs;
+    return podsWithChange.includes(pod) && isOldEnough && wasReadyEarly;
+  };
+  const podsAtOnset = context.pods.filter(({ facts }) => facts.createdAtMs < fault.onsetMs);
+  return podsAtOnset.length > 0 && podsAtOnset.every(hasServed);
 };
 
+/**
+ * Returns since when a pod with the change has been Ready, and whether the pods speak against the change as the cause.
+ */
 const podFactsOf = (
   change: WorkloadChange,
   context: Context,
@@ -111,7 +129,7 @@ const podFactsOf = (
   if (change.kind !== 'Template' && change.kind !== 'ConfigMap') return {};
   const { fault, cause, role, workload } = context;
   const servingMs = Math.min(
-    ...startedWith(change, context).flatMap((pod) => pod.readySinceMs ?? []),
+    ...podsStartedWith(change, context).flatMap((pod) => pod.readySinceMs ?? []),
   );
   if (hasServedInAll(change, context)) return { servingMs, pods: 'ServedWell' };
   // The analysis compares the pods of a release.
@@ -128,13 +146,27 @@ const podFactsOf = (
   };
 };
 
-const undoes = (later: WorkloadChange, change: WorkloadChange): boolean =>
-  isOwnChange(later) ||
-  (change.operation === 'Deleted'
-    ? later.operation !== 'Deleted' && !isEdit(later)
-    : change.fields.length > 0 &&
-      change.fields.every((field) => isInverse({ ...change, fields: [field] }, later)));
+const undoes = (later: WorkloadChange, change: WorkloadChange): boolean => {
+  if (isOwnChange(later)) return true;
+  if (change.operation === 'Deleted') return later.operation !== 'Deleted' && !isEdit(later);
+  if (change.fields.length === 0) return false;
+  return change.fields.every((field) => isInverse({ ...change, fields: [field] }, later));
+};
 
+/** Returns whether a pod still runs with a template or a ConfigMap that was undone at `undoMs`. */
+const stillRunsWith = (
+  { kind, atMs }: WorkloadChange,
+  undoMs: number,
+  { facts }: ObservedPod,
+): boolean => {
+  const isBetween = (ms: number): boolean =>
+    ms >= atMs - POD_CLOCK_MS && ms < undoMs - POD_CLOCK_MS;
+  if (kind === 'Template') return isBetween(facts.createdAtMs);
+  if (kind !== 'ConfigMap') return false;
+  return facts.containers.flatMap(({ startedAtMs }) => startedAtMs ?? []).some(isBetween);
+};
+
+/** Returns when the undo of a change had reached all pods, or `undefined` if the change is still in effect. */
 const undoneAtMs = (
   change: WorkloadChange,
   { changes, pods, fault }: Context,
@@ -146,21 +178,17 @@ const undoneAtMs = (
   if (undo === undefined || undo.atMs <= atMs || !undoes(undo, change)) return undefined;
   // The pods that came back have a fault of their own.
   if (kind === 'Replicas' && fault.outage !== undefined) return undo.atMs;
-  const stillHasIt = ({ facts: { createdAtMs, containers } }: ObservedPod): boolean =>
-    (kind === 'Template'
-      ? [createdAtMs]
-      : containers.flatMap((each) => each.startedAtMs ?? [])
-    ).some((ms) => ms >= atMs - POD_CLOCK_MS && ms < undo.atMs - POD_CLOCK_MS);
-  if (pods.length === 0 || (['Template', 'ConfigMap'].includes(kind) && pods.some(stillHasIt)))
+  if (pods.length === 0 || pods.some((pod) => stillRunsWith(change, undo.atMs, pod)))
     return undefined;
   // The pods of a later release say nothing about when the undo was complete.
-  const next = changes.find(
+  const nextRelease = changes.find(
     (each) => each.kind === 'Template' && each.atMs > undo.atMs + BEFORE_MS.usual,
   );
-  return Math.max(
-    undo.loadedMs ?? undo.atMs + (undo.lagMs ?? 0),
-    ...pods.map(({ readySinceMs }) => Math.min(readySinceMs ?? Infinity, next?.atMs ?? Infinity)),
+  const loadedMs = undo.loadedMs ?? undo.atMs + (undo.lagMs ?? 0);
+  const readyTimes = pods.map(({ readySinceMs }) =>
+    Math.min(readySinceMs ?? Infinity, nextRelease?.atMs ?? Infinity),
   );
+  return Math.max(loadedMs, ...readyTimes);
 };
 
 /** Kubernetes does not record who removes a key, so a revert that only does that is known by its HealingAction. */
@@ -185,15 +213,13 @@ export const candidatesOf = (
     const { workload, role } = each;
     const { createdAtMs = 0 } =
       state.workloads(workload.namespace).find(({ ref }) => ref.uid === workload.uid) ?? {};
+    const isPartOfInstallation = ({ kind, operation, atMs }: WorkloadChange): boolean =>
+      operation === 'Created' && kind !== 'Quota' && Math.abs(atMs - createdAtMs) <= INSTALLED_MS;
+    const lookbackMs = role === 'cause' ? CAUSE_LOOKBACK_MS : BEFORE_MS.listed;
     const changes = state.changes
-      .of(workload, fault.onsetMs - (role === 'cause' ? DAY_MS : BEFORE_MS.listed))
+      .of(workload, fault.onsetMs - lookbackMs)
       .map((change) => withOwnManager(change, state))
-      .filter(
-        ({ kind, operation, atMs }) =>
-          operation !== 'Created' ||
-          kind === 'Quota' ||
-          Math.abs(atMs - createdAtMs) > INSTALLED_MS,
-      );
+      .filter((change) => !isPartOfInstallation(change));
     const pods = state.podsOf(workload.uid ?? '');
     const context = { ...each, fault, cause, changes, pods, hasBackend: hasBackend(involved) };
     return changes.map((change) => ({

@@ -2,7 +2,7 @@
 /**
  * Applies what the recent changes suggest, the `Conclusion`, to a ranked fault. A conclusion either names another cause,
  * or adds a doubt to the ranked one. `blameChange` is the check `Change` of the table, and `doubtByChanges` and
- * `overruleRanking` are steps of pass.ts. Pure.
+ * `overruleRanking` are steps of pass.ts.
  */
 
 import { changeText } from '../../../../base/domain/diagnosis/change.ts';
@@ -17,9 +17,10 @@ import { stated } from '../../../../base/domain/evidence/observation.ts';
 import { type Conclusion, type Doubt, objectsOf } from './conclusion.ts';
 import type { Weighing } from './weighing.ts';
 
-const UNSURE = 0.5;
-const RECENT_S = 300;
-
+/** The probability of a doubtful cause that the ranking did not put first. */
+const UNRANKED_PROBABILITY = 0.5;
+/** For an older change, the evidence does not give the seconds. */
+const MAX_RECENT_SECONDS = 300;
 const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string>> = {
   OnlyTime: (objects) => `only the time and the kind of failure point to ${objects}`,
   CalleeChanged: (objects, place) =>
@@ -42,15 +43,18 @@ const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string
     'its requests only take other steps than before, as they also do once a cache is warm',
 };
 
-const signOf = ({ change, workload }: WeighedChange, { onsetMs }: FaultFacts): Sign => {
-  const seconds = Math.round((onsetMs - change.atMs) / 1_000);
-  const recent = seconds > 0 ? `${seconds} s before the fault` : 'as the fault began';
-  const earlier =
-    change.loadedMs === undefined
+const timingText = ({ atMs, loadedMs }: WeighedChange['change'], onsetMs: number): string => {
+  const seconds = Math.round((onsetMs - atMs) / 1_000);
+  if (seconds > MAX_RECENT_SECONDS)
+    return loadedMs === undefined
       ? 'before the fault'
       : 'earlier, and its containers first read that just before the fault';
+  return seconds > 0 ? `${seconds} s before the fault` : 'as the fault began';
+};
+
+const signOf = ({ change, workload }: WeighedChange, { onsetMs }: FaultFacts): Sign => {
   const topic = changeText(change);
-  const fact = `${topic} ${seconds > RECENT_S ? earlier : recent}`;
+  const fact = `${topic} ${timingText(change, onsetMs)}`;
   return {
     ...stated(workload.name, fact, { type: 'Change', topic }),
     namespace: workload.namespace,
@@ -58,7 +62,10 @@ const signOf = ({ change, workload }: WeighedChange, { onsetMs }: FaultFacts): S
   };
 };
 
-/** The analysis mentions an edit without its fields, and before it has its last verdict. */
+/**
+ * Puts the suspect change first among the signs. The analysis mentions edits without their fields or verdicts, so its
+ * signs are dropped for the suspect edit, and for those that are cleared or undone.
+ */
 const signsOf = (
   { conclusion: { suspect }, weighed, fault }: Weighing,
   signs: readonly Sign[] = [],
@@ -76,19 +83,21 @@ const causeOf = (
   ranked: Suspect | undefined,
 ): Suspect => {
   const { suspect, doubt } = weighing.conclusion;
-  const inDoubt =
-    ranked && ranked.party.workload?.uid === workload.uid ? ranked.probability : UNSURE;
+  const probabilityInDoubt =
+    ranked && ranked.party.workload?.uid === workload.uid
+      ? ranked.probability
+      : UNRANKED_PROBABILITY;
   return {
     party: { name: workload.name, workload: workload.uid === undefined ? null : workload },
     podUid: null,
     kind,
-    probability: suspect && doubt === undefined ? 1 : inDoubt,
+    probability: suspect && doubt === undefined ? 1 : probabilityInDoubt,
     isFact: suspect?.verdict === 'Certain',
     signs: signsOf(weighing, ranked?.signs),
   };
 };
 
-/** Those that were affected through what the analysis found are affected through the cause. */
+/** Keeps the victims of the ranking, and links those of its first suspect to the new cause. */
 const victimsOf = (
   ranked: Disturbance | null,
   name: string,
@@ -121,10 +130,10 @@ export const blameChange = (
   const { name } = cause.party;
   const rankedDoubt = conclusion.suspect ? null : (ranked?.doubt ?? null);
   const doubt = doubtText(weighing) ?? rankedDoubt;
-  const rivals = doubt === null ? [] : others.filter(({ party }) => party.name !== name);
+  const otherSuspects = doubt === null ? [] : others.filter(({ party }) => party.name !== name);
   return {
     onsetMs: fault.onsetMs,
-    suspects: [cause, ...rivals],
+    suspects: [cause, ...otherSuspects],
     doubt,
     victims: victimsOf(ranked, name, conclusion),
   };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides what the cause of a fault is, from the analysis and the verdicts on its changes. Pure. */
+/**
+ * Draws a `Conclusion` from the verdicts on the recent changes: whether a change or a Secret is the cause, or casts
+ * doubt on the cause that the analysis has ranked first. concluded.ts applies the conclusion, and words each doubt.
+ */
 
 import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { hasError } from '../../../../base/domain/diagnosis/changes/call-fit.ts';
@@ -41,7 +44,7 @@ export interface Conclusion {
   /** The Job that may have changed the schema. */
   readonly migration?: string;
   readonly doubt?: Doubt | undefined;
-  /** What the analysis has found is no reason to restart its pods or to roll it back. */
+  /** The first suspect of the analysis must not be restarted or rolled back, so the actionable cause changes too. */
   readonly overrules?: boolean;
 }
 
@@ -56,6 +59,7 @@ interface Input {
 const isTemplate = ({ change }: WeighedChange): boolean =>
   change.kind === 'Template' && change.operation !== 'Deleted';
 
+/** Says why a suspect change is not confirmed as the cause. Returns `undefined` if it is confirmed. */
 const doubtOf = (
   { verdict, check, role, change }: WeighedChange,
   fault: FaultFacts,
@@ -71,59 +75,64 @@ const doubtOf = (
   return isUncompared && hasError(fault, 'Unreachable') ? 'CalleeMayHaveFailed' : undefined;
 };
 
-const ofChange = (suspect: WeighedChange, fault: FaultFacts): Conclusion => {
-  const ofEdit = suspect.change.kind === 'Replicas' ? 'Scaling' : 'Configuration';
+const blameSuspectChange = (suspect: WeighedChange, fault: FaultFacts): Conclusion => {
+  const editKind = suspect.change.kind === 'Replicas' ? 'Scaling' : 'Configuration';
   const cause = {
     workload: suspect.workload,
-    kind: isTemplate(suspect) ? 'Rollout' : ofEdit,
+    kind: isTemplate(suspect) ? 'Rollout' : editKind,
   } as const;
   return { cause, suspect, doubt: doubtOf(suspect, fault) };
 };
 
-const ofSuspects = ({ suspects, fault }: Input): Conclusion => {
+const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   const [first] = suspects;
   const blamesRelease = fault.kind === 'Rollout' || fault.release !== undefined;
   const isNamedByAnalysis = ({ change: { kind }, role }: WeighedChange): boolean =>
     kind === 'Flag' || (kind === 'Template' && role === 'cause' && blamesRelease);
   if (first === undefined || suspects.some(isNamedByAnalysis)) return {};
-  const job =
-    ['SinceMigration', 'BadStatements'].includes(first.check) && migrationOf(first, fault);
-  if (job)
-    return {
-      ...ofChange(first, fault),
-      migration: job.name,
-      doubt: 'ReleaseMigrated',
-      overrules: true,
-    };
+
+  const blamed = blameSuspectChange(first, fault);
+  const mayHaveMigrated = ['SinceMigration', 'BadStatements'].includes(first.check);
+  const job = mayHaveMigrated ? migrationOf(first, fault) : undefined;
+  if (job) return { ...blamed, migration: job.name, doubt: 'ReleaseMigrated', overrules: true };
   if (['CalleeChanged', 'OneOfReleases', 'BadStatements'].includes(first.check))
-    return { ...ofChange(first, fault), overrules: true };
-  const hasRival = suspects.some(
-    (each) => each.workload.name !== first.workload.name || isTemplate(each),
+    return { ...blamed, overrules: true };
+
+  const areEditsOfOneWorkload = suspects.every(
+    (each) => each.workload.name === first.workload.name && !isTemplate(each),
   );
-  // What Kubernetes says is more exact than "a change of configuration".
-  if (first.verdict !== 'Possible' && !hasRival && (blamesRelease || !hasExactReason(fault)))
-    return ofChange(first, fault);
-  // The callee that the analysis blames may be fine.
-  const competes =
-    (first.role === 'caller' || fault.kind === 'Dns') && fault.isConfirmed && !fault.outage;
+  // The reason that Kubernetes gives is more exact than "a change of configuration".
+  const outageSaysMore = !blamesRelease && hasExactReason(fault);
+  if (first.verdict !== 'Possible' && areEditsOfOneWorkload && !outageSaysMore) return blamed;
+
+  // If the change is on the caller's side, the callee that the analysis blames may be fine.
+  const isOnCallerSide = first.role === 'caller' || fault.kind === 'Dns';
+  const competes = isOnCallerSide && fault.isConfirmed && !fault.outage;
   return { suspect: first, doubt: competes ? 'ChangeCompetes' : undefined };
 };
 
-const ofSecrets = (secrets: SecretsToCheck): Conclusion => {
+const concludeFromSecrets = (secrets: SecretsToCheck): Conclusion => {
   const { reason, workload } = secrets;
-  return reason === 'Restarted'
-    ? { secrets }
-    : {
-        secrets,
-        cause: { workload, kind: 'Configuration' },
-        doubt: reason,
-        // An abort keeps the pods that have the previous values.
-        overrules: reason === 'Reloaded' && !isUndoneByAbort(workload.kind),
-      };
+  if (reason === 'Restarted') return { secrets };
+  return {
+    secrets,
+    cause: { workload, kind: 'Configuration' },
+    doubt: reason,
+    // A rollback would load the new values again, but an abort keeps the pods that have the previous values.
+    overrules: reason === 'Reloaded' && !isUndoneByAbort(workload.kind),
+  };
 };
 
-/** The analysis knows neither every pod nor the fields of an edit, so it may blame one that is cleared or undone. */
-const ofRefutedEdit = ({ observed, fault, weighed, suspects }: Input): Conclusion | undefined => {
+/**
+ * Takes the blame off an edit that is cleared or undone. The analysis may blame such an edit, because it knows neither
+ * every pod nor the edited fields.
+ */
+const withdrawRefutedEdit = ({
+  observed,
+  fault,
+  weighed,
+  suspects,
+}: Input): Conclusion | undefined => {
   const { ownKind, signs = [], flag } = observed.disturbance?.suspects[0] ?? {};
   if (fault.kind !== 'Configuration' || flag || suspects.length > 0) return undefined;
   const edit = weighed
@@ -133,8 +142,8 @@ const ofRefutedEdit = ({ observed, fault, weighed, suspects }: Input): Conclusio
 };
 
 /**
- * One caller, whose lookups or packets may be lost, does not show that Ready pods are down if they answer the kubelet,
- * or if its calls only time out.
+ * Returns whether a workload that looks silent may be working. Its pods are Ready, and it has one caller at most,
+ * whose lookups or packets may be lost.
  */
 const mayBeUp = ({ observed: { pods, disturbance }, fault }: Input): boolean =>
   fault.kind === 'Silent' &&
@@ -148,13 +157,17 @@ const isOnlyDifferent = ({ observed, fault }: Input): boolean =>
 
 export const conclusionOf = (input: Input): Conclusion => {
   const { fault, weighed, suspects, secrets } = input;
-  const conclusion = secrets && suspects.length === 0 ? ofSecrets(secrets) : ofSuspects(input);
+  const conclusion =
+    secrets && suspects.length === 0 ? concludeFromSecrets(secrets) : concludeFromSuspects(input);
+  // A rollout that only loads an edit is no bad release.
   const restart = weighed.find(({ check }) => check === 'RestartForEdit');
   if (restart !== undefined) {
-    const cause = { workload: restart.workload, kind: 'Configuration' } as const;
-    return { ...(conclusion.cause ? conclusion : { cause }), overrules: true };
+    if (conclusion.cause) return { ...conclusion, overrules: true };
+    return { cause: { workload: restart.workload, kind: 'Configuration' }, overrules: true };
   }
   if (conclusion.cause || conclusion.doubt) return conclusion;
+
+  // No change is the cause. What remains are reasons to doubt the analysis.
   const migration = fault.jobs?.findLast(({ name, images }) =>
     isNamedMigration(`${name} ${images}`),
   )?.name;
@@ -162,7 +175,7 @@ export const conclusionOf = (input: Input): Conclusion => {
   if (fault.isConfirmed && mayBeUp(input)) return { ...conclusion, doubt: 'OneCaller' };
   if (fault.isConfirmed && isOnlyDifferent(input))
     return { ...conclusion, doubt: 'OnlyDifferent', overrules: true };
-  return { ...conclusion, ...ofRefutedEdit(input) };
+  return { ...conclusion, ...withdrawRefutedEdit(input) };
 };
 
 /**

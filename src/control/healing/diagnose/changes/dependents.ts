@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the workloads that have come to depend on the edit of a ConfigMap or Service, and that undoing it would break. No I/O. */
+/**
+ * Finds the *dependents* of an edit to a ConfigMap or a Service: the workloads that have come to rely on the edit, and
+ * that an undo would break. A workload depends on an edit if it was deployed after it, has worked only since, or calls
+ * a new port.
+ */
 
 import type { Incident } from '../../../../api/incident.ts';
 import type { ManualStep } from '../../../../api/replication.ts';
@@ -32,51 +36,56 @@ const CORRECTED_MS = 3_600_000;
 const CRASHED_MS = 30_000;
 /** Objects have their times in whole seconds. */
 const ROUNDING_MS = 1_000;
-/** These do not change which settings a program needs. */
-const INCIDENTAL =
+/** Changing these fields of a template does not change which settings its program needs. */
+const INCIDENTAL_FIELDS =
   /\.template\.metadata\.|\]\.resources\.|\.spec\.(affinity|nodeSelector|tolerations|topologySpreadConstraints|priorityClassName|terminationGracePeriodSeconds)$/;
 
-/** What is undone in one object. */
+/** All edits of one object that an undo would take back. */
 interface SharedEdit extends Pick<ObservedChange, 'object' | 'fields' | 'atMs'> {
   /** The ports that a Service would lose. */
   readonly ports: readonly string[];
 }
 
-interface Known {
+interface DependentFacts {
   readonly changes: Pick<ChangeLog, 'consumers'>;
   readonly nowMs: UnixMs;
-  /** Without these two, only what has happened since the edit counts. */
+  /** Without `versions` and `incidents`, only what has happened since the edit counts. */
   readonly versions?: Versions | undefined;
   readonly incidents?: readonly Incident[];
 }
 
+/** Returns whether several workloads may use an object. */
 export const isShared = ({ kind }: ObjectName): boolean =>
   kind === 'ConfigMap' || kind === 'Service';
 
-/** Creating a deleted object again takes nothing away. @param changes the oldest first */
+/** Reads the port numbers from the change log's text of `spec.ports`, where a colon follows each. */
+const portsIn = (text: string | undefined): readonly string[] => text?.match(/\d+(?=:)/g) ?? [];
+
+/**
+ * Merges the edits of each ConfigMap and Service. Deletions are left out, because undoing them takes nothing away.
+ * @param changes the oldest first
+ */
 export const sharedEdits = (changes: readonly ObservedChange[]): readonly SharedEdit[] => {
   const edits = changes.filter(
     (each) =>
       isShared(each.object) && isEdit(each) && !isOwnChange(each) && each.operation !== 'Deleted',
   );
-  return [...Map.groupBy(edits, ({ object }) => keyOf(object)).values()].flatMap((same) => {
-    const fields = same.flatMap((each) => each.fields);
-    const ofPorts = fields.filter(({ path }) => path === 'spec.ports');
-    const [before = [], now = []] = [ofPorts[0]?.from, ofPorts.at(-1)?.to].map(
-      (text): readonly string[] => text?.match(/\d+(?=:)/g) ?? [],
-    );
-    const ports = now.filter((port) => !before.includes(port));
-    return same
-      .slice(0, 1)
-      .map(({ object, atMs, earliestMs = atMs }) => ({ object, fields, ports, atMs: earliestMs }));
+  return [...Map.groupBy(edits, ({ object }) => keyOf(object)).values()].flatMap((objectEdits) => {
+    const [first] = objectEdits;
+    if (first === undefined) return [];
+    const fields = objectEdits.flatMap((edit) => edit.fields);
+    const portFields = fields.filter(({ path }) => path === 'spec.ports');
+    const previousPorts = portsIn(portFields[0]?.from);
+    const ports = portsIn(portFields.at(-1)?.to).filter((port) => !previousPorts.includes(port));
+    return { object: first.object, fields, ports, atMs: first.earliestMs ?? first.atMs };
   });
 };
 
 /** The last release that was not rolled back. */
-const releaseOf = ({ templates }: Consumer): ObservedChange | undefined => {
+const currentReleaseOf = ({ templates }: Consumer): ObservedChange | undefined => {
   const kept: ObservedChange[] = [];
   for (const each of templates) {
-    const fields = each.fields.filter(({ path }) => !INCIDENTAL.test(path));
+    const fields = each.fields.filter(({ path }) => !INCIDENTAL_FIELDS.test(path));
     if (fields.length === 0 || isRestartOnly({ ...each, fields })) continue;
     // Undoing an undo brings the release back.
     if (isOwnChange(each) || (each.isUndo && kept.length > 0)) kept.pop();
@@ -85,8 +94,9 @@ const releaseOf = ({ templates }: Consumer): ObservedChange | undefined => {
   return kept.at(-1);
 };
 
+/** Returns since when a workload has run its current version. */
 const versionMsOf = (consumer: Consumer): UnixMs =>
-  Math.max(consumer.workload.createdAtMs ?? 0, releaseOf(consumer)?.atMs ?? 0);
+  Math.max(consumer.workload.createdAtMs ?? 0, currentReleaseOf(consumer)?.atMs ?? 0);
 
 const hasCrashed = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
   facts.containers.some(
@@ -94,60 +104,63 @@ const hasCrashed = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
       restartCount > 1 && end !== null && end.finishedAtMs > sinceMs,
   );
 
-const isFailing = (pod: ObservedPod, nowMs: UnixMs): boolean =>
-  pod.runsToCompletion
-    ? pod.facts.phase !== 'Succeeded' && pod.exit !== undefined
-    : !(pod.facts.ready || pod.isStarting) || hasCrashed(pod, nowMs - CRASHED_MS);
+const isFailing = (pod: ObservedPod, nowMs: UnixMs): boolean => {
+  if (pod.runsToCompletion) return pod.facts.phase !== 'Succeeded' && pod.exit !== undefined;
+  const isDown = !pod.facts.ready && !pod.isStarting;
+  return isDown || hasCrashed(pod, nowMs - CRASHED_MS);
+};
 
-/** It did not work just before the edit, and all its pods have become Ready since. */
-const wasFixedBy = ({ atMs }: SharedEdit, consumer: Consumer, known: Known): boolean => {
-  const [{ pods, workload }, release] = [consumer, releaseOf(consumer)];
-  if (
-    pods.length === 0 ||
-    pods.some(({ readySinceMs }) => (readySinceMs ?? 0) < atMs - ROUNDING_MS)
-  )
-    return false;
-  const isUntried =
-    release !== undefined &&
-    release.atMs > atMs - CORRECTED_MS &&
-    known.versions?.before(workload.ref, release.atMs) !== undefined &&
-    !known.versions.hasServed(release, atMs);
-  return (
-    isUntried ||
-    (known.incidents ?? []).some(
-      ({ spec, status }) =>
-        spec.subject.workload.uid === workload.ref.uid &&
-        Date.parse(spec.since ?? '') < atMs - CRASHED_MS &&
-        Date.parse(status?.harm?.recoveredAt ?? '') > atMs,
-    )
+/** Returns whether a workload did not work just before the edit, and all its pods have become Ready since. */
+const wasFixedBy = ({ atMs }: SharedEdit, consumer: Consumer, context: DependentFacts): boolean => {
+  const { pods, workload } = consumer;
+  const { versions, incidents = [] } = context;
+  const wasReadyBefore = pods.some(({ readySinceMs }) => (readySinceMs ?? 0) < atMs - ROUNDING_MS);
+  if (pods.length === 0 || wasReadyBefore) return false;
+
+  const release = currentReleaseOf(consumer);
+  const hasRecentRelease = release !== undefined && release.atMs > atMs - CORRECTED_MS;
+  if (hasRecentRelease && versions?.before(workload.ref, release.atMs) !== undefined) {
+    if (!versions.hasServed(release, atMs)) return true;
+  }
+  // Otherwise, an Incident must have begun before the edit and recovered after it.
+  return incidents.some(
+    ({ spec, status }) =>
+      spec.subject.workload.uid === workload.ref.uid &&
+      Date.parse(spec.since ?? '') < atMs - CRASHED_MS &&
+      Date.parse(status?.harm?.recoveredAt ?? '') > atMs,
   );
 };
 
+/** Says why a workload depends on an edit. Returns `undefined` if it does not. */
 const reasonOf = (
   edit: SharedEdit,
   consumer: Consumer,
-  known: Known,
+  context: DependentFacts,
 ): Dependent['reason'] | undefined => {
-  const [{ object, ports, atMs }, { workload, addresses }] = [edit, consumer];
+  const { object, ports, atMs } = edit;
+  const { workload, addresses } = consumer;
   const versionMs = versionMsOf(consumer);
   const pods = consumer.pods.filter(({ facts }) => facts.createdAtMs > versionMs - 2 * ROUNDING_MS);
-  // What fails with the edit loses nothing without it.
-  if (pods.length > 0 && pods.every((pod) => isFailing(pod, known.nowMs))) return undefined;
-  const isNew = versionMs > atMs - ROUNDING_MS;
+  // A workload that fails with the edit loses nothing by an undo.
+  if (pods.length > 0 && pods.every((pod) => isFailing(pod, context.nowMs))) return undefined;
+  const isNewerThanEdit = versionMs > atMs - ROUNDING_MS;
   if (object.kind === 'ConfigMap') {
     if (usesOfChange(edit, consumer).length === 0) return undefined;
-    if (isNew) return 'Deployed';
-    return wasFixedBy(edit, consumer, known) ? 'Fixed' : undefined;
+    if (isNewerThanEdit) return 'Deployed';
+    return wasFixedBy(edit, consumer, context) ? 'Fixed' : undefined;
   }
-  const calls = (port: string): boolean =>
-    addresses.includes(addressDigest(object.name, port)) ||
-    (isNew &&
-      known.versions !== undefined &&
-      needsOf(known.versions, workload.ref, Infinity).hosts.has(object.name));
-  return ports.some(calls) ? 'Calls' : undefined;
+  if (ports.some((port) => addresses.includes(addressDigest(object.name, port)))) return 'Calls';
+  // A newer version that names the Service may use a new port without naming that.
+  if (ports.length === 0 || !isNewerThanEdit || context.versions === undefined) return undefined;
+  return needsOf(context.versions, workload.ref, Infinity).hosts.has(object.name)
+    ? 'Calls'
+    : undefined;
 };
 
-/** A caller also has symptoms, but may well need the edit. */
+/**
+ * Returns the keys of the workloads that fail because of the edit. Callers are left out: they have symptoms too, but
+ * may need the edit.
+ */
 export const blamedIn = (
   weighed: readonly WeighedChange[],
   suspect: WeighedChange | undefined,
@@ -160,33 +173,47 @@ export const blamedIn = (
   ),
 ];
 
-/** @param except the workloads that go back too or fail with the edits, as `Kind/name` */
+const dependencyOf = (
+  consumer: Consumer,
+  edits: readonly SharedEdit[],
+  context: DependentFacts,
+): Dependent | undefined => {
+  for (const edit of edits) {
+    const reason = reasonOf(edit, consumer, context);
+    if (reason === undefined) continue;
+    return {
+      workload: consumer.workload.ref,
+      object: edit.object,
+      reason,
+      origin: consumer.origin,
+      sinceMs: versionMsOf(consumer),
+    };
+  }
+  return undefined;
+};
+
+/**
+ * Returns each workload that depends on one of the edits, with the first such edit.
+ * @param except the workloads that are rolled back too or fail with the edits, as `Kind/name`
+ */
 export const dependentsOf = (
   edits: readonly SharedEdit[],
   except: readonly string[],
-  known: Known,
-): readonly Dependent[] =>
-  (edits[0] ? known.changes.consumers(edits[0].object.namespace) : [])
-    // A Job, such as a hook of the deploy, does not start again.
+  context: DependentFacts,
+): readonly Dependent[] => {
+  const [first] = edits;
+  if (first === undefined) return [];
+  const consumers = context.changes.consumers(first.object.namespace);
+  // A Job, such as a hook of the deploy, does not start again.
+  return consumers
     .filter(({ workload: { ref } }) => ref.kind !== JOBS.kind && !except.includes(keyOf(ref)))
-    .flatMap((consumer) =>
-      edits
-        .flatMap((edit) => {
-          const reason = reasonOf(edit, consumer, known);
-          return reason
-            ? {
-                workload: consumer.workload.ref,
-                object: edit.object,
-                reason,
-                origin: consumer.origin,
-                sinceMs: versionMsOf(consumer),
-              }
-            : [];
-        })
-        .slice(0, 1),
-    );
+    .flatMap((consumer) => dependencyOf(consumer, edits, context) ?? []);
+};
 
-/** The change log lacks a workload that a deploy has created. Undoing a named release removes it again. */
+/**
+ * Returns whether a deploy has created a dependent, so that undoing the deploy removes it again. The change log does
+ * not list new workloads, so this compares their origin and time.
+ */
 export const isCreatedBy = (
   { origin, sinceMs }: Dependent,
   deploy: { readonly origin?: ObjectName | undefined; readonly toMs: UnixMs },
@@ -202,10 +229,15 @@ const VERBS: Readonly<Record<Dependent['reason'], string>> = {
   Calls: 'depends on the new port of',
 };
 
-/** As a clause; `undefined`: there are none. */
-export const dependentsText = ([first, ...others]: readonly Dependent[] = []): string | undefined =>
-  first &&
-  `${first.workload.kind} ${first.workload.name}${others.length > 0 ? ` (and ${others.length} more)` : ''} ${VERBS[first.reason]} ${first.object.kind} ${first.object.name}`;
+/** Describes the dependents in a clause. Returns `undefined` if there are none. */
+export const dependentsText = ([first, ...others]: readonly Dependent[] = []):
+  | string
+  | undefined => {
+  if (first === undefined) return undefined;
+  const { workload, reason, object } = first;
+  const more = others.length > 0 ? ` (and ${others.length} more)` : '';
+  return `${workload.kind} ${workload.name}${more} ${VERBS[reason]} ${object.kind} ${object.name}`;
+};
 
 /** The advice that replaces an undo. Its command only reads. */
 export const forwardStep = (dependents: readonly Dependent[] = []): ManualStep | undefined => {

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Builds `status.deploy`. Pure. */
+/**
+ * Builds `status.deploy`: the deploy that the suspect changes belong to, with all its objects and the command that
+ * undoes it.
+ */
+
 import { type IncidentDeploy, MAX_DEPLOY_OBJECTS } from '../../../../api/deploy.ts';
 import { CHANGE_LIMITS, type IncidentChange } from '../../../../api/incident-changes.ts';
 import { imagesIn, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
@@ -11,18 +15,30 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { afterMigration, undoStep, withRestart } from './owner-command.ts';
 import { isRowOf } from './rows.ts';
 
-/** What the log has of one namespace. */
+/** The deploys and Jobs of one namespace, from the change log. */
 export interface Deployed {
   readonly namespace: string;
   readonly deploys: readonly Deploy[];
   readonly jobs: readonly SeenJob[];
 }
 
-/** `kubectl scale` and the controllers that write one object have a field manager too. */
-const isWorthNaming = ({ origin, manager, changes }: Deploy): boolean =>
-  changes.some(({ kind }) => kind !== 'Replicas')
-    ? origin !== undefined || changes.length > 1 || /^kubectl(-client-side-apply)?$/.test(manager)
-    : origin !== undefined;
+/** `kubectl scale` and controllers that write one object have a field manager too, but are no deploy to a user. */
+const isWorthNaming = ({ origin, manager, changes }: Deploy): boolean => {
+  if (origin !== undefined) return true;
+  if (changes.every(({ kind }) => kind === 'Replicas')) return false;
+  return changes.length > 1 || /^kubectl(-client-side-apply)?$/.test(manager);
+};
+
+/** Lists each object once, at the place of its first change and with the operation of its last. */
+const objectsIn = (changes: readonly ObservedChange[]) => {
+  const byKey = new Map(
+    changes.map(({ object: { kind, name }, operation }) => [
+      keyOf({ kind, name }),
+      { kind, name, operation },
+    ]),
+  );
+  return [...byKey.values()];
+};
 
 /** Returns `undefined` if the log has no deploy with one of the suspects. */
 export const deployOf = (
@@ -33,17 +49,11 @@ export const deployOf = (
   const suspected = deploys.filter((each) => isWorthNaming(each) && each.changes.some(isSuspect));
   const [first] = suspected;
   if (first === undefined) return undefined;
-  const own = suspected.filter((each) => isSameDeployer(each, first));
-  const { origin, toMs } = own.at(-1) ?? first;
-  const changes = own.flatMap((each) => each.changes);
-  const objects = [
-    ...new Map(
-      [...changes.filter(isSuspect), ...changes].map(({ object: { kind, name }, operation }) => [
-        keyOf({ kind, name }),
-        { kind, name, operation },
-      ]),
-    ).values(),
-  ];
+  const bySameDeployer = suspected.filter((each) => isSameDeployer(each, first));
+  const { origin, toMs } = bySameDeployer.at(-1) ?? first;
+  const changes = bySameDeployer.flatMap((each) => each.changes);
+  const objects = objectsIn([...changes.filter(isSuspect), ...changes]);
+  // After several deploys in a row, the previous revision is not known to be good.
   const isRepeated = deploys.some(
     (each) =>
       each !== first &&

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Collects the fields of a case that its changes are weighed against. Pure. */
+/**
+ * Collects the `FaultFacts`, the fields of a fault that its changes are weighed against. Other steps also use its
+ * helpers, which read the callers, errors and called Services from a ranked fault.
+ */
 
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
 import { AFTER_MS, latestMs } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { ServingHistory } from '../../../../base/domain/diagnosis/deploy.ts';
@@ -8,6 +12,7 @@ import {
   type Disturbance,
   isSure,
   type Quote,
+  type Suspect,
 } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isRecentAt, type SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
 import { sharedWaitOf } from '../../../../base/domain/diagnosis/pod-wait.ts';
@@ -30,7 +35,7 @@ export interface Observed {
   readonly detectedMs: UnixMs;
   readonly history?: ServingHistory | undefined;
   readonly jobs?: readonly SeenJob[];
-  /** Of its cause. */
+  /** The pods of the first suspect. */
   readonly pods: readonly ObservedPod[];
 }
 
@@ -39,7 +44,10 @@ export const callersIn = (disturbance: Disturbance | null): Disturbance['victims
   disturbance?.victims.filter(({ through }) => through === disturbance.suspects[0].party.name) ??
   [];
 
-/** The span of a driver may have only a code, and the request that made the call the message. */
+/**
+ * Returns the quotes of the cause and its callers. A driver's span may have only an error code, and the caller's span
+ * the message.
+ */
 const quotesIn = (disturbance: Disturbance | null): readonly Quote[] => [
   ...(disturbance?.suspects[0].signs ?? []),
   ...callersIn(disturbance),
@@ -48,13 +56,16 @@ const quotesIn = (disturbance: Disturbance | null): readonly Quote[] => [
 export const errorsIn = (disturbance: Disturbance | null) =>
   quotesIn(disturbance).flatMap(({ errors = [] }) => errors);
 
-/** Clients can write into logs, so only these may speak against an undo. */
+/**
+ * Returns the errors that do not come from logs. Clients can write into logs, so only these may speak against an undo.
+ */
 export const unloggedErrorsIn = (disturbance: Disturbance | null) =>
   quotesIn(disturbance).flatMap((each) => ('isLogged' in each ? [] : (each.errors ?? [])));
 
-const serviceIn = (namespace: string, host: string): string | [] => {
-  const [name = '', place = namespace] = host.replace(/:\d+$/, '').split('.');
-  return place === namespace && !name.includes(':') ? name : [];
+/** Returns the name of the Service in a host such as `db:5432` or `db.shop.svc`, if that is in the namespace. */
+const serviceIn = (namespace: string, host: string): string | undefined => {
+  const [name = '', hostNamespace = namespace] = host.replace(/:\d+$/, '').split('.');
+  return hostNamespace === namespace && !name.includes(':') ? name : undefined;
 };
 
 /** The names of the Services of a namespace that the failing calls may go to. */
@@ -62,22 +73,34 @@ export const calledServices = (namespace: string, disturbance: Disturbance | nul
   const party = disturbance?.suspects[0].party;
   const hosts = quotesIn(disturbance).flatMap((each) => each.hosts ?? []);
   if (party?.workload === null) hosts.push(party.name);
-  return hosts.flatMap((host) => serviceIn(namespace, host));
+  return hosts.flatMap((host) => serviceIn(namespace, host) ?? []);
 };
+
+/** Returns whether the fault is in one pod while a comparable pod exists. The pod of a stuck release has none. */
+const affectsOnePod = (pods: readonly PodFacts[], cause: Suspect | undefined): boolean => {
+  const faulty = pods.find(({ uid }) => uid === cause?.podUid);
+  if (faulty === undefined) return false;
+  return pods.some(
+    (pod) => pod !== faulty && (pod.ready || pod.templateHash === faulty.templateHash),
+  );
+};
+
+const wasOomKilled = ({ containers }: PodFacts): boolean =>
+  containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled');
+
+const isReadinessSymptom = ({ outage, classification }: Evidence): boolean =>
+  outage ? outage.service === undefined : classification === 'never-ready';
 
 export const faultOf = (observed: Observed): FaultFacts => {
   const { namespace, disturbance, symptoms, release, detectedMs } = observed;
   const cause = disturbance?.suspects[0];
   const onsetMs = disturbance?.onsetMs ?? beganAtMs(symptoms[0]);
   const detectors = symptoms.map(({ detector }) => detector);
-  const pods = observed.pods.filter(({ facts }) => !facts.deleting);
-  const faulty = pods.find(({ facts }) => facts.uid === cause?.podUid)?.facts;
+  const pods = observed.pods.map(({ facts }) => facts).filter(({ deleting }) => !deleting);
   const template = cause?.release?.template;
-  const failsReadiness =
-    pods.every(({ facts }) => !facts.ready) ||
-    symptoms.every(({ outage, classification }) =>
-      outage ? outage.service === undefined : classification === 'never-ready',
-    );
+  const failsReadiness = pods.every(({ ready }) => !ready) || symptoms.every(isReadinessSymptom);
+  const errors = errorsIn(disturbance);
+  const unloggedErrors = unloggedErrorsIn(disturbance);
   return {
     onsetMs,
     untilMs: latestMs(onsetMs, detectedMs, detectors),
@@ -86,29 +109,17 @@ export const faultOf = (observed: Observed): FaultFacts => {
     isConfirmed: disturbance !== null && isSure(disturbance),
     release,
     isRolledOut:
-      template !== undefined && pods.every(({ facts }) => facts.templateHash === template),
-    // The pod of a stuck release does not show that other replicas are well.
-    affectsOnePod:
-      faulty !== undefined &&
-      pods.some(
-        ({ facts }) =>
-          facts !== faulty && (facts.ready || facts.templateHash === faulty.templateHash),
-      ),
+      template !== undefined && pods.every(({ templateHash }) => templateHash === template),
+    affectsOnePod: affectsOnePod(pods, cause),
     hasLostPod: observed.pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
-    waitsFor: failsReadiness ? sharedWaitOf(pods.map(({ facts }) => facts))?.for : undefined,
-    isOutOfMemory:
-      pods.length > 0 &&
-      pods.every(({ facts }) =>
-        facts.containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled'),
-      ),
+    waitsFor: failsReadiness ? sharedWaitOf(pods)?.for : undefined,
+    isOutOfMemory: pods.length > 0 && pods.every(wasOomKilled),
     outage: outagesIn(namespace, observed).find(
       ({ subject }) => cause === undefined || subject.workload?.name === cause.party.name,
     )?.outage,
     detectors,
-    errors: errorsIn(disturbance),
-    loggedErrors: errorsIn(disturbance).filter(
-      (each) => !unloggedErrorsIn(disturbance).includes(each),
-    ),
+    errors,
+    loggedErrors: errors.filter((error) => !unloggedErrors.includes(error)),
     called: calledServices(namespace, disturbance),
     flag: cause?.flag?.key,
     jobs: observed.jobs?.filter(

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Brings the change log up to date for the fault of an Incident, and weighs its changes. */
+/**
+ * Finds out which recent changes fit the fault of an Incident. pass.ts calls `weigh` for each Incident in each pass.
+ *
+ * It collects the facts of the fault (fault.ts), finds the workloads whose changes may matter (involved.ts), brings
+ * the change log up to date for them (tracker.ts), and gives each change a verdict (weighing.ts). The result is cached
+ * for a few seconds.
+ */
 
 import type { Incident } from '../../../../api/incident.ts';
 import type { Versions } from '../../../../base/domain/actions/revert.ts';
@@ -19,11 +25,12 @@ import { type Weighing, weighingOf } from './weighing.ts';
 
 const MAX_INCIDENTS = 1_024;
 /** While a fault stays the same, its changes are weighed this often. */
-const KEPT_MS = 5_000;
+const CACHE_MS = 5_000;
 
 type Ports = Pick<ControllerPorts, 'state' | 'clock'>;
 
-interface Kept {
+interface CachedWeighing {
+  /** Changes whenever the fault does. */
   readonly key: string;
   readonly atMs: number;
   readonly weighing: Weighing;
@@ -33,7 +40,7 @@ export class IncidentChanges {
   readonly #ports: Ports;
   readonly #tracker: ChangeTracker;
   readonly #versions: Versions | undefined;
-  readonly #kept = new FairMap<Kept>(MAX_INCIDENTS);
+  readonly #cache = new FairMap<CachedWeighing>(MAX_INCIDENTS);
 
   constructor(ports: Ports, tracker: ChangeTracker, versions?: Versions) {
     this.#versions = versions;
@@ -51,35 +58,39 @@ export class IncidentChanges {
     const { state, clock } = this.#ports;
     const { namespace, uid } = incident.metadata;
     if (incidentCase === null || isFinding(incidentCase)) {
-      this.#kept.delete(uid);
+      this.#cache.delete(uid);
       return undefined;
     }
     const observed = this.#observe(incident, incidentCase, verdict);
-    const [{ disturbance }, fault] = [observed, faultOf(observed)];
+    const { disturbance } = observed;
+    const fault = faultOf(observed);
     const key = JSON.stringify([
       fault,
       disturbance?.suspects[0].party,
       disturbance?.victims.length,
       backendUids,
     ]);
-    const last = this.#kept.get(uid);
-    if (last?.key === key && clock.monoMs() - last.atMs < KEPT_MS) return last.weighing;
+    const cached = this.#cache.get(uid);
+    if (cached?.key === key && clock.monoMs() - cached.atMs < CACHE_MS) return cached.weighing;
+
     const { onsetMs } = fault;
-    const involved = () =>
-      involvedIn(incident, { disturbance, onsetMs }, state, (each) =>
-        this.#tracker.calleesOf(each),
-      ).map((each) => ({ ...each, isLinked: backendUids.includes(each.workload.uid ?? '') }));
-    await this.#tracker.refresh(involved(), onsetMs, last?.weighing.suspects);
-    const weighing = this.#withDependents(
-      namespace,
-      weighingOf(state, observed, this.#withAddresses(involved(), onsetMs), fault),
-    );
-    this.#kept.set(namespace, uid, { key, atMs: clock.monoMs(), weighing });
+    const calleesOf = (workloadUid: string) => this.#tracker.calleesOf(workloadUid);
+    const findInvolved = () =>
+      involvedIn(incident, { disturbance, onsetMs }, state, calleesOf).map((each) => ({
+        ...each,
+        isLinked: backendUids.includes(each.workload.uid ?? ''),
+      }));
+    await this.#tracker.refresh(findInvolved(), onsetMs, cached?.weighing.suspects);
+    // The refresh may have found more callees and changes, so the roles are decided again.
+    const involved = this.#withAddresses(findInvolved(), onsetMs);
+    const weighing = this.#withDependents(namespace, weighingOf(state, observed, involved, fault));
+    this.#cache.set(namespace, uid, { key, atMs: clock.monoMs(), weighing });
     return weighing;
   }
 
   #withDependents(namespace: string, weighing: Weighing): Weighing {
-    const [{ state, clock }, { suspects, weighed }] = [this.#ports, weighing];
+    const { state, clock } = this.#ports;
+    const { suspects, weighed } = weighing;
     const changes = suspects.map(({ change }) => change).sort((a, b) => a.atMs - b.atMs);
     const dependents = dependentsOf(sharedEdits(changes), blamedIn(weighed, suspects[0]), {
       changes: state.changes,
@@ -90,15 +101,16 @@ export class IncidentChanges {
     return { ...weighing, dependents };
   }
 
+  /** Flags the workloads whose Service the settings of the cause name. */
   #withAddresses(involved: readonly Involved[], onsetMs: number): readonly Involved[] {
     const cause = involved.find(({ role }) => role === 'cause')?.workload;
     if (cause === undefined || this.#versions === undefined) return involved;
-    const test = addressedBy(
+    const isAddressed = addressedBy(
       this.#ports.state,
       cause.namespace,
       needsOf(this.#versions, cause, onsetMs),
     );
-    return involved.map((each) => ({ ...each, isAddressed: test(each.workload.uid ?? '') }));
+    return involved.map((each) => ({ ...each, isAddressed: isAddressed(each.workload.uid ?? '') }));
   }
 
   #observe(
@@ -108,8 +120,7 @@ export class IncidentChanges {
   ): Observed {
     const { state, clock } = this.#ports;
     const { namespace } = incident.metadata;
-    const shown = incidentCase.disturbance;
-    const disturbance = shown && visibleIn(namespace, shown);
+    const disturbance = incidentCase.disturbance && visibleIn(namespace, incidentCase.disturbance);
     const cause = disturbance?.suspects[0];
     return {
       namespace,

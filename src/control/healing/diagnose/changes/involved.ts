@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the workloads whose changes may matter for an Incident. Only its own namespace is considered. No I/O. */
+/**
+ * Finds the workloads whose changes may matter for an Incident, and gives each a *role* in the fault: the cause, its
+ * caller, its callee, another affected workload, or none of these. Only the Incident's own namespace is considered.
+ */
+
 import type { Incident } from '../../../../api/incident.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { isHealable, isOnlyWatched } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -13,6 +17,7 @@ import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts
 import { callersIn } from './fault.ts';
 
 const MAX_WORKLOADS = 48;
+/** The nearest to the cause first. A workload gets the first role that fits. */
 const ROLES: readonly Role[] = ['cause', 'caller', 'callee', 'affected', 'other'];
 
 export type Involved = Pick<
@@ -29,71 +34,83 @@ type CalleesOf = (workloadUid: string) => readonly Party[];
 
 const uidOf = ({ party }: Victim): Uid => party.workload?.uid;
 
-/** Those that only other workloads are seen to call. An affected workload that is in no trace may call any. */
+/**
+ * Returns the workloads that traces show to be called, but never by an affected workload, directly or through others.
+ */
 const unrelatedTo = (
   affected: readonly Uid[],
-  all: readonly WorkloadRef[],
+  workloads: readonly WorkloadRef[],
   calleesOf: CalleesOf,
 ): ReadonlySet<Uid> => {
   const calledBy = (uid: Uid): readonly Uid[] =>
     calleesOf(uid ?? '').map(({ workload }) => workload?.uid);
-  const called = new Set(all.flatMap(({ uid }) => calledBy(uid)));
-  if (affected.some((uid) => uid === undefined || (!called.has(uid) && calledBy(uid).length === 0)))
-    return new Set();
+  const called = new Set(workloads.flatMap(({ uid }) => calledBy(uid)));
+  const isUntraced = (uid: Uid): boolean =>
+    uid === undefined || (!called.has(uid) && calledBy(uid).length === 0);
+  // An affected workload that is in no trace may call any other.
+  if (affected.some(isUntraced)) return new Set();
+  // `undefined` stands for the callees that are no workload. The loop also visits the uids that it adds.
   const reached = new Set([undefined, ...affected]);
   for (const uid of reached) for (const callee of calledBy(uid)) reached.add(callee);
   return new Set([...called].filter((uid) => !reached.has(uid)));
 };
 
-/** The nearest to the cause come first. */
+const uidsByRole = (
+  subjectUid: string,
+  disturbance: Disturbance | null,
+  calleesOf: CalleesOf,
+): Readonly<Record<Role, readonly Uid[]>> => {
+  const causeUid = disturbance === null ? subjectUid : disturbance.suspects[0].party.workload?.uid;
+  const callerUids = callersIn(disturbance).map(uidOf);
+  // A cause that is no workload, such as a failed lookup or an unknown host, is one of the things that its callers call.
+  const callingUids = causeUid === undefined ? [...callerUids, subjectUid] : [causeUid];
+  return {
+    cause: [causeUid],
+    caller: callerUids.length === 0 ? [subjectUid] : callerUids,
+    callee: callingUids.flatMap((uid) => calleesOf(uid ?? '')).map(({ workload }) => workload?.uid),
+    affected: [subjectUid, ...(disturbance?.victims ?? []).map(uidOf)],
+    other: [],
+  };
+};
+
+/** Returns the workloads of the namespace, also those that were just deleted. The nearest to the cause come first. */
 export const involvedIn = (
   { metadata: { namespace }, spec }: Incident,
   { disturbance, onsetMs }: { readonly disturbance: Disturbance | null; readonly onsetMs: UnixMs },
   state: Pick<ClusterState, 'allWorkloads' | 'changes'>,
   calleesOf: CalleesOf,
 ): readonly Involved[] => {
-  const subject = spec.subject.workload.uid;
-  const cause = disturbance?.suspects[0].party;
-  const root = cause === undefined ? subject : cause.workload?.uid;
-  const callers = callersIn(disturbance).map(uidOf);
-  // Failed lookups and unknown hosts stand for something that the callers call.
-  const callees = (root === undefined ? [...callers, subject] : [root]).flatMap((uid) =>
-    calleesOf(uid ?? ''),
-  );
-  const uids: Readonly<Record<Role, readonly (string | undefined)[]>> = {
-    cause: [root],
-    caller: callers.length === 0 ? [subject] : callers,
-    callee: callees.map(({ workload }) => workload?.uid),
-    affected: [subject, ...(disturbance?.victims ?? []).map(uidOf)],
-    other: [],
-  };
+  const subjectUid = spec.subject.workload.uid;
+  const uids = uidsByRole(subjectUid, disturbance, calleesOf);
   const changes = state.changes.in(namespace, onsetMs - BEFORE_MS.connections);
   const deleted = changes
     .filter(({ kind, operation }) => kind === 'Template' && operation === 'Deleted')
-    .flatMap(({ object }) => (isHealable(object.kind) ? object : []));
+    .map(({ object }) => object)
+    .filter(({ kind }) => isHealable(kind));
   const present = state
     .allWorkloads(namespace)
-    .flatMap(({ ref }) => (!isOnlyWatched(ref) || ref.uid === subject ? ref : []));
+    .map(({ ref }) => ref)
+    .filter((ref) => !isOnlyWatched(ref) || ref.uid === subjectUid);
   const gone = deleted.filter(({ name }) => !present.some((each) => each.name === name));
+
+  const causeName = disturbance?.suspects[0].party.name;
   const roleOf = ({ name, uid = '' }: Involved['workload']): Role => {
-    const isReplacedCause = name === cause?.name && deleted.some((each) => each.name === name);
-    return isReplacedCause ? 'cause' : (ROLES.find((role) => uids[role].includes(uid)) ?? 'other');
+    // A cause that was deleted has no uid any more, or a new one.
+    if (name === causeName && deleted.some((each) => each.name === name)) return 'cause';
+    return ROLES.find((role) => uids[role].includes(uid)) ?? 'other';
   };
-  // In a large namespace, the name of a changed object is the hint at its workload.
-  const changed = new Set(
+  const unrelated = unrelatedTo([...uids.cause, ...uids.affected], present, calleesOf);
+  const involved = [...present, ...gone].map((workload: Involved['workload']) => ({
+    workload,
+    role: roleOf(workload),
+    isUnrelated: unrelated.has(workload.uid),
+  }));
+
+  // A large namespace is cut off. So within a role, those go first whose name resembles that of a changed object.
+  const changedNames = new Set(
     changes.flatMap(({ object: { name } }) => [name, name.replace(/-[^-]*$/, '')]),
   );
   const rankOf = ({ role, workload }: Involved): number =>
-    2 * ROLES.indexOf(role) - Number(changed.has(workload.name));
-  const unrelated = unrelatedTo([root, ...uids.affected], present, calleesOf);
-  return [...present, ...gone]
-    .map((workload: Involved['workload']) => ({
-      workload,
-      role: roleOf(workload),
-      isUnrelated: unrelated.has(workload.uid),
-    }))
-    .map((each) => [rankOf(each), each] as const)
-    .sort(([a], [b]) => a - b)
-    .slice(0, MAX_WORKLOADS)
-    .map(([, each]) => each);
+    2 * ROLES.indexOf(role) - Number(changedNames.has(workload.name));
+  return involved.sort((a, b) => rankOf(a) - rankOf(b)).slice(0, MAX_WORKLOADS);
 };

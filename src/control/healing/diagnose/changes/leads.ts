@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Matches the changes that an Incident lists first, its *change leads*, with the change log. The log is in memory, so
+ * a lead can be *unlogged*: an earlier leader wrote it into the status, and this process has not seen the change.
+ */
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
 import { isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
@@ -8,10 +12,10 @@ import {
 } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 
-/** Two replicas see the same change at about the same time. */
+/** Two replicas of the operator see the same change within this time. */
 const SAME_MS = 2_000;
 
-/** What identifies a change, in every process. */
+/** Identifies a change in every replica of the operator. */
 interface ChangeId {
   readonly kind: string;
   readonly object: { readonly kind: string; readonly name: string };
@@ -22,7 +26,7 @@ interface ChangeId {
 /** What a user should look at first: a suspect change, or a Secret, whose changes are not observed. */
 export interface ChangeLead {
   readonly change: ChangeId;
-  /** How the Incident shows it. */
+  /** The entry in `status.changes`. */
   readonly row: IncidentChange;
 }
 
@@ -40,41 +44,43 @@ export const idOf = ({ type, kind, name, operation, time = '' }: IncidentChange)
   atMs: Date.parse(time) || 0,
 });
 
-/** For what the log of this process may not have. */
+/** Builds a lead from a row alone, for a change that the log of this process may not have. */
 export const unloggedLead = (row: IncidentChange): ChangeLead => ({ change: idOf(row), row });
 
-/** Returns the newest verdict on each lead that is in the log. One lead stands for all writes within a moment. */
+/** Returns the newest verdict on each lead that is in the log. A lead matches all writes within {@link SAME_MS}. */
 export const verdictsOnLeads = (
   leads: readonly ChangeLead[],
   weighed: readonly WeighedChange[],
 ): readonly WeighedChange[] =>
   leads.flatMap(({ change, row }) => {
-    const own = weighed.filter(
+    const matching = weighed.filter(
       (each) => each.workload.name === row.workload && isSameWrite(each.change, change),
     );
-    return own.findLast((each) => !isRestartOnly(each.change)) ?? own[0] ?? [];
+    return matching.findLast((each) => !isRestartOnly(each.change)) ?? matching[0] ?? [];
   });
 
-/** After a restart, an object's last write is an update without fields. */
+/** A restarted operator sees only an object's last write, as an update without fields. */
 const hasDetails = ({ fields, operation }: IncidentChange | WeighedChange['change']): boolean =>
   fields.length > 0 || operation !== 'Updated';
 
-/** Falls back on the suspects that only an earlier leader has seen. */
+interface WeighedLeads {
+  readonly leads: readonly ChangeLead[];
+  readonly weighed: readonly WeighedChange[];
+}
+
+const isDetailedSuspect = ({ row }: ChangeLead): boolean =>
+  row.suspect === true && row.time !== undefined && hasDetails(row);
+
+/** Returns the current leads, or the earlier ones if those have a suspect that only an earlier leader has seen. */
 export const withUnlogged = (
-  {
-    leads,
-    weighed,
-  }: { readonly leads: readonly ChangeLead[]; readonly weighed: readonly WeighedChange[] },
+  { leads, weighed }: WeighedLeads,
   earlier: readonly ChangeLead[],
 ): readonly ChangeLead[] => {
-  const isObserved = ({ row }: ChangeLead): boolean =>
-    row.suspect === true && row.time !== undefined && hasDetails(row);
-  const isUnlogged = (lead: ChangeLead): boolean =>
-    isObserved(lead) && !verdictsOnLeads([lead], weighed).some(({ change }) => hasDetails(change));
-  // All of them stay: the guard against undoing half of a deploy reads them.
-  const stay =
-    earlier.some(isUnlogged) &&
-    !leads.some(isObserved) &&
-    !verdictsOnLeads(earlier, weighed).some(isRefuted);
-  return stay ? earlier : leads;
+  if (leads.some(isDetailedSuspect)) return leads;
+  if (verdictsOnLeads(earlier, weighed).some(isRefuted)) return leads;
+  const isLogged = (lead: ChangeLead): boolean =>
+    verdictsOnLeads([lead], weighed).some(({ change }) => hasDetails(change));
+  const hasUnloggedSuspect = earlier.some((lead) => isDetailedSuspect(lead) && !isLogged(lead));
+  // All earlier leads stay, because the guard against undoing half of a deploy reads them.
+  return hasUnloggedSuspect ? earlier : leads;
 };

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The command with which the tool that made a deploy undoes all of it. Pure. */
+/**
+ * Builds the command with which the tool that made a deploy undoes all of it: Helm, Argo CD, Flux or `kubectl apply`.
+ */
 
 import type { ManualStep } from '../../../../api/replication.ts';
 import type { ChangeKind, ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
@@ -14,50 +16,65 @@ const step = (purpose: string, command: string): ManualStep => ({
   loses: 'the other changes of that deploy',
 });
 
-/** @param isRepeated the previous revision is not known to be good */
+const kubectlStep = (manager: string, namespace: string): ManualStep | undefined => {
+  if (!manager.startsWith('kubectl') || !isDeployTool(manager)) return undefined;
+  const serverSide = manager === 'kubectl' ? ' --server-side' : '';
+  return step(
+    'apply all manifests of the previous version, with `-k` for Kustomize',
+    `kubectl apply${serverSide} -n ${shellQuoted(namespace)} -f PREVIOUS_MANIFESTS`,
+  );
+};
+
+/**
+ * Returns `undefined` if no known tool made the deploy.
+ * @param isRepeated several deploys followed each other, so the previous revision is not known to be good
+ */
 export const undoStep = (
   { manager, origin }: Deployer,
   ownNamespace: string,
   isRepeated = false,
 ): ManualStep | undefined => {
-  if (origin === undefined)
-    return manager.startsWith('kubectl') && isDeployTool(manager)
-      ? step(
-          'apply all manifests of the previous version, with `-k` for Kustomize',
-          `kubectl apply${manager === 'kubectl' ? ' --server-side' : ''} -n ${shellQuoted(ownNamespace)} -f PREVIOUS_MANIFESTS`,
-        )
-      : undefined;
+  if (origin === undefined) return kubectlStep(manager, ownNamespace);
   const { kind, namespace, name } = origin;
+  if (kind === 'Helm' && isRepeated)
+    return step(
+      'return to the last good revision, which `helm history` lists',
+      `helm rollback ${name} REVISION -n ${namespace}`,
+    );
   if (kind === 'Helm')
-    return isRepeated
-      ? step(
-          'return to the last good revision, which `helm history` lists',
-          `helm rollback ${name} REVISION -n ${namespace}`,
-        )
-      : step('undo the whole upgrade with Helm', `helm rollback ${name} -n ${namespace}`);
-  return kind === 'Application'
-    ? step(
-        'revert the whole commit in Git, then have Argo CD apply that',
-        `argocd app sync ${namespace === ARGOCD ? '' : `${namespace}/`}${name}`,
-      )
-    : step(
-        'revert the whole commit in Git, then have Flux apply that',
-        `flux reconcile ${kind.toLowerCase()} ${name} -n ${namespace} --with-source`,
-      );
+    return step('undo the whole upgrade with Helm', `helm rollback ${name} -n ${namespace}`);
+  if (kind === 'Application') {
+    const application = namespace === ARGOCD ? name : `${namespace}/${name}`;
+    return step(
+      'revert the whole commit in Git, then have Argo CD apply that',
+      `argocd app sync ${application}`,
+    );
+  }
+  return step(
+    'revert the whole commit in Git, then have Flux apply that',
+    `flux reconcile ${kind.toLowerCase()} ${name} -n ${namespace} --with-source`,
+  );
 };
 
-/** Without a checksum, the tool's own undo restarts no pod. @param changes those of the deploy */
+/**
+ * Adds a restart to the undo of a deploy that changed ConfigMaps but no template, because the tool then restarts no
+ * pod.
+ */
 export const withRestart = (
-  own: ManualStep | undefined,
+  undo: ManualStep | undefined,
   changes: readonly ObservedChange[],
 ): ManualStep | undefined => {
   const has = (wanted: ChangeKind): boolean => changes.some(({ kind }) => kind === wanted);
-  return own && has('ConfigMap') && !has('Template')
-    ? { ...own, purpose: `${own.purpose}, then restart the pods that read its ConfigMaps` }
-    : own;
+  return undo && has('ConfigMap') && !has('Template')
+    ? { ...undo, purpose: `${undo.purpose}, then restart the pods that read its ConfigMaps` }
+    : undo;
 };
 
-/** After an edit by hand there is none: `helm rollback` would undo a good upgrade. @param manager it has made the change */
+/**
+ * Returns the undo of the tool that manages an object. After an edit by hand there is none, because `helm rollback`
+ * would undo a good upgrade.
+ * @param manager the field manager that made the change
+ */
 export const ownerStep = (
   object: unknown,
   manager: string,
@@ -69,17 +86,23 @@ export const ownerStep = (
     isRepeated,
   );
 
-/** The end of a refusal, for Events and HealingActions, which have no manual step. */
-export const undoWhole = (own: ManualStep | undefined): string =>
-  own === undefined ? 'deploy the whole previous version' : `${own.purpose}: \`${own.command}\``;
+/**
+ * Words the undo as the end of a refusal. Events and HealingActions need this, because they have no field for a manual
+ * step.
+ */
+export const undoWhole = (undo: ManualStep | undefined): string =>
+  undo === undefined ? 'deploy the whole previous version' : `${undo.purpose}: \`${undo.command}\``;
 
-/** The owner's command, for after a migration. @param what ran it */
+/**
+ * Replaces the purpose of an undo by a warning, because the previous version may not work with migrated data.
+ * @param migrator what ran the migration, such as `Job migrate`
+ */
 export const afterMigration = (
-  what: string,
-  own: ManualStep | undefined,
+  migrator: string,
+  undo: ManualStep | undefined,
   namespace: string,
 ): ManualStep => ({
-  purpose: `deploy a fix; go back only if the previous version works with the data that ${what} has left`,
-  command: own?.command ?? `kubectl get jobs,pods -n ${namespace}`,
+  purpose: `deploy a fix; go back only if the previous version works with the data that ${migrator} has left`,
+  command: undo?.command ?? `kubectl get jobs,pods -n ${namespace}`,
   loses: 'data, if the previous version misreads it',
 });

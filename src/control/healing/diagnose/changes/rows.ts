@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Builds `status.changes`. Pure. */
+/** Builds the rows of `status.changes`. */
 
 import { type IncidentChange, CHANGE_LIMITS as MAX } from '../../../../api/incident-changes.ts';
 import { fieldText, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
@@ -11,6 +11,7 @@ import { idOf, isSameWrite } from './leads.ts';
 import type { SecretsToCheck } from './secrets.ts';
 import { undoCommandOf } from './undo-command.ts';
 
+/** @param untilMs a change that took effect only after this time gets no `effectiveTime` */
 const rowOf = (
   { change, workload }: Pick<Candidate & Involved, 'change' | 'workload'>,
   untilMs = Infinity,
@@ -32,14 +33,15 @@ const rowOf = (
 
 export const suspectRowOf: typeof rowOf = (suspect, untilMs) => {
   const undoCommand = undoCommandOf(suspect.change);
-  const fits = undoCommand !== undefined && undoCommand.length <= MAX.command;
-  return { ...rowOf(suspect, untilMs), ...(fits && { undoCommand }), suspect: true };
+  const showsCommand = undoCommand !== undefined && undoCommand.length <= MAX.command;
+  return { ...rowOf(suspect, untilMs), ...(showsCommand && { undoCommand }), suspect: true };
 };
 
-/** It is listed as a suspect only with the release that refers to it, and has no undo of its own. */
+/** A new ConfigMap is listed as a suspect only with the release that refers to it, and has no undo of its own. */
 export const isNewConfigMap = ({ change }: Candidate): boolean =>
   change.kind === 'ConfigMap' && change.operation === 'Created';
 
+/** The row for a release that the pods show, but that the change log does not have. */
 export const unloggedReleaseRow = ({ workload: { kind, name } }: Involved): IncidentChange => ({
   type: 'Template',
   kind,
@@ -83,8 +85,8 @@ export const isListed = (rows: readonly IncidentChange[], row: IncidentChange): 
 export const isRowOf = (change: ObservedChange, row: IncidentChange): boolean =>
   change.object.name === row.name && isSameWrite(change, idOf(row));
 
-/** Lists each change once: the leading ones, then the newest of the others. */
-export const listed = (
+/** Lists each change once: first the leading rows, then the newest of the others. */
+export const mergeRows = (
   leading: readonly IncidentChange[],
   others: readonly IncidentChange[],
 ): IncidentChange[] => {

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the Secrets that are worth a look. Homeostat reads none, so they get no verdict. No I/O. */
+/**
+ * Finds the Secrets that a user should check after a refused login or a restart. Homeostat reads no Secrets, so their
+ * changes are not observed, and they get no verdict.
+ */
+
 import { isRestartOnly, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import {
   hasError,
@@ -26,7 +30,10 @@ const secretsOf = (pods: readonly ObservedPod[]): readonly string[] => [
   ...new Set(usesOf(pods).flatMap(({ kind, name }) => (kind === 'Secret' ? name : []))),
 ];
 
-/** Reloader names its variable after the Secret, and charts their checksum after the template of all Secrets. */
+/**
+ * Returns the Secrets whose change has restarted the pods. Reloader names its variable after the Secret. A chart's
+ * checksum annotation covers all its Secrets.
+ */
 export const reloadedSecrets = (
   change: ObservedChange,
   pods: readonly ObservedPod[],
@@ -39,46 +46,59 @@ export const reloadedSecrets = (
     ),
   );
 
-/**
- * Those with a name like that of the server or of a login come first.
- * @param template the last change of the cause's template, if no change is a suspect
- */
+/** Higher for a Secret that is likelier to have the credentials. Each sign outweighs those that follow it. */
+const scoreOf = (name: string, reloaded: readonly string[], server: string): number => {
+  const wasReloaded = reloaded.includes(name);
+  const namesServer = name.includes(server);
+  const looksLikeLogin = /cred|pass|auth|login|db|token/.test(name);
+  const looksLikeCertificate = /tls|cert/.test(name);
+  return (
+    4 * Number(wasReloaded) +
+    2 * Number(namesServer) +
+    Number(looksLikeLogin) -
+    Number(looksLikeCertificate)
+  );
+};
+
+interface Hints {
+  /** The name of the first suspect. */
+  readonly server: string | undefined;
+  /** The last change of the cause's template, if no change is a suspect. */
+  readonly template: WeighedChange | undefined;
+}
+
+/** Returns the likeliest Secrets first, or `undefined` if nothing points to a Secret. */
 export const secretsToCheck = (
   state: Pick<ClusterState, 'podsOf'>,
   involved: readonly Involved[],
   fault: FaultFacts,
-  {
-    server = '',
-    template,
-  }: { readonly server: string | undefined; readonly template: WeighedChange | undefined },
+  { server = '', template }: Hints,
 ): SecretsToCheck | undefined => {
   const podsOf = ({ workload }: Involved) => state.podsOf(workload.uid ?? '');
-  const isLogin = hasError(fault, 'LoginRefused');
-  const isRestarted =
+  const isLoginRefused = hasError(fault, 'LoginRefused');
+  const wasRestarted =
     template && isRestartOnly(template.change) && isJustBefore(template.change, fault);
-  if (!isLogin && !isRestarted) return undefined;
-  const reloaded = isRestarted ? reloadedSecrets(template.change, podsOf(template)) : [];
-  if (template && reloaded.length > 0 && !isLogin && (fault.kind === 'Rollout' || fault.outage))
+  if (!isLoginRefused && !wasRestarted) return undefined;
+
+  const reloaded = wasRestarted ? reloadedSecrets(template.change, podsOf(template)) : [];
+  const newPodsFail = fault.kind === 'Rollout' || fault.outage;
+  if (template && reloaded.length > 0 && !isLoginRefused && newPodsFail)
     return {
       reason: 'Reloaded',
       workload: template.workload,
       names: reloaded.slice(0, MAX_SECRETS),
     };
-  const rankOf = (name: string): number =>
-    4 * Number(reloaded.includes(name)) +
-    2 * Number(name.includes(server)) +
-    Number(/cred|pass|auth|login|db|token/.test(name)) -
-    Number(/tls|cert/.test(name));
-  const client = involved
-    .filter(({ role }) => role === (isKnownOnlyByCalls(fault) ? 'caller' : 'cause'))
-    .find((each) => secretsOf(podsOf(each)).length > 0);
-  return (
-    client && {
-      reason: isLogin ? 'LoginRefused' : 'Restarted',
-      workload: client.workload,
-      names: secretsOf(podsOf(client))
-        .toSorted((a, b) => rankOf(b) - rankOf(a))
-        .slice(0, MAX_SECRETS),
-    }
+
+  const clientRole = isKnownOnlyByCalls(fault) ? 'caller' : 'cause';
+  const client = involved.find(
+    (each) => each.role === clientRole && secretsOf(podsOf(each)).length > 0,
   );
+  if (client === undefined) return undefined;
+  return {
+    reason: isLoginRefused ? 'LoginRefused' : 'Restarted',
+    workload: client.workload,
+    names: secretsOf(podsOf(client))
+      .toSorted((a, b) => scoreOf(b, reloaded, server) - scoreOf(a, reloaded, server))
+      .slice(0, MAX_SECRETS),
+  };
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Keeps the change log up to date for the workloads of a fault, and exchanges changes with the analysis. */
+/**
+ * Keeps the change log up to date for the workloads of a fault. An *exchange* does that for one workload: it reads the
+ * workload's ConfigMaps, sends their edits to the analysis, and gets back the changed feature flags and the traced
+ * callees.
+ */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { isEdit } from '../../../../base/domain/diagnosis/change.ts';
@@ -11,12 +15,13 @@ import { ConfigMapPoll } from '../../detect/config-map-poll.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { Involved } from './involved.ts';
 
-const EXCHANGE_MS = 5_000;
+const MIN_INTERVAL_MS = 5_000;
 const MAX_EDITS = 8;
 const MAX_WORKLOADS = { all: 1_024, ofNamespace: 32 } as const;
 
-interface Exchanged {
+interface Exchange {
   readonly atMs: number;
+  /** Whether the ConfigMaps could be read. */
   readonly isRead: boolean;
   readonly callees: readonly Party[];
 }
@@ -24,8 +29,8 @@ interface Exchanged {
 export class ChangeTracker {
   readonly configMaps: ConfigMapPoll;
   readonly #ports: HealingPorts;
-  /** By the uid of the workload. */
-  readonly #exchanged = new FairMap<Exchanged>(MAX_WORKLOADS.all);
+  /** The last exchange, by the uid of the workload. */
+  readonly #exchanged = new FairMap<Exchange>(MAX_WORKLOADS.all);
 
   constructor(ports: HealingPorts, mayRevert = false) {
     this.#ports = ports;
@@ -38,7 +43,7 @@ export class ChangeTracker {
     await Promise.allSettled(workloads.map(({ ref }) => this.#exchange(ref, sinceMs)));
   }
 
-  /** Sends the edits of all suspects to the analysis. @returns true if one was new, so the diagnosis is outdated */
+  /** Sends the edits of all suspects to the analysis. Returns true if an edit was new, so that the ranking is outdated. */
   async sendToAnalysis(disturbances: readonly Disturbance[]): Promise<boolean> {
     const ranked = disturbances
       .flatMap(({ suspects, onsetMs }) =>
@@ -48,7 +53,7 @@ export class ChangeTracker {
       )
       .sort((a, b) => b.probability - a.probability);
     const sent = [...Map.groupBy(ranked, ({ workload }) => workload.namespace).values()]
-      .flatMap((own) => own.slice(0, MAX_WORKLOADS.ofNamespace))
+      .flatMap((inNamespace) => inNamespace.slice(0, MAX_WORKLOADS.ofNamespace))
       .map(({ workload, onsetMs }) => this.#exchange(workload, onsetMs));
     return (await Promise.all(sent)).includes(true);
   }
@@ -57,35 +62,37 @@ export class ChangeTracker {
     return this.#exchanged.get(workloadUid)?.isRead === false;
   }
 
-  /** Brings the log up to date for the workloads of an Incident. Of those that take no part, only once after its onset. */
+  /** Brings the log up to date for the workloads of an Incident. A bystander is read only once after the onset. */
   async refresh(
     involved: readonly Involved[],
     onsetMs: UnixMs,
     suspects: readonly Involved[] = [],
   ): Promise<void> {
     const ageMs = this.#ports.clock.wallMs() - onsetMs;
-    // The fix is a change too, and decides the outcome.
+    // A workload with a suspect change is no bystander: its fix is a change too, and decides the outcome.
     const isSuspect = ({ uid }: WorkloadRef) =>
       suspects.some(({ workload }) => workload.uid === uid);
-    const due = involved.flatMap(({ workload, role }) =>
-      'apiVersion' in workload
-        ? this.#exchange(workload, onsetMs, role === 'other' && !isSuspect(workload) ? ageMs : 0)
-        : [],
-    );
-    // An outage is reported without the analysis too.
-    await Promise.allSettled(due);
+    const exchanges = involved.flatMap(({ workload, role }) => {
+      // A deleted workload has only a name.
+      if (!('apiVersion' in workload)) return [];
+      const isBystander = role === 'other' && !isSuspect(workload);
+      return this.#exchange(workload, onsetMs, isBystander ? ageMs : 0);
+    });
+    // Failures are ignored, because an outage must be reported even if the analysis does not respond.
+    await Promise.allSettled(exchanges);
   }
 
   calleesOf(workloadUid: string): readonly Party[] {
     return this.#exchanged.get(workloadUid)?.callees ?? [];
   }
 
+  /** Does nothing if the last exchange is younger than `validMs`. Returns whether an edit was new to the analysis. */
   async #exchange(workload: WorkloadRef, onsetMs: UnixMs, validMs = 0): Promise<boolean> {
     const { state, analysis, clock } = this.#ports;
     const { namespace, uid } = workload;
     const atMs = clock.monoMs();
-    if (atMs - (this.#exchanged.get(uid)?.atMs ?? -Infinity) < Math.max(EXCHANGE_MS, validMs))
-      return false;
+    const lastMs = this.#exchanged.get(uid)?.atMs ?? -Infinity;
+    if (atMs - lastMs < Math.max(MIN_INTERVAL_MS, validMs)) return false;
     const isRead = await this.configMaps.refresh(workload, onsetMs);
     const edits = state.changes
       .of(workload, 0)

@@ -1,60 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The command with which a user can undo the change of a control, which Homeostat never loosens itself. Pure. */
+/**
+ * Builds the kubectl command that undoes the change of a NetworkPolicy, a quota, a route or a node. Such a change may
+ * be a deliberate restriction, so Homeostat only shows the command, and never runs it.
+ */
 
 import type { ChangedField, ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { hasCredential } from '../../../../base/domain/text/redact.ts';
 import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 
-const below = (prefix: string, fields: readonly ChangedField[]): readonly ChangedField[] =>
+/** Returns the fields without the prefix of their paths, or none if any field lies elsewhere. */
+const fieldsBelow = (prefix: string, fields: readonly ChangedField[]): readonly ChangedField[] =>
   fields.every(({ path }) => path.startsWith(prefix))
     ? fields.map((each) => ({ ...each, path: each.path.slice(prefix.length) }))
     : [];
 
 const isAdded = ({ how }: ChangedField): boolean => how === 'added';
 
-const ofNode = ({
+const nodeArguments = ({
   object: { name },
   fields,
   isControlPlane,
 }: ObservedChange): readonly string[] => {
   // Workloads are kept off a control plane on purpose.
   if (isControlPlane || !fields.every(isAdded)) return [];
-  const taints = below('spec.taints.', fields).map(({ path }) => `${path}-`);
+  const taints = fieldsBelow('spec.taints.', fields).map(({ path }) => `${path}-`);
   if (taints.length > 0) return ['taint', 'nodes', name, ...taints];
-  return below('spec.unschedulable', fields).length > 0 ? ['uncordon', name] : [];
+  return fieldsBelow('spec.unschedulable', fields).length > 0 ? ['uncordon', name] : [];
 };
 
-const ofNamespaced = ({
-  kind,
-  object,
-  operation,
-  fields,
-  previousSpec,
-}: ObservedChange): readonly string[] => {
+const namespacedArguments = (change: ObservedChange): readonly string[] => {
+  const { kind, object, operation, fields, previousSpec } = change;
   const target = [`${object.kind.toLowerCase()}/${object.name}`, '-n', object.namespace];
   if (operation === 'Created') return kind === 'Route' ? [] : ['delete', ...target];
-  const limits = below('spec.hard.', fields);
-  if (limits.length === 0 || !limits.every((each) => isAdded(each) || each.from))
-    return previousSpec === undefined || below('spec.', fields).length === 0
-      ? []
-      : [
-          'patch',
-          ...target,
-          '--type=json',
-          '-p',
-          `[{"op":"replace","path":"/spec","value":${previousSpec}}]`,
-        ];
-  const hard = Object.fromEntries(limits.map(({ path, from = null }) => [path, from]));
-  return ['patch', ...target, '--type=merge', '-p', JSON.stringify({ spec: { hard } })];
+
+  const limits = fieldsBelow('spec.hard.', fields);
+  const knowsPreviousLimits =
+    limits.length > 0 && limits.every((each) => isAdded(each) || each.from);
+  if (knowsPreviousLimits) {
+    // In a merge patch, `null` removes a limit that was added.
+    const hard = Object.fromEntries(limits.map(({ path, from = null }) => [path, from]));
+    return ['patch', ...target, '--type=merge', '-p', JSON.stringify({ spec: { hard } })];
+  }
+
+  if (previousSpec === undefined || fieldsBelow('spec.', fields).length === 0) return [];
+  const patch = `[{"op":"replace","path":"/spec","value":${previousSpec}}]`;
+  return ['patch', ...target, '--type=json', '-p', patch];
 };
 
 /** Returns `undefined` if the log does not have the whole previous state. */
 export const undoCommandOf = (change: ObservedChange): string | undefined => {
   if (!['NetworkPolicy', 'Quota', 'Route', 'Node'].includes(change.kind)) return undefined;
   const { kind, object, operation, previousSpec } = change;
-  // A route can set or match a header, and a masked command would write the mask.
+  // A route can have a credential in a header. The command would be shown redacted, and would then write that.
   if (kind === 'Route' && hasCredential(previousSpec ?? '')) return undefined;
-  // A route also needs its annotations, which are not kept.
+  // Only a NetworkPolicy can be created again. A route also needs its annotations, which are not kept.
   if (kind === 'NetworkPolicy' && operation === 'Deleted' && previousSpec !== undefined) {
     const metadata = { name: object.name, namespace: object.namespace };
     const manifest = {
@@ -65,6 +64,6 @@ export const undoCommandOf = (change: ObservedChange): string | undefined => {
     };
     return `kubectl create -f - <<< ${shellQuoted(JSON.stringify(manifest))}`;
   }
-  const words = change.kind === 'Node' ? ofNode(change) : ofNamespaced(change);
-  return words.length === 0 ? undefined : `kubectl ${words.map(shellQuoted).join(' ')}`;
+  const args = change.kind === 'Node' ? nodeArguments(change) : namespacedArguments(change);
+  return args.length === 0 ? undefined : `kubectl ${args.map(shellQuoted).join(' ')}`;
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Answers "what changed before this?" for one fault, from the change log. No I/O. */
+/**
+ * Answers "what changed before this fault?" from the change log. To *weigh* a change is to give it a verdict, from
+ * `Certain` to `Cleared`, with the checks in base/domain/diagnosis/changes/verdict.ts. The changes with the strongest
+ * verdict are the suspects. incident-changes.ts calls `weighingOf`.
+ */
 
 import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
@@ -35,18 +39,19 @@ import { hasBackend, type Involved } from './involved.ts';
 import { type ChangeLead, unloggedLead } from './leads.ts';
 import {
   isNewConfigMap,
-  listed,
+  mergeRows,
   recentRows,
   secretRows,
   suspectRowOf,
   unloggedReleaseRow,
 } from './rows.ts';
-import { secretsToCheck } from './secrets.ts';
+import { type SecretsToCheck, secretsToCheck } from './secrets.ts';
 
 export interface Weighing {
   readonly fault: FaultFacts;
-  /** The name of what the analysis has found as the cause. */
+  /** The name of the first suspect of the analysis. */
   readonly place: string | undefined;
+  /** Every change of an involved workload, with its verdict. */
   readonly weighed: readonly WeighedChange[];
   readonly suspects: readonly WeighedChange[];
   readonly conclusion: Conclusion;
@@ -55,23 +60,30 @@ export interface Weighing {
   readonly deployed?: Deployed;
   /** The workloads that undoing the suspects would break. */
   readonly dependents?: readonly Dependent[];
+  /** What the Incident lists first: the suspects, and the Secrets to check. */
   readonly leads: readonly ChangeLead[];
+  /** The rows of the leads, and then those of the other recent changes. */
   readonly rows: readonly IncidentChange[];
   /** The kinds of changes that may be missing. */
   readonly unknown: readonly string[];
 }
 
-/** Of two suspect deploys, the first is cleared if it has served, and the fault came with the second. */
-const verdictsWith = (
+/**
+ * Gives each change a verdict. Of two suspect deploys, the first is cleared if it has served well and the fault came
+ * with the second.
+ */
+const weighCandidates = (
   candidates: ReturnType<typeof candidatesOf>,
   fault: FaultFacts,
   history: ServingHistory | undefined,
 ): readonly WeighedChange[] => {
   const weighed = verdictsOn(candidates, fault);
-  const later = suspectsAmong(weighed, fault).filter((each) => cameWith(each.change, fault));
+  const suspectsAtOnset = suspectsAmong(weighed, fault).filter((each) =>
+    cameWith(each.change, fault),
+  );
   const hasServed = ({ change, verdict }: WeighedChange): boolean =>
     (verdict === 'Likely' || verdict === 'Possible') &&
-    later.some(
+    suspectsAtOnset.some(
       (each) => isSameDeployer(each.change, change) && history?.hasServed(change, each.change.atMs),
     );
   if (!weighed.some(hasServed)) return weighed;
@@ -83,7 +95,10 @@ const verdictsWith = (
   );
 };
 
-/** With a hash in its name, a changed ConfigMap is a new object, and the template only refers to it. */
+/**
+ * Finds the ConfigMaps that came with a template. With a hash in its name, a changed ConfigMap is a new object, and
+ * the template only refers to it.
+ */
 const newConfigMapsOf = ({ change, workload }: WeighedChange, weighed: readonly WeighedChange[]) =>
   change.kind === 'Template' && touches(change, /\.env|volumes/)
     ? weighed.filter(
@@ -95,22 +110,39 @@ const newConfigMapsOf = ({ change, workload }: WeighedChange, weighed: readonly 
       )
     : [];
 
-const weighingWith = (
+/** @param unloggedRelease the cause, if it has a suspect release that the log lacks */
+const changeLeadsOf = (
+  { fault, weighed, suspects }: Pick<Weighing, 'fault' | 'weighed' | 'suspects'>,
+  unloggedRelease: Involved | undefined,
+  secrets: SecretsToCheck | undefined,
+): readonly ChangeLead[] => {
+  const leads: ChangeLead[] = [];
+  if (unloggedRelease) leads.push(unloggedLead(unloggedReleaseRow(unloggedRelease)));
+  const newConfigMaps = suspects.flatMap((suspect) => newConfigMapsOf(suspect, weighed));
+  for (const suspect of [...suspects, ...newConfigMaps])
+    leads.push({ change: suspect.change, row: suspectRowOf(suspect, fault.untilMs) });
+  if (secrets) leads.push(...secretRows(secrets).map(unloggedLead));
+  return leads;
+};
+
+const weighOnce = (
   state: LoggedState,
   observed: Observed,
   involved: readonly Involved[],
   fault: FaultFacts,
 ): Weighing => {
+  const { namespace, history } = observed;
   const cause = observed.disturbance?.suspects[0];
-  const [{ namespace, history }, place] = [observed, cause?.party.name];
-  const weighed = verdictsWith(candidatesOf(state, involved, fault, cause), fault, history);
+  const place = cause?.party.name;
+  const weighed = weighCandidates(candidatesOf(state, involved, fault, cause), fault, history);
   const suspects = suspectsAmong(weighed, fault);
+
   const template = weighed.findLast(
     ({ role, change }) =>
       role === 'cause' && change.kind === 'Template' && !isAfterOnset(change, fault),
   );
   // The analysis sees a release in the pods, also one from before this process started.
-  const unlogged =
+  const unloggedRelease =
     fault.kind === 'Rollout' && template === undefined
       ? involved.find(({ role }) => role === 'cause')
       : undefined;
@@ -118,18 +150,10 @@ const weighingWith = (
     server: place,
     template: suspects.length === 0 ? template : undefined,
   });
-  const leads = [
-    ...(unlogged ? [unloggedLead(unloggedReleaseRow(unlogged))] : []),
-    ...[...suspects, ...suspects.flatMap((each) => newConfigMapsOf(each, weighed))].map((each) => ({
-      change: each.change,
-      row: suspectRowOf(each, fault.untilMs),
-    })),
-    ...(secrets ? secretRows(secrets).map(unloggedLead) : []),
-  ];
-  const rows = listed(
-    leads.map(({ row }) => row),
-    recentRows(weighed, fault),
-  );
+
+  const leads = changeLeadsOf({ fault, weighed, suspects }, unloggedRelease, secrets);
+  const leadRows = leads.map(({ row }) => row);
+  const rows = mergeRows(leadRows, recentRows(weighed, fault));
   const unknown = involved
     .filter(({ role }) => role === 'cause' || role === 'caller')
     .flatMap(({ workload }) =>
@@ -140,7 +164,9 @@ const weighingWith = (
     place,
     weighed,
     suspects,
-    conclusion: unlogged ? {} : conclusionOf({ observed, fault, weighed, suspects, secrets }),
+    conclusion: unloggedRelease
+      ? {}
+      : conclusionOf({ observed, fault, weighed, suspects, secrets }),
     deployed: {
       namespace,
       deploys: deploysIn(state.changes.in(namespace, 0), history),
@@ -153,8 +179,9 @@ const weighingWith = (
 };
 
 /**
- * The analysis knows neither the fields of a change nor untraced backends. If all that it can have blamed is a restart or
- * a setting that has served, the changes are weighed against the fault as it would be without that blame.
+ * Weighs the changes against the fault as the analysis has ranked it. The analysis knows neither the fields of a change
+ * nor untraced backends, so it may blame a mere restart, or a setting that has served well. In that case the changes
+ * are weighed a second time, against the fault as it would be without that blame.
  */
 export const weighingOf = (
   state: LoggedState,
@@ -162,38 +189,41 @@ export const weighingOf = (
   involved: readonly Involved[],
   fault: FaultFacts,
 ): Weighing => {
-  const first = weighingWith(state, observed, involved, fault);
-  const { ownKind: kind = 'Code' } = observed.disturbance?.suspects[0] ?? {};
-  const own = first.weighed.filter(
-    ({ role, change, pods }) =>
-      role === 'cause' &&
-      change.kind !== 'Replicas' &&
-      !isAfterOnset(change, fault) &&
-      (isJustBefore(change, fault) || pods === 'ServedWell'),
-  );
+  const asRanked = weighOnce(state, observed, involved, fault);
   const mayBeMisblamed = isCausedByChange(fault.kind) && !fault.flag && fault.release !== 'Cause';
-  const [one] = own;
-  if (!one || !mayBeMisblamed || !hasBackend(involved) || own.some(competes)) return first;
-  const isRestarted = own.some(
+  if (!mayBeMisblamed || !hasBackend(involved)) return asRanked;
+  // The changes that the analysis can have blamed.
+  const blamed = asRanked.weighed
+    .filter(({ role, change }) => role === 'cause' && change.kind !== 'Replicas')
+    .filter(({ change }) => !isAfterOnset(change, fault))
+    .filter(({ change, pods }) => isJustBefore(change, fault) || pods === 'ServedWell');
+  const [firstBlamed] = blamed;
+  if (!firstBlamed || blamed.some(competes)) return asRanked;
+
+  const wasRestarted = blamed.some(
     ({ change, pods }) => isPlainRestart(change) && pods !== 'ServedWell',
   );
-  const second = weighingWith(state, observed, involved, {
+  const kind = observed.disturbance?.suspects[0].ownKind ?? 'Code';
+  const withoutBlame = weighOnce(state, observed, involved, {
     ...fault,
     kind,
     release: undefined,
     isConfirmed: false,
-    // Only the new pod has to connect again.
-    affectsOnePod: fault.affectsOnePod === true && !isRestarted,
+    // After a restart, a fault of a backend may show only in the new pod, which has to connect again.
+    affectsOnePod: fault.affectsOnePod === true && !wasRestarted,
   });
-  const { cause, suspect } = second.conclusion;
-  if (cause && suspect?.role === 'other') return second;
+  const { cause, suspect } = withoutBlame.conclusion;
+  if (cause && suspect?.role === 'other') return withoutBlame;
   // A restart may also have brought a Secret or an image tag that had changed.
-  if (isRestarted) return { ...first, isOnlyRestarted: true };
-  if (cause || suspect) return first;
-  return { ...second, conclusion: { cause: { workload: one.workload, kind } } };
+  if (wasRestarted) return { ...asRanked, isOnlyRestarted: true };
+  if (cause || suspect) return asRanked;
+  return { ...withoutBlame, conclusion: { cause: { workload: firstBlamed.workload, kind } } };
 };
 
-/** For the first report on a leak or a deadlock, which needs no diagnosis. Either builds up, so no change is a suspect. */
+/**
+ * Lists the recent changes for the first report on a leak or a deadlock, which needs no diagnosis. Both build up over
+ * time, so no change is a suspect.
+ */
 export const changesBefore = (
   state: LoggedState,
   { metadata, spec, status }: Incident,
@@ -202,13 +232,16 @@ export const changesBefore = (
   const onsetMs = Date.parse(spec.since ?? metadata.creationTimestamp);
   const times = { onsetMs, untilMs: onsetMs };
   const workload = { ...spec.subject.workload, namespace: metadata.namespace };
-  const changes = listed(
+  const changes = mergeRows(
     [],
     recentRows(candidatesOf(state, [{ workload, role: 'cause' }], times), times),
   );
   return changes.length === 0 ? {} : { changes };
 };
 
-/** The onset moves as evidence fades, and would then make the fix a suspect. */
+/**
+ * Returns whether a weighing still has the onset of a diagnosis. The onset moves forward as evidence fades, and would
+ * then make the fix a suspect.
+ */
 export const hasSameOnset = ({ fault }: Weighing, { since }: { readonly since: string }): boolean =>
   fault.onsetMs <= Date.parse(since) + AFTER_MS.reported;

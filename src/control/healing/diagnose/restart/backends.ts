@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Whose turn it is among the backends of a failing workload. The one that the diagnosis names goes first. Otherwise the
- * client does, and once a new process of it has failed too, the nearest backend: one without data before a store. The
- * client's recovery measures each of these trials. Pure.
+ * Decides whether a backend of a failing workload, the *client*, is next in turn for a restart. A backend that the
+ * diagnosis names goes first. Otherwise the client does, and once a new process of the client has failed too, the
+ * nearest backend follows: one without data before a store. Each of these trials is measured by whether the client
+ * recovers.
  */
 
 import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
@@ -19,29 +20,45 @@ import { isStore } from '../causes/surroundings.ts';
 import { calledServices, errorsIn } from '../changes/fault.ts';
 import type { Backend } from '../model.ts';
 import { namedPodUid } from './named-pod.ts';
-import { DOUBT_MS, hasError, type Input } from './neighbors.ts';
-import { errorOf, hadUselessTrial, hangs, hasNewProcessFailed } from './new-process.ts';
+import { hasError, type RestartFacts, SETTLE_MS } from './neighbors.ts';
+import {
+  hadUselessTrial,
+  hangs,
+  hasNewProcessFailed,
+  loggedErrorOf,
+  startedMsOf,
+} from './new-process.ts';
 import { inOrder } from './pods.ts';
 import type { TrialProposal, TrialSubject } from './trial-context.ts';
 
 const FAILING_POD_REASONS = ['NotReady', 'KilledByProbe', 'Crashing'];
+/** With more possible backends than this, a restart would be a guess, and none is tried. */
+const MAX_CANDIDATES = { withoutData: 2, stores: 1 } as const;
+/** A liveness probe takes its time to kill a container again, so a trial watches for this long. */
+const MIN_SURVIVAL_SECONDS = 60;
 
-export const holdsData = ({ decision }: Input, { workload, pods }: TrialSubject): boolean =>
+export const holdsData = ({ decision }: RestartFacts, { workload, pods }: TrialSubject): boolean =>
   decision?.leads ? isStore(decision.leads.around, workload.ref) : pods.some(whyStateful);
 
-const subjectsOf = (input: Input, refs: readonly WorkloadRef[]): readonly TrialSubject[] =>
+const subjectsOf = (input: RestartFacts, refs: readonly WorkloadRef[]): readonly TrialSubject[] =>
   refs.flatMap(({ uid }) => input.subjectOf(uid) ?? []);
 
 /** The class of the error that the diagnosis rests on, or else of the client's. */
-const classOf = (input: Input, client: TrialSubject): ErrorClass | undefined => {
+const errorClassOf = (input: RestartFacts, client: TrialSubject): ErrorClass | undefined => {
   const { check, fault } = input.decision ?? {};
-  const named = fault?.suspects[0].errorClass;
-  if (restsOnLead(check)) return named;
-  return named ?? errorOf(input, client)?.classes[0] ?? errorsIn(input.disturbance)[0];
+  const decidedClass = fault?.suspects[0].errorClass;
+  if (decidedClass || restsOnLead(check)) return decidedClass;
+  return loggedErrorOf(input, client)?.classes[0] ?? errorsIn(input.disturbance)[0];
 };
 
-/** Traces name a server whose statements fail, or a store that does not respond. Any other gets the trial for its own fault. */
-const namedByTraces = (input: Input, client: TrialSubject): TrialSubject | undefined => {
+/**
+ * Finds a server whose statements fail, or a store that does not respond. Any other server gets a trial for its own
+ * fault.
+ */
+const backendNamedByTraces = (
+  input: RestartFacts,
+  client: TrialSubject,
+): TrialSubject | undefined => {
   const { kind, party } = input.disturbance?.suspects[0] ?? {};
   const server = input.subjectOf(party?.workload?.uid);
   if (!server || server.workload.ref.uid === client.workload.ref.uid) return undefined;
@@ -50,125 +67,158 @@ const namedByTraces = (input: Input, client: TrialSubject): TrialSubject | undef
     : undefined;
 };
 
-const namedBackend = (input: Input, client: TrialSubject): TrialSubject | undefined => {
+/**
+ * Finds the backend that the diagnosis names. A proxy in front of a store goes first if its error suggests stale
+ * state.
+ */
+const namedBackend = (input: RestartFacts, client: TrialSubject): TrialSubject | undefined => {
   const { check, fault, leads } = input.decision ?? {};
-  if (!leads || !restsOnLead(check)) return namedByTraces(input, client);
-  const place = fault?.suspects[0].party.workload;
-  if (!place || place.uid === leads.client.uid) return undefined;
-  const stale = leads.errors
-    .filter(({ classes: [first] }) => first === classOf(input, client) && first !== 'PoolExhausted')
+  if (!leads || !restsOnLead(check)) return backendNamedByTraces(input, client);
+  const cause = fault?.suspects[0].party.workload;
+  if (!cause || cause.uid === leads.client.uid) return undefined;
+  if (!isStore(leads.around, cause)) return input.subjectOf(cause.uid);
+
+  const errorClass = errorClassOf(input, client);
+  const staleProxies = leads.errors
+    .filter(({ classes: [first] }) => first === errorClass && first !== 'PoolExhausted')
     .filter(({ classes }) => classes.some((each) => errorHas(each, 'mayComeFromClientState')))
     .map(({ workload }) => workload)
-    .filter((each) => each.uid !== leads.client.uid && !isStore(leads.around, each));
-  return subjectsOf(input, isStore(leads.around, place) ? [...stale, place] : [place])[0];
+    .filter((workload) => workload.uid !== leads.client.uid && !isStore(leads.around, workload));
+  return subjectsOf(input, [...staleProxies, cause])[0];
 };
 
-/** Sharing a Secret or a release does not show a call, so such a link counts only if it leaves no choice. */
-const likeliest = (all: readonly Backend[], most: number): readonly WorkloadRef[] => {
-  const addressed = all.filter(({ sources }) =>
+/**
+ * Returns the backends that a setting or an error names, the nearest first. A shared Secret or release shows no call,
+ * so such a link counts only if it leaves no choice.
+ */
+const likeliest = (backends: readonly Backend[], max: number): readonly WorkloadRef[] => {
+  const addressed = backends.filter(({ sources }) =>
     sources.some(({ type }) => type === 'Setting' || type === 'Error'),
   );
-  const chosen = addressed.length > 0 ? addressed : all;
-  return chosen.length > (addressed.length > 0 ? most : 1)
-    ? []
-    : chosen.toSorted((a, b) => a.hop - b.hop).map(({ server }) => server);
+  if (addressed.length === 0)
+    return backends.length === 1 ? backends.map(({ server }) => server) : [];
+  if (addressed.length > max) return [];
+  return addressed.toSorted((a, b) => a.hop - b.hop).map(({ server }) => server);
 };
 
-const tracedServers = (input: Input, { workload: { ref } }: TrialSubject) => {
+/** Returns the workloads that the failing calls go to, according to traces. */
+const tracedServers = (input: RestartFacts, { workload: { ref: client } }: TrialSubject) => {
   const { disturbance, state } = input;
-  const named = disturbance?.suspects[0].party.workload;
-  if (named && named.uid !== ref.uid) return [named];
-  const names = calledServices(ref.namespace, disturbance);
+  const cause = disturbance?.suspects[0].party.workload;
+  if (cause && cause.uid !== client.uid) return [cause];
+  const calledNames = calledServices(client.namespace, disturbance);
   const services = state
     .services()
-    .filter(({ namespace, name }) => namespace === ref.namespace && names.includes(name));
+    .filter(({ namespace, name }) => namespace === client.namespace && calledNames.includes(name));
   return state
-    .workloads(ref.namespace)
-    .filter((each) => each.ref.uid !== ref.uid && services.some((one) => fitsLabels(one, each)))
-    .map((each) => each.ref);
+    .workloads(client.namespace)
+    .filter((workload) => workload.ref.uid !== client.uid)
+    .filter((workload) => services.some((service) => fitsLabels(service, workload)))
+    .map(({ ref }) => ref);
 };
 
-/** In the order in which they are tried. */
-const possibleBackends = (input: Input, client: TrialSubject): readonly TrialSubject[] => {
-  const [traced, error] = [tracedServers(input, client), errorOf(input, client)];
+/** Returns the backends that may be at fault, in the order in which they are tried. */
+const possibleBackends = (input: RestartFacts, client: TrialSubject): readonly TrialSubject[] => {
+  const traced = tracedServers(input, client);
   if (traced.length > 0) return traced.length === 1 ? subjectsOf(input, traced) : [];
-  const { leads } = input.decision ?? {};
-  // An error that names a host outside the namespace, or is about the process, points to none of them.
-  if (!leads || (error && (originOf(error) === 'Process' || (error.host && !error.server))))
-    return [];
-  const { uid } = error?.server ?? {};
+  const leads = input.decision?.leads;
+  if (!leads) return [];
+  const error = loggedErrorOf(input, client);
+  if (error && originOf(error) === 'Process') return [];
+  const namesOutsideHost = error?.host && !error.server;
+  if (namesOutsideHost) return [];
+
+  // If the error names a server, only that server and its own backends are on the path of the call.
+  const serverUid = error?.server?.uid;
   const onPath = leads.backends.filter(
-    ({ server, workload }) => !uid || server.uid === uid || workload.uid === uid,
+    ({ server, workload: caller }) =>
+      !serverUid || server.uid === serverUid || caller.uid === serverUid,
   );
-  const { true: stores = [], false: others = [] } = Object.groupBy(onPath, ({ server }) =>
-    String(isStore(leads.around, server)),
-  );
-  return subjectsOf(input, [...likeliest(others, 2), ...likeliest(stores, 1)]);
+  const stores = onPath.filter(({ server }) => isStore(leads.around, server));
+  const withoutData = onPath.filter((backend) => !stores.includes(backend));
+  return subjectsOf(input, [
+    ...likeliest(withoutData, MAX_CANDIDATES.withoutData),
+    ...likeliest(stores, MAX_CANDIDATES.stores),
+  ]);
 };
 
-/** A client without a Ready pod may report no requests any more. */
-const symptomOf = ({ workload, pods, symptoms }: TrialSubject): Evidence | undefined => {
-  const own = symptoms.filter((each) => subjectKey(each) === workload.ref.uid);
-  const outage = own.find((each) => FAILING_POD_REASONS.includes(each.outage?.reason ?? ''));
-  const errors = own.find(({ detector }) => detector === 'ErrorRate');
-  const stop = own.find((each) => each.outage?.reason === RESPONSES_STOPPED);
-  return (pods.some(({ ready }) => ready) ? (errors ?? outage) : (outage ?? errors)) ?? stop;
+/** Picks the client's symptom that measures the trial. A client without a Ready pod may report no requests any more. */
+const symptomToMeasure = ({ workload, pods, symptoms }: TrialSubject): Evidence | undefined => {
+  const ownSymptoms = symptoms.filter((each) => subjectKey(each) === workload.ref.uid);
+  const outage = ownSymptoms.find((each) =>
+    FAILING_POD_REASONS.includes(each.outage?.reason ?? ''),
+  );
+  const errors = ownSymptoms.find(({ detector }) => detector === 'ErrorRate');
+  const stop = ownSymptoms.find((each) => each.outage?.reason === RESPONSES_STOPPED);
+  if (errors && pods.some(({ ready }) => ready)) return errors;
+  return outage ?? errors ?? stop;
 };
 
-const startedMs = ({ pods }: TrialSubject): number =>
-  Math.min(
-    ...pods.map(({ containers }) =>
-      Math.min(...containers.map(({ startedAtMs }) => startedAtMs ?? Infinity)),
-    ),
-  );
+const oldestStartMs = ({ pods }: TrialSubject): number => Math.min(...pods.map(startedMsOf));
 
 const failsAll = (client: TrialSubject): boolean => {
-  const { outage, measures } = symptomOf(client) ?? {};
+  const { outage, measures } = symptomToMeasure(client) ?? {};
   return outage !== undefined || (measures?.['errorShare'] ?? 0) >= FAILS_ALL;
 };
 
-/** A restart interrupts all clients of a store, so something must suggest that it is stuck. */
-const mayHelp = (input: Input, client: TrialSubject, server: TrialSubject, isNamed: boolean) => {
-  const [errorClass, named] = [classOf(input, client), isNamed ? input.decision : undefined];
-  if (named?.check === 'Frozen') return true;
+/**
+ * Returns whether a restart of the backend may help. It interrupts all clients of a store, so something must suggest
+ * that the store is stuck.
+ */
+const mayHelp = (
+  input: RestartFacts,
+  client: TrialSubject,
+  server: TrialSubject,
+  isNamed: boolean,
+): boolean => {
+  if (isNamed && input.decision?.check === 'Frozen') return true;
   // A statement that keeps its server busy would be sent again.
-  if (named?.fault?.suspects[0].kind === 'SlowQuery') return false;
+  if (isNamed && input.decision?.fault?.suspects[0].kind === 'SlowQuery') return false;
+  const errorClass = errorClassOf(input, client);
   if (errorClass === 'ProgramBug' || hasError(input, 'BadStatement', 'ProgramBug')) return false;
-  // Pods that answer the kubelet can be reached, so the address or the network is wrong.
-  const isMissed =
+  // Pods that respond to the kubelet can be reached, so the address or the network is wrong.
+  const callsGoAstray =
     hasError(input, 'Unreachable') &&
     !hasError(input, 'StoppedListening') &&
     input.state.podsOf(server.workload.ref.uid).every(({ probes }) => probes);
-  if (isMissed) return false;
-  const isPlain = !holdsData(input, server);
-  if (errorClass) return (isPlain && isNamed) || errorHas(errorClass, 'endsWithStoreProcess');
-  return isPlain || failsAll(client) || hangs(input, client);
+  if (callsGoAstray) return false;
+
+  if (!holdsData(input, server) && (isNamed || !errorClass)) return true;
+  if (errorClass) return errorHas(errorClass, 'endsWithStoreProcess');
+  return failsAll(client) || hangs(input, client);
 };
 
+/** The backend that is next in turn, with its trial. */
 export interface Turn {
   readonly subject: TrialSubject;
   readonly proposal: TrialProposal & {
     readonly suspicion: 'FailsCallers' | 'StuckStore' | 'OneReplica';
   };
+  /** The diagnosis names this backend. Otherwise it is only next in line. */
   readonly isNamed: boolean;
 }
 
 const turnOf = (
-  input: Input,
+  input: RestartFacts,
   client: TrialSubject,
   server: TrialSubject,
   isNamed: boolean,
 ): Turn | undefined => {
-  const [{ workload, pods }, evidence] = [server, symptomOf(client)];
-  const named = workload.desiredReplicas > 1 && namedPodUid(input.decision, workload.ref);
-  const pod = named ? pods.find(({ uid }) => uid === named) : pods.toSorted(inOrder)[0];
+  const { workload, pods } = server;
+  const evidence = symptomToMeasure(client);
+  const namedUid =
+    workload.desiredReplicas > 1 ? namedPodUid(input.decision, workload.ref) : undefined;
+  const pod = namedUid ? pods.find(({ uid }) => uid === namedUid) : pods.toSorted(inOrder)[0];
+  if (!evidence || !pod) return undefined;
   // A backend that is not Ready has a symptom, and with it a trial, of its own.
-  if (!evidence || !pod || pods.some(({ ready }) => !ready)) return undefined;
-  const isStop = evidence.outage?.reason === RESPONSES_STOPPED;
+  if (pods.some(({ ready }) => !ready)) return undefined;
+  const hasStoppedResponding = evidence.outage?.reason === RESPONSES_STOPPED;
   // Responses may have been stopped on purpose.
-  if (isStop && !isNamed) return undefined;
-  const isDown = evidence.outage !== undefined && !isStop;
-  const ofAll = holdsData(input, server) ? 'StuckStore' : 'FailsCallers';
+  if (hasStoppedResponding && !isNamed) return undefined;
+
+  const isClientDown = evidence.outage !== undefined && !hasStoppedResponding;
+  const isClientCrashing = isClientDown && evidence.outage?.reason !== 'NotReady';
+  const suspicionWithoutData = namedUid ? 'OneReplica' : 'FailsCallers';
   return {
     isNamed,
     subject: { ...server, symptoms: [evidence] },
@@ -177,31 +227,41 @@ const turnOf = (
       evidence,
       pod,
       client: client.workload.ref,
-      suspicion: named && ofAll === 'FailsCallers' ? 'OneReplica' : ofAll,
-      measure: isDown ? 'Readiness' : 'Errors',
-      // A liveness probe takes its time to kill a container again.
-      ...(isDown && evidence.outage?.reason !== 'NotReady' && { minSeconds: 60 }),
+      suspicion: holdsData(input, server) ? 'StuckStore' : suspicionWithoutData,
+      measure: isClientDown ? 'Readiness' : 'Errors',
+      ...(isClientCrashing && { minSeconds: MIN_SURVIVAL_SECONDS }),
     },
   };
 };
 
-/** Without a name from the diagnosis, a backend without data still goes first if it logs a new error, or if several replicas wait together. */
-const isSuspected = (input: Input, client: TrialSubject, server: TrialSubject): boolean => {
-  const { uid } = server.workload.ref;
-  const logs = input.decision?.leads?.errors.some(({ workload }) => workload.uid === uid) === true;
-  const { outage, measures } = symptomOf(client) ?? {};
-  const waitTogether =
-    client.pods.length > 1 &&
-    hangs(input, client) &&
-    (outage
-      ? client.pods.every(({ ready }) => !ready)
-      : (measures?.['errorShare'] ?? 0) >= FAILS_ALL);
-  return input.decision?.leads !== undefined && !holdsData(input, server) && (logs || waitTogether);
+/** Returns whether several replicas of the client all hang, which points to something that they share. */
+const allReplicasHang = (input: RestartFacts, client: TrialSubject): boolean => {
+  if (client.pods.length <= 1 || !hangs(input, client)) return false;
+  const { outage, measures } = symptomToMeasure(client) ?? {};
+  if (outage) return client.pods.every(({ ready }) => !ready);
+  return (measures?.['errorShare'] ?? 0) >= FAILS_ALL;
 };
 
-/** @param isClientSuspect its errors point to what it has kept, such as a password or a connection */
-const inTurn = (
-  input: Input,
+/** Returns whether a backend without data goes before its client, although the diagnosis does not name it. */
+const goesBeforeClient = (
+  input: RestartFacts,
+  client: TrialSubject,
+  server: TrialSubject,
+): boolean => {
+  const leads = input.decision?.leads;
+  if (leads === undefined || holdsData(input, server)) return false;
+  const logsNewError = leads.errors.some(
+    ({ workload }) => workload.uid === server.workload.ref.uid,
+  );
+  return logsNewError || allReplicasHang(input, client);
+};
+
+/**
+ * Returns the backends to try, in order. The list is empty while the client goes first.
+ * @param isClientSuspect the client's errors point to state that it has kept, such as a password or a connection
+ */
+const backendsInTurn = (
+  input: RestartFacts,
   client: TrialSubject,
   named: TrialSubject | undefined,
   isClientSuspect: boolean,
@@ -211,35 +271,41 @@ const inTurn = (
   if (hadUselessTrial(input, client.workload.ref.uid) || hasNewProcessFailed(input, client))
     return named ? [named, ...possible] : possible;
   // Traces show calls that do not arrive, so the client may be keeping an old address.
-  const mayMiss =
+  const mayKeepOldAddress =
     !restsOnLead(input.decision?.check) && hasError(input, 'Unreachable', 'StoppedListening');
-  if (isClientSuspect || mayMiss) return [];
-  return named ? [named] : possible.filter((each) => isSuspected(input, client, each));
+  if (isClientSuspect || mayKeepOldAddress) return [];
+  return named ? [named] : possible.filter((each) => goesBeforeClient(input, client, each));
 };
 
+/** Returns the backend to restart next for a client's failures, or `undefined` if it is no backend's turn. */
 export const backendTurn = (
-  input: Input,
+  input: RestartFacts,
   client: TrialSubject,
   isClientSuspect: boolean,
 ): Turn | undefined => {
-  const [{ history, onsetMs }, named] = [input, namedBackend(input, client)];
+  const { history, onsetMs } = input;
   const hadTrial = ({ workload }: TrialSubject): boolean =>
     history.some(
       (each) => each.workloadUid === workload.ref.uid && (each.actedAtMs ?? 0) >= onsetMs,
     );
-  const isRuledOut = (each: TrialSubject): boolean =>
-    hadTrial(each)
-      ? hadUselessTrial(input, each.workload.ref.uid)
-      : startedMs(each) > onsetMs + DOUBT_MS;
-  const all = inTurn(input, client, named, isClientSuspect);
-  // While a backend is still named after its own trial, one of its client would not help either.
+  // A restart has already failed to help, whether it was a trial or not.
+  const isRuledOut = (backend: TrialSubject): boolean =>
+    hadTrial(backend)
+      ? hadUselessTrial(input, backend.workload.ref.uid)
+      : oldestStartMs(backend) > onsetMs + SETTLE_MS;
+
+  const named = namedBackend(input, client);
+  const candidates = backendsInTurn(input, client, named, isClientSuspect);
+  // A backend that is still named after its trial keeps the turn, because a restart of its client would not help either.
   const server =
-    all.find((each) => !isRuledOut(each)) ?? all.find((each) => each === named && hadTrial(each));
+    candidates.find((backend) => !isRuledOut(backend)) ??
+    candidates.find((backend) => backend === named && hadTrial(backend));
   if (server === undefined) return undefined;
+
   const isNamed = server.workload.ref.uid === named?.workload.ref.uid;
-  // A start at the onset is the likelier reason, and another would repeat it.
-  const isUntouched = startedMs(server) <= onsetMs - DOUBT_MS;
-  return hadTrial(server) || (isUntouched && mayHelp(input, client, server, isNamed))
-    ? turnOf(input, client, server, isNamed)
-    : undefined;
+  if (hadTrial(server)) return turnOf(input, client, server, isNamed);
+  // If the backend started near the onset, that start is the likelier cause, and a restart would repeat it.
+  const ranBeforeOnset = oldestStartMs(server) <= onsetMs - SETTLE_MS;
+  if (!ranBeforeOnset || !mayHelp(input, client, server, isNamed)) return undefined;
+  return turnOf(input, client, server, isNamed);
 };

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What else explains a fault that new pods might cure. An explanation that is observed rules the trial out while it is.
- * One that is only likely delays it, until it has had the time to show or to be fixed. Pure.
+ * The table of the checks that object to a restart, because something else explains the fault. suspicion.ts runs them
+ * on each trial that it would propose. An explanation that is observed rules the trial out for as long as it is
+ * observed. One that is only likely delays the trial, until it has had the time to show or to be fixed.
+ *
+ * `RESTART_CHECKS` in base/domain/diagnosis/cause.ts has the verdict of each check, and describes it in a sentence.
  */
 
+import type { Incident } from '../../../../api/incident.ts';
 import {
   FAILS_ALL,
   FAILS_ALONE,
   isByRequests,
   NOT_BY_POD,
 } from '../../../../base/domain/actions/trial.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { type RestartCheck, restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
 import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
@@ -29,29 +34,31 @@ import { RESOURCES } from '../limits/resources.ts';
 import { holdsData } from './backends.ts';
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import {
-  DOUBT_MS,
   followsOutage,
   hasError,
-  type Input,
   mayBeRecovering,
-  type Server,
+  type RestartFacts,
+  SETTLE_MS,
+  type ServerState,
   simultaneousIncidents,
 } from './neighbors.ts';
-import { errorOf, hasNewProcessFailed } from './new-process.ts';
+import { hasNewProcessFailed, loggedErrorOf } from './new-process.ts';
 import type { TrialProposal, TrialSubject } from './trial-context.ts';
 
-/** What points to the state of a workload's pods. */
-export interface RestartLead {
+/** A trial that the checks have yet to allow. */
+export interface RestartCandidate {
   readonly subject: TrialSubject;
   readonly proposal: TrialProposal;
-  /** Present if nothing but failed connections to this server does. */
-  readonly unreached?: Server | undefined;
+  /** The state of the server, if failed connections to it are the only reason for the trial. */
+  readonly unreached?: ServerState | undefined;
   /** For a backend: whether the diagnosis names it. Otherwise it is only next in line. */
   readonly isNamed?: boolean;
 }
 
-/** The time that its author gets to undo a mistake. */
+/** How long a user gets to undo a mistake before a restart is tried anyway. */
 const REPAIR_MS = 600_000;
+/** How long after the onset the CPU samples of all pods are waited for. */
+const MAX_SAMPLE_WAIT_MS = 3 * SETTLE_MS;
 
 /** Below this probability, the first suspect is only where the fault shows most. */
 const UNLIKELY = 0.4;
@@ -60,29 +67,39 @@ const UNLIKELY = 0.4;
 const FEW_ERRORS = 0.1;
 const MOST_REQUESTS = 0.5;
 
-const FAILS_CALLERS = ['Crash', 'Database', 'Unavailable', 'Upstream'];
+const KINDS_THAT_FAIL_CALLERS = ['Crash', 'Database', 'Unavailable', 'Upstream'];
 
-const isConfirmed = ({ disturbance }: Input): boolean =>
+const isConfirmed = ({ disturbance }: RestartFacts): boolean =>
   disturbance !== null && isSure(disturbance);
 
-const isSilent = ({ disturbance }: Input): boolean => disturbance?.suspects[0].kind === 'Silent';
+const isSilent = ({ disturbance }: RestartFacts): boolean =>
+  disturbance?.suspects[0].kind === 'Silent';
 
-const isUnobserved = ({ symptoms, workload }: Input): boolean =>
+const isSeenOnlyByCallers = ({ symptoms, workload }: RestartFacts): boolean =>
   symptoms.every((each) => subjectKey(each) !== workload.ref.uid);
 
-const answersOnlyProbes = (input: Input): boolean =>
+const respondsOnlyToProbes = (input: RestartFacts): boolean =>
   isSilent(input) && input.state.podsOf(input.workload.ref.uid).every(({ probes }) => probes);
 
-const failsLessThan = (share: number, { proposal }: RestartLead): boolean =>
+const failsLessThan = (share: number, { proposal }: RestartCandidate): boolean =>
   (proposal.evidence.measures['errorShare'] ?? 1) < share;
 
-const coincides = (input: Input): boolean => simultaneousIncidents(input).length > 0;
+const hasSimultaneousIncident = (input: RestartFacts): boolean =>
+  simultaneousIncidents(input).length > 0;
 
 export const isCausedByEnvironment = (kind: string | undefined): boolean =>
   isShared(kind) || kind === 'Surge';
 
-/** As such a fault ends, its symptom outlasts the measurement that has explained it. */
-export const isExplainedByLimit = ({ shortage, history, workload, onsetMs }: Input): boolean =>
+/**
+ * Returns whether a limit explains the fault. A trial of a higher limit counts too, because the symptom outlasts the
+ * measured shortage.
+ */
+export const isExplainedByLimit = ({
+  shortage,
+  history,
+  workload,
+  onsetMs,
+}: RestartFacts): boolean =>
   shortage !== undefined ||
   history.some(
     ({ workloadUid, trial, actedAtMs }) =>
@@ -91,219 +108,252 @@ export const isExplainedByLimit = ({ shortage, history, workload, onsetMs }: Inp
       Object.values(RESOURCES).some(({ type }) => type === trial?.suspicion),
   );
 
-const downSinceMs = (input: Input, { measure, evidence }: TrialProposal): UnixMs =>
+const downSinceMs = (input: RestartFacts, { measure, evidence }: TrialProposal): UnixMs =>
   measure === 'Survival' ? input.onsetMs : beganAtMs(evidence);
 
-type Test = (input: Input, lead: RestartLead) => boolean;
+type Test = (input: RestartFacts, candidate: RestartCandidate) => boolean;
 
-const any: Test = () => true;
-const byRequests: Test = (_, { proposal }) => isByRequests(proposal);
-const unreached: Test = (_, lead) => lead.unreached !== undefined;
-/** No error points to a password, an address or a connection that the workload has kept. */
-const plain: Test = (_, { proposal }) => ['Failing', 'OwnError'].includes(proposal.suspicion ?? '');
+const everyTrial: Test = () => true;
+const isMeasuredByRequests: Test = (_, { proposal }) => isByRequests(proposal);
+const suspectsUnreachedServer: Test = (_, { unreached }) => unreached !== undefined;
+/** The trial suspects the workload's own process, and no error points to a password, an address or a connection. */
+const suspectsOwnProcess: Test = (_, { proposal }) =>
+  ['Failing', 'OwnError'].includes(proposal.suspicion ?? '');
 
-const ofBackend: Test = (_, { proposal }) => proposal.client !== undefined;
+const restartsBackend: Test = (_, { proposal }) => proposal.client !== undefined;
 
-/** One log is not enough to withhold a restart. The server must say the same, or a new process must have failed alike. */
+/**
+ * The error is one that no new pod ends. One log is not enough for that: the server must confirm it, or a new process
+ * must have it too.
+ */
 const isOutsideOfPods: Test = (input) => {
   const { decision, state } = input;
   const { errorClass, party } = decision?.fault?.suspects[0] ?? {};
-  const { own, client } = decision?.leads ?? {};
   if (!errorClass || !errorHas(errorClass, 'isOutsideOfPods')) return false;
-  // A new pod gets new local files, and may reach another member of a database.
-  if (party?.workload?.uid === client?.uid)
-    return decision?.check === 'NoSpace' && own?.survivesRestart === true;
-  // A proxy forgets what it was told at run time.
-  const place = input.subjectOf(party?.workload?.uid);
-  if (place && !holdsData(input, place) && errorClass !== 'NoSpace') return false;
-  const isOnlyMember = state.podsOf(party?.workload?.uid ?? '').length === 1;
-  return own?.survivesRestart === true || (decision?.check !== 'BackendRejects' && isOnlyMember);
+  const causeUid = party?.workload?.uid;
+  const survivesRestart = decision?.leads?.own?.survivesRestart === true;
+  // A new pod of the client gets new local files, so only a full volume stays.
+  if (causeUid === decision?.leads?.client.uid)
+    return decision?.check === 'NoSpace' && survivesRestart;
+  // A restart resets what was set in a proxy at run time.
+  const backend = input.subjectOf(causeUid);
+  if (backend && !holdsData(input, backend) && errorClass !== 'NoSpace') return false;
+  if (survivesRestart) return true;
+  // `BackendRejects` rests on the client's log alone. With several members, a new pod may reach another.
+  const isOnlyMember = state.podsOf(causeUid ?? '').length === 1;
+  return decision?.check !== 'BackendRejects' && isOnlyMember;
 };
 
 /** Pods without a readiness probe fail requests while they start, and the kubelet's own restart may have been the fix. */
-const isStarting: Test = (_, { subject, proposal: { evidence } }) =>
-  Boolean(evidence.symptom?.failingMs) &&
-  subject.pods
-    .flatMap(({ createdAtMs, containers }) => [
-      createdAtMs,
-      ...containers.flatMap(({ startedAtMs, restartCount }) =>
-        restartCount > 0 ? (startedAtMs ?? []) : [],
-      ),
-    ])
-    .some((ms) => ms > outlastedMs([evidence]));
+const isStarting: Test = (_, { subject, proposal: { evidence } }) => {
+  if (!evidence.symptom?.failingMs) return false;
+  const creationTimes = subject.pods.map(({ createdAtMs }) => createdAtMs);
+  const restartTimes = subject.pods
+    .flatMap(({ containers }) => containers)
+    .filter(({ restartCount }) => restartCount > 0)
+    .flatMap(({ startedAtMs }) => startedAtMs ?? []);
+  return [...creationTimes, ...restartTimes].some((ms) => ms > outlastedMs([evidence]));
+};
 
-/** Only its own spans can show that a workload does not pass on the fault of another. */
-const hasFailingCallee: Test = (input) =>
-  (!isConfirmed(input) || isSilent(input)) &&
-  simultaneousIncidents(input)
-    .flatMap(({ status }) =>
-      restsOnLead(status?.diagnosis?.check) && status?.diagnosis?.doubt
-        ? []
-        : (status?.diagnosis?.cause?.kind ?? []),
-    )
-    .some(
-      (kind) =>
-        isCausedByChange(kind) || isCausedByEnvironment(kind) || FAILS_CALLERS.includes(kind),
-    );
+const mayFailCallers = ({ status }: Incident): boolean => {
+  const { check, doubt, cause } = status?.diagnosis ?? {};
+  if (cause === undefined || (restsOnLead(check) && doubt)) return false;
+  const { kind } = cause;
+  return (
+    isCausedByChange(kind) || isCausedByEnvironment(kind) || KINDS_THAT_FAIL_CALLERS.includes(kind)
+  );
+};
 
-/** What is left where no log points to the process: the patterns after which a restart seldom helps. */
-const lacksLead: Test = (input, lead) => {
-  const { disturbance, decision, symptoms, pods } = input;
-  const place = decision?.fault?.suspects[0].party.workload;
-  const blamesOwnProcess =
-    restsOnLead(decision?.check) &&
-    decision?.check !== 'NoSpace' &&
-    place?.uid === lead.subject.workload.ref.uid;
-  if (
-    blamesOwnProcess ||
-    decision?.leads?.own?.classes.some((each) => errorHas(each, 'mayComeFromClientState'))
-  )
-    return false;
+const hasFailingCallee: Test = (input) => {
+  // Only a workload's own spans can show that it does not just pass on the fault of another.
+  if (isConfirmed(input) && !isSilent(input)) return false;
+  return simultaneousIncidents(input).some(mayFailCallers);
+};
+
+/** Returns whether a lead points to the workload's process, or to state that it has kept. */
+const hasLeadToProcess: Test = ({ decision }, { subject }) => {
+  const causeUid = decision?.fault?.suspects[0].party.workload?.uid;
+  const blamesProcess = restsOnLead(decision?.check) && decision?.check !== 'NoSpace';
+  if (blamesProcess && causeUid === subject.workload.ref.uid) return true;
+  const errorClasses = decision?.leads?.own?.classes ?? [];
+  return errorClasses.some((each) => errorHas(each, 'mayComeFromClientState'));
+};
+
+/** No lead points to the process, and the fault has a pattern after which a restart seldom helps. */
+const lacksLead: Test = (input, candidate) => {
+  if (hasLeadToProcess(input, candidate)) return false;
+  const { disturbance, symptoms, pods } = input;
   const { probability = 1, kind, podUid } = disturbance?.suspects[0] ?? {};
   const mayNotBeReached = disturbance === null && symptoms.every(isRefusedToCallers);
-  // Replicas that still serve most requests fail for some input or callee.
-  const failsSome =
-    !isSilent(input) &&
-    !podUid &&
-    !(FAILS_ALONE in lead.proposal.evidence.measures) &&
-    pods.length > 1 &&
-    failsLessThan(MOST_REQUESTS, lead);
+  if (mayNotBeReached || probability < UNLIKELY) return true;
+  if (isConfirmed(input)) return false;
+
   // A new pod gets the same volume, and may not even start if that is full.
-  const mayBeFull =
+  const volumeMayBeFull =
     kind === 'Code' && pods.some(({ writableVolume }) => writableVolume !== undefined);
-  return (
-    mayNotBeReached || probability < UNLIKELY || (!isConfirmed(input) && (failsSome || mayBeFull))
-  );
+  if (volumeMayBeFull) return true;
+  // Replicas that all still serve most requests fail only for some input or callee.
+  const singlesOutPod = Boolean(podUid) || FAILS_ALONE in candidate.proposal.evidence.measures;
+  if (isSilent(input) || singlesOutPod) return false;
+  return pods.length > 1 && failsLessThan(MOST_REQUESTS, candidate);
 };
 
 /** Pods are sampled at different times, so the first to show no CPU time need not be the only one. */
 const mayFindMoreFrozen: Test = ({ decision, onsetMs, nowMs }, { subject, proposal }) => {
   const { ref } = subject.workload;
   if (decision?.check !== 'Frozen' || namedPodUid(decision, ref) === undefined) return false;
-  return (
-    failsBeyondOnePod(proposal.evidence, subject.pods.length) &&
-    nowMs < onsetMs + 3 * DOUBT_MS &&
-    cluesAt(decision.leads?.clues ?? [], 'Cpu', ref).some(
-      ({ seenMs }) => seenMs < onsetMs + DOUBT_MS,
-    )
+  if (!failsBeyondOnePod(proposal.evidence, subject.pods.length)) return false;
+  const lacksSample = cluesAt(decision.leads?.clues ?? [], 'Cpu', ref).some(
+    ({ seenMs }) => seenMs < onsetMs + SETTLE_MS,
   );
+  return lacksSample && nowMs < onsetMs + MAX_SAMPLE_WAIT_MS;
 };
 
-const isInvestigating: Test = (input, lead) => {
+const isInvestigating: Test = (input, candidate) => {
   const { leads, check } = input.decision ?? {};
   if (leads === undefined) return false;
   return (
     leads.around.investigationOf(leads.client.uid).isPending ||
     (leads.awaitsCpu && !restsOnLead(check)) ||
-    mayFindMoreFrozen(input, lead)
+    mayFindMoreFrozen(input, candidate)
   );
 };
 
-/** Its restart would begin the recovery again, and a new pod of its client has no other member to turn to. */
-const isStoreRecovering: Test = (input, lead) => {
-  const { leads } = input.decision ?? {};
-  const errors = (leads?.errors ?? []).filter(({ classes }) => classes.includes('ServerState'));
-  if (ofBackend(input, lead)) return holdsData(input, lead.subject) && errors.length > 0;
-  return errors.some(
-    ({ workload, continues }) =>
-      continues &&
-      workload.uid !== lead.subject.workload.ref.uid &&
-      leads !== undefined &&
-      isStore(leads.around, workload) &&
-      input.state.podsOf(workload.uid).length === 1,
+/**
+ * A restart of the store would begin its recovery again, and a new pod of its client has no other member to turn to.
+ */
+const isStoreRecovering: Test = (input, candidate) => {
+  const leads = input.decision?.leads;
+  if (leads === undefined) return false;
+  const stateErrors = leads.errors.filter(({ classes }) => classes.includes('ServerState'));
+  if (restartsBackend(input, candidate))
+    return holdsData(input, candidate.subject) && stateErrors.length > 0;
+  const isBackendWithOneMember = (workload: WorkloadRef): boolean =>
+    workload.uid !== candidate.subject.workload.ref.uid &&
+    isStore(leads.around, workload) &&
+    input.state.podsOf(workload.uid).length === 1;
+  return stateErrors.some(
+    ({ workload, continues }) => continues && isBackendWithOneMember(workload),
   );
 };
 
-/** The share of failures fits some replicas that fail while others work, and the first pod would be a guess. */
-const mayStopWorkingPod: Test = (input, lead) => {
-  const { subject, proposal } = lead;
+/** Some replicas may still work, nothing shows which, and the pod would be stopped before its replacement starts. */
+const mayStopWorkingPod: Test = (input, candidate) => {
+  const { subject, proposal } = candidate;
   const { evidence, pod } = proposal;
   const { rollout } = subject.workload;
   const canSurge =
     rollout !== null && rollout.strategy !== 'Recreate' && !/^0+%?$/.test(rollout.maxSurge);
-  return (
-    !canSurge &&
-    subject.pods.length > 1 &&
-    (isReportedByCallers(evidence) || NOT_BY_POD in evidence.measures) &&
-    failsLessThan(FAILS_ALL, lead) &&
-    !errorOf(input, subject)?.pods.some(({ uid }) => uid === pod.uid)
-  );
+  if (canSurge || subject.pods.length <= 1) return false;
+  const isNotCountedByPod = isReportedByCallers(evidence) || NOT_BY_POD in evidence.measures;
+  const podLogsError = loggedErrorOf(input, subject)?.pods.some(({ uid }) => uid === pod.uid);
+  return isNotCountedByPod && failsLessThan(FAILS_ALL, candidate) && !podLogsError;
 };
 
-/** For how long after the onset each keeps a trial back, which trials, and whether it applies. The first is reported. */
-const CHECKS = {
-  Investigating: [Infinity, any, isInvestigating],
-  OutsideOfPods: [Infinity, any, isOutsideOfPods],
-  StoreRecovering: [Infinity, any, isStoreRecovering],
-  NewProcessFails: [
-    Infinity,
-    (input, lead) => !ofBackend(input, lead) && lead.proposal.suspicion !== 'OneReplica',
-    (input, { subject }) => hasNewProcessFailed(input, subject),
-  ],
-  DependencyDown: [
-    Infinity,
-    any,
-    (input, { subject, proposal }) => followsOutage(input, subject, downSinceMs(input, proposal)),
-  ],
-  // They may be the first timeouts behind a slow dependency, and a trial could hardly tell them from chance.
-  FewErrors: [
-    REPAIR_MS,
-    byRequests,
-    (input, lead) => !isConfirmed(input) && failsLessThan(FEW_ERRORS, lead),
-  ],
-  Recovering: [
-    Infinity,
-    byRequests,
-    (input, { subject, proposal }) => mayBeRecovering(input, subject, proposal.evidence),
-  ],
-  Starting: [Infinity, byRequests, isStarting],
-  WhichReplica: [Infinity, plain, mayStopWorkingPod],
-  SharedFault: [
-    Infinity,
-    (input, lead) => unreached(input, lead) || (plain(input, lead) && isUnobserved(input)),
-    coincides,
-  ],
-  // An address that was given up does not respond. A host that refuses is there, and its database is not running.
-  ServerStopped: [
-    REPAIR_MS,
-    unreached,
-    (input, lead) => lead.unreached === 'Outside' && hasError(input, 'StoppedListening'),
-  ],
-  ServerMayBeDown: [2 * DOUBT_MS, unreached, (_, lead) => lead.unreached !== 'Ready'],
-  BusyDatabase: [Infinity, plain, (input) => isUnobserved(input) && input.pods.some(whyStateful)],
-  WrongAddress: [
-    Infinity,
-    plain,
-    (input) => answersOnlyProbes(input) && input.symptoms.some(isRefusedToCallers),
-  ],
-  OtherCause: [Infinity, plain, (input) => !isConfirmed(input) && input.isShownAsVictim],
-  FailingCallee: [Infinity, plain, hasFailingCallee],
-  RecentEdit: [
-    REPAIR_MS,
-    (input, lead) => plain(input, lead) || lead.isNamed === false,
-    (input) => !isConfirmed(input) && input.followsEdit && !restsOnLead(input.decision?.check),
-  ],
-  SharedInput: [
-    REPAIR_MS,
-    plain,
-    (input) => input.pods.length > 1 && hasError(input, 'ProgramBug'),
-  ],
-  NoLead: [REPAIR_MS, plain, lacksLead],
-  TooEarly: [
-    DOUBT_MS,
-    any,
-    (input, lead) =>
-      unreached(input, lead) ||
-      ofBackend(input, lead) ||
-      (plain(input, lead) &&
-        (!isConfirmed(input) || isUnobserved(input) || answersOnlyProbes(input))),
-  ],
-} as const satisfies Partial<
-  Record<RestartCheck, readonly [forMs: number, isFor: Test, applies: Test]>
->;
+/** A fault of a callee or of the network takes a while to show, and would explain these trials away. */
+const mayYetShowOtherCause: Test = (input, candidate) => {
+  if (suspectsUnreachedServer(input, candidate) || restartsBackend(input, candidate)) return true;
+  if (!suspectsOwnProcess(input, candidate)) return false;
+  return !isConfirmed(input) || isSeenOnlyByCallers(input) || respondsOnlyToProbes(input);
+};
 
-export const objectionTo = (input: Input, lead: RestartLead): RestartCheck | undefined =>
-  (Object.keys(CHECKS) as (keyof typeof CHECKS)[]).find((name) => {
-    const [forMs, isFor, applies]: readonly [number, Test, Test] = CHECKS[name];
-    return input.nowMs - input.onsetMs < forMs && isFor(input, lead) && applies(input, lead);
+interface Check {
+  /** For how long after the onset the check can delay a trial. */
+  readonly maxWaitMs: number;
+  /** Selects the trials that the check is about. */
+  readonly appliesTo: Test;
+  /** Returns whether the other explanation is there, so that the check objects. */
+  readonly holds: Test;
+}
+
+/** The first check that objects is reported. */
+const CHECKS = {
+  Investigating: { maxWaitMs: Infinity, appliesTo: everyTrial, holds: isInvestigating },
+  OutsideOfPods: { maxWaitMs: Infinity, appliesTo: everyTrial, holds: isOutsideOfPods },
+  StoreRecovering: { maxWaitMs: Infinity, appliesTo: everyTrial, holds: isStoreRecovering },
+  NewProcessFails: {
+    maxWaitMs: Infinity,
+    appliesTo: (input, candidate) =>
+      !restartsBackend(input, candidate) && candidate.proposal.suspicion !== 'OneReplica',
+    holds: (input, { subject }) => hasNewProcessFailed(input, subject),
+  },
+  DependencyDown: {
+    maxWaitMs: Infinity,
+    appliesTo: everyTrial,
+    holds: (input, { subject, proposal }) =>
+      followsOutage(input, subject, downSinceMs(input, proposal)),
+  },
+  // Few errors may be the first timeouts behind a slow dependency, and a trial could hardly tell them from chance.
+  FewErrors: {
+    maxWaitMs: REPAIR_MS,
+    appliesTo: isMeasuredByRequests,
+    holds: (input, candidate) => !isConfirmed(input) && failsLessThan(FEW_ERRORS, candidate),
+  },
+  Recovering: {
+    maxWaitMs: Infinity,
+    appliesTo: isMeasuredByRequests,
+    holds: (input, { subject, proposal }) => mayBeRecovering(input, subject, proposal.evidence),
+  },
+  Starting: { maxWaitMs: Infinity, appliesTo: isMeasuredByRequests, holds: isStarting },
+  WhichReplica: { maxWaitMs: Infinity, appliesTo: suspectsOwnProcess, holds: mayStopWorkingPod },
+  SharedFault: {
+    maxWaitMs: Infinity,
+    appliesTo: (input, candidate) =>
+      suspectsUnreachedServer(input, candidate) ||
+      (suspectsOwnProcess(input, candidate) && isSeenOnlyByCallers(input)),
+    holds: hasSimultaneousIncident,
+  },
+  // An outdated address does not respond. A host that refuses connections exists, so its database is not running.
+  ServerStopped: {
+    maxWaitMs: REPAIR_MS,
+    appliesTo: suspectsUnreachedServer,
+    holds: (input, { unreached }) => unreached === 'Outside' && hasError(input, 'StoppedListening'),
+  },
+  ServerMayBeDown: {
+    maxWaitMs: 2 * SETTLE_MS,
+    appliesTo: suspectsUnreachedServer,
+    holds: (_, { unreached }) => unreached !== 'Ready',
+  },
+  BusyDatabase: {
+    maxWaitMs: Infinity,
+    appliesTo: suspectsOwnProcess,
+    holds: (input) => isSeenOnlyByCallers(input) && input.pods.some(whyStateful),
+  },
+  WrongAddress: {
+    maxWaitMs: Infinity,
+    appliesTo: suspectsOwnProcess,
+    holds: (input) => respondsOnlyToProbes(input) && input.symptoms.some(isRefusedToCallers),
+  },
+  OtherCause: {
+    maxWaitMs: Infinity,
+    appliesTo: suspectsOwnProcess,
+    holds: (input) => !isConfirmed(input) && input.isShownAsVictim,
+  },
+  FailingCallee: { maxWaitMs: Infinity, appliesTo: suspectsOwnProcess, holds: hasFailingCallee },
+  RecentEdit: {
+    maxWaitMs: REPAIR_MS,
+    appliesTo: (input, candidate) =>
+      suspectsOwnProcess(input, candidate) || candidate.isNamed === false,
+    holds: (input) =>
+      !isConfirmed(input) && input.followsEdit && !restsOnLead(input.decision?.check),
+  },
+  SharedInput: {
+    maxWaitMs: REPAIR_MS,
+    appliesTo: suspectsOwnProcess,
+    holds: (input) => input.pods.length > 1 && hasError(input, 'ProgramBug'),
+  },
+  NoLead: { maxWaitMs: REPAIR_MS, appliesTo: suspectsOwnProcess, holds: lacksLead },
+  TooEarly: { maxWaitMs: SETTLE_MS, appliesTo: everyTrial, holds: mayYetShowOtherCause },
+} as const satisfies Partial<Record<RestartCheck, Check>>;
+
+/** Returns the name of the first check that objects to a trial, or `undefined` if none does. */
+export const objectionTo = (
+  input: RestartFacts,
+  candidate: RestartCandidate,
+): RestartCheck | undefined => {
+  const sinceOnsetMs = input.nowMs - input.onsetMs;
+  return (Object.keys(CHECKS) as (keyof typeof CHECKS)[]).find((name) => {
+    const { maxWaitMs, appliesTo, holds }: Check = CHECKS[name];
+    return sinceOnsetMs < maxWaitMs && appliesTo(input, candidate) && holds(input, candidate);
   });
+};

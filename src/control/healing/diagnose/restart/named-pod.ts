@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A restart goes to the pod that the cause names, or to none. Pure. */
+/** Finds the one replica that a cause names. If there is such a pod, a restart goes to that pod or to none. */
 
 import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/actions/trial.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
@@ -19,6 +19,9 @@ export const namedPodUid = (
   return party.workload?.uid === workload.uid ? (podUid ?? undefined) : undefined;
 };
 
-/** Either one replica makes its peers fail, or several have the fault. */
+/**
+ * Returns whether more requests fail than one pod serves. Then one replica makes its peers fail, or several have the
+ * fault.
+ */
 export const failsBeyondOnePod = ({ measures }: Evidence, podCount: number): boolean =>
   NOT_BY_POD in measures && failsMoreThanOnePod(measures['errorShare'] ?? 0, podCount);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether the restart of a workload has been tried since its fault began, by a trial, the kubelet or a person. Pure. */
+/**
+ * Decides whether a restart has in effect been tried since the fault began, by a trial, the kubelet or a user, and did
+ * not help.
+ */
 
 import { isNotReadyYet, type PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
@@ -9,62 +12,91 @@ import {
   isReportedByCallers,
   outlastedMs,
 } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
-import { DOUBT_MS, type Input } from './neighbors.ts';
+import { type RestartFacts, SETTLE_MS } from './neighbors.ts';
 import { type TrialSubject, wasInVain } from './trial-context.ts';
 
-/** The most telling error in its log. */
-export const errorOf = ({ decision }: Input, { workload }: TrialSubject): ErrorClue | undefined =>
+/** Returns the main error in the subject's log, if the subject is the client whose leads were followed. */
+export const loggedErrorOf = (
+  { decision }: RestartFacts,
+  { workload }: TrialSubject,
+): ErrorClue | undefined =>
   decision?.leads?.client.uid === workload.ref.uid ? decision.leads.own : undefined;
 
-/** Its requests or its probes get no response in time. Callers also miss a pod that is not Ready, so its probes go first. */
-export const hangs = ({ decision }: Input, { workload, symptoms }: TrialSubject): boolean => {
+/**
+ * Returns whether requests or probes get no response in time. Callers also miss a pod that is not Ready, so probes
+ * count first.
+ */
+export const hangs = (
+  { decision }: RestartFacts,
+  { workload, symptoms }: TrialSubject,
+): boolean => {
   const probes = cluesAt(decision?.leads?.clues ?? [], 'Probe', workload.ref);
   if (probes.some(({ result }) => result === 'Timeout')) return true;
-  return (
-    probes.every(({ result }) => result !== 'Status') &&
-    symptoms.some((each) => isReportedByCallers(each) && !isRefusedToCallers(each))
-  );
+  if (probes.some(({ result }) => result === 'Status')) return false;
+  return symptoms.some((each) => isReportedByCallers(each) && !isRefusedToCallers(each));
 };
 
-/** A restarted container finds the files of its last run. That matters unless the fault points to a server. */
-export const keepsFiles = (input: Input, subject: TrialSubject, pod: PodFacts): boolean => {
-  const error = errorOf(input, subject);
+/**
+ * A restarted container finds the files of its last run in an emptyDir. They may be the cause, unless the fault points
+ * to a server.
+ */
+export const mayKeepBadFiles = (
+  input: RestartFacts,
+  subject: TrialSubject,
+  pod: PodFacts,
+): boolean => {
+  if (pod.hasEmptyDir !== true) return false;
+  const error = loggedErrorOf(input, subject);
   const origin = error && originOf(error);
-  return pod.hasEmptyDir === true && (origin ? origin === 'Process' : !hangs(input, subject));
+  return origin ? origin === 'Process' : !hangs(input, subject);
 };
 
-export const hadUselessTrial = ({ history, onsetMs }: Input, workloadUid: string): boolean =>
+/** Returns when the first of a pod's running containers started, or Infinity if none runs. */
+export const startedMsOf = ({ containers }: PodFacts): UnixMs =>
+  Math.min(...containers.map(({ startedAtMs }) => startedAtMs ?? Infinity));
+
+export const hadUselessTrial = ({ history, onsetMs }: RestartFacts, workloadUid: string): boolean =>
   history.some(
     (each) =>
       each.workloadUid === workloadUid && (each.actedAtMs ?? 0) >= onsetMs && wasInVain(each),
   );
 
 /** Returns whether a process that started after the onset fails too. */
-export const hasNewProcessFailed = (input: Input, subject: TrialSubject): boolean => {
-  const [{ onsetMs, nowMs }, { pods, symptoms }] = [input, subject];
-  const error = errorOf(input, subject);
-  const startedMs = ({ containers }: PodFacts) =>
-    Math.min(...containers.map(({ startedAtMs }) => startedAtMs ?? Infinity));
-  const isProven = (pod: PodFacts): boolean =>
-    pod.ready && startedMs(pod) > onsetMs && startedMs(pod) < outlastedMs(symptoms);
-  // Requests do not say which pod has served them.
-  const failsRequests =
-    pods.every((pod) => !pod.ready || isProven(pod)) ||
+export const hasNewProcessFailed = (input: RestartFacts, subject: TrialSubject): boolean => {
+  const { onsetMs, nowMs } = input;
+  const { pods, symptoms } = subject;
+  const error = loggedErrorOf(input, subject);
+  const isNew = (pod: PodFacts): boolean => startedMsOf(pod) > onsetMs;
+
+  const logsSameError = (pod: PodFacts): boolean =>
+    error?.survivesRestart === true && isNew(pod) && error.pods.some(({ uid }) => uid === pod.uid);
+
+  const servedDuringFailures = (pod: PodFacts): boolean =>
+    pod.ready && isNew(pod) && startedMsOf(pod) < outlastedMs(symptoms);
+  // Requests do not say which pod has served them. So all Ready pods must be new, or nearly all requests must fail.
+  const failuresReachNewPods =
+    pods.every((pod) => !pod.ready || servedDuringFailures(pod)) ||
     symptoms.some(({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL);
-  const fails = (pod: PodFacts): boolean =>
-    (error?.survivesRestart === true &&
-      startedMs(pod) > onsetMs &&
-      error.pods.some(({ uid }) => uid === pod.uid)) ||
-    (isProven(pod) && failsRequests) ||
-    pod.containers.some(
+  const failsRequests = (pod: PodFacts): boolean =>
+    servedDuringFailures(pod) && failuresReachNewPods;
+
+  const exitedAgain = ({ containers }: PodFacts): boolean =>
+    containers.some(
       ({ lastTermination: end }) => end && end.finishedAtMs - (end.ranMs ?? Infinity) > onsetMs,
-    ) ||
-    (isNotReadyYet(pod) &&
-      startedMs(pod) > onsetMs &&
-      nowMs > Math.max(startedMs(pod) + DOUBT_MS, pod.startsUntilMs ?? 0));
-  return pods.some(
-    (pod) => (pod.createdAtMs > onsetMs || !keepsFiles(input, subject, pod)) && fails(pod),
-  );
+    );
+
+  const neverBecameReady = (pod: PodFacts): boolean => {
+    const dueMs = Math.max(startedMsOf(pod) + SETTLE_MS, pod.startsUntilMs ?? 0);
+    return isNotReadyYet(pod) && isNew(pod) && nowMs > dueMs;
+  };
+
+  return pods
+    .filter((pod) => pod.createdAtMs > onsetMs || !mayKeepBadFiles(input, subject, pod))
+    .some(
+      (pod) =>
+        logsSameError(pod) || failsRequests(pod) || exitedAgain(pod) || neverBecameReady(pod),
+    );
 };

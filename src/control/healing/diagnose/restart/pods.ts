@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The states of pods that a restart may end, as the kubelet and the controllers report them. Pure. */
+/**
+ * Recognizes the states of pods that a restart may end: no longer Ready, crashing, or blocking the update of a
+ * StatefulSet.
+ */
 
 import {
   isNotReadyYet,
@@ -11,6 +14,7 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 
 /** A container that has run for this long is out of its crash loop. */
 const STABLE_MS = 60_000;
+const MIN_CRASH_LOOP_RESTARTS = 2;
 
 /** Returns whether a pod was Ready in the present run of its containers, and no longer is. */
 export const hasStoppedServing = (pod: PodFacts): boolean =>
@@ -22,7 +26,7 @@ export const hasStoppedServing = (pod: PodFacts): boolean =>
 export const isCrashing = ({ ready, containers }: PodFacts, nowMs: UnixMs): boolean =>
   containers.some(
     ({ restartCount, startedAtMs, lastTermination: end }) =>
-      restartCount >= 2 &&
+      restartCount >= MIN_CRASH_LOOP_RESTARTS &&
       end?.reason !== 'OOMKilled' &&
       (!ready || nowMs - (startedAtMs ?? nowMs) < STABLE_MS),
   );
@@ -38,10 +42,10 @@ export const stuckPods = (
   pods: readonly PodFacts[],
   revision: string,
 ): readonly PodFacts[] => {
-  const start = pods.reduce((least, pod) => Math.min(least, ordinalOf(pod)), Infinity);
+  const firstOrdinal = pods.reduce((least, pod) => Math.min(least, ordinalOf(pod)), Infinity);
   return pods
     .filter(({ ready, deleting, templateHash }) => !ready && !deleting && templateHash !== revision)
-    .filter((pod) => update.partition === 0 || ordinalOf(pod) >= start + update.partition)
+    .filter((pod) => update.partition === 0 || ordinalOf(pod) >= firstOrdinal + update.partition)
     .toSorted((a, b) => ordinalOf(a) - ordinalOf(b));
 };
 
@@ -56,11 +60,14 @@ export const blockingPods = (
     : [];
 };
 
-/** A StatefulSet creates a pod only while those before it are Ready. */
+/** Sorts pods by ordinal, because a StatefulSet creates a pod only while those before it are Ready. */
 export const inOrder = (a: PodFacts, b: PodFacts): number =>
   a.name.length - b.name.length || a.name.localeCompare(b.name);
 
-/** Returns the pod that keeps a StatefulSet waiting. If a pod of the newest revision fails too, that is no correction. */
+/**
+ * Returns the broken pod that keeps a StatefulSet from rolling out a corrected template. If a pod of the newest
+ * revision fails too, that revision is no correction.
+ */
 export const podBeforeCorrection = (
   workload: WorkloadFacts,
   pods: readonly PodFacts[],

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which workload of a fault new pods may cure, and why. Pure. */
+/**
+ * Decides whether new pods may cure a fault, and in which workload. The planner calls `trialFactsOf`, and the remedies
+ * read the verdict in its result.
+ *
+ * A restart is proposed as a *trial*: one pod is replaced, and the result is measured. Each proposal has a
+ * *suspicion*, which says what state the old pod may be stuck in. The functions named `for…` below propose trials, the
+ * checks in explanations.ts may object to them, and `restartFor` picks among the rest.
+ */
 
 import { isOnlyUnready, type PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { FAILS_ALONE, replacesOnePod } from '../../../../base/domain/actions/trial.ts';
@@ -21,18 +28,23 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { originOf } from '../causes/error-meanings.ts';
-import { cluesAt, only } from '../causes/leads.ts';
+import { cluesAt, soleItem } from '../causes/leads.ts';
 import { callersIn } from '../changes/fault.ts';
 import { backendTurn } from './backends.ts';
 import {
   isCausedByEnvironment,
   isExplainedByLimit,
   objectionTo,
-  type RestartLead,
+  type RestartCandidate,
 } from './explanations.ts';
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
-import { DOUBT_MS, hasError, type Input, serverOf } from './neighbors.ts';
-import { errorOf, hadUselessTrial, hasNewProcessFailed, keepsFiles } from './new-process.ts';
+import { hasError, type RestartFacts, SETTLE_MS, serverStateOf } from './neighbors.ts';
+import {
+  hadUselessTrial,
+  hasNewProcessFailed,
+  loggedErrorOf,
+  mayKeepBadFiles,
+} from './new-process.ts';
 import { hasStoppedServing, inOrder, isCrashing, podBeforeCorrection } from './pods.ts';
 import type { TrialContext, TrialProposal, TrialSubject } from './trial-context.ts';
 
@@ -56,7 +68,7 @@ type Proposals = readonly (TrialProposal & {
   readonly objection?: RestartCheck | undefined;
 })[];
 
-/** Faults that may be the state of a process. Too little memory or CPU is not. */
+/** Faults that the state of a process can cause. A lack of memory or CPU is not among them. */
 const PROCESS_FAULT_KINDS: readonly FaultKind[] = ['Code', 'PoolExhausted', 'Silent', 'Slow'];
 /** What a server looks like to a client that calls its old address. */
 const CALL_FAULT_KINDS: readonly FaultKind[] = [
@@ -67,12 +79,18 @@ const CALL_FAULT_KINDS: readonly FaultKind[] = [
   'Upstream',
 ];
 
-/** The one replica that the cause names. A workload with one pod leaves no choice. */
-const namedReplica = ({ decision }: Input, { workload, pods }: TrialSubject): string | undefined =>
+/** A trial of a crashing workload watches the new pod for at least this long. */
+const MIN_SURVIVAL_SECONDS = 60;
+
+/** Returns the uid of the one replica that the cause names. It is `undefined` for a workload with one pod. */
+const namedReplica = (
+  { decision }: RestartFacts,
+  { workload, pods }: TrialSubject,
+): string | undefined =>
   pods.length > 1 || workload.desiredReplicas > 1 ? namedPodUid(decision, workload.ref) : undefined;
 
 const namedOrFirst = (
-  input: Input,
+  input: RestartFacts,
   subject: TrialSubject,
   candidates: readonly PodFacts[],
 ): PodFacts | undefined => {
@@ -80,19 +98,24 @@ const namedOrFirst = (
   return candidates.find(({ uid }) => named === undefined || uid === named);
 };
 
-const forUnready = (input: Input, subject: TrialSubject): Proposals => {
+/** Proposes to replace a pod that was Ready and no longer is. */
+const forUnready = (input: RestartFacts, subject: TrialSubject): Proposals => {
   const { workload, pods, symptoms } = subject;
   const evidence = symptoms.find(
     (each) => each.outage?.reason === 'NotReady' && subjectKey(each) === workload.ref.uid,
   );
   const unready = pods.filter(({ ready }) => !ready).sort(inOrder);
   const pod = namedOrFirst(input, subject, unready);
-  if (!evidence || !pod || !unready.every(hasStoppedServing) || isOnlyUnready(pod, pods)) return [];
+  if (!evidence || !pod) return [];
+  if (!unready.every(hasStoppedServing) || isOnlyUnready(pod, pods)) return [];
   return [{ workload, evidence, pod, measure: 'Readiness', suspicion: 'NotReady' }];
 };
 
-/** The kubelet has tried new processes. All that a new pod adds is empty volumes. */
-const forCrashes = (input: Input): Proposals => {
+/**
+ * Proposes to replace a crashing pod that has an emptyDir. The kubelet has already tried new processes, so all that a
+ * new pod adds is empty volumes.
+ */
+const forCrashes = (input: RestartFacts): Proposals => {
   const { workload, pods, symptoms, onsetMs, nowMs } = input;
   const evidence = symptoms.find(
     (each) =>
@@ -101,16 +124,18 @@ const forCrashes = (input: Input): Proposals => {
   );
   const crashing = pods.filter((each) => isCrashing(each, nowMs)).sort(inOrder);
   const pod = namedOrFirst(input, input, crashing);
-  const hasServed = crashing.every(({ createdAtMs }) => createdAtMs < onsetMs - DOUBT_MS);
-  const suspicion = evidence?.outage?.reason === 'Crashing' ? 'LeftoverFiles' : 'FailsProbe';
-  return evidence && pod?.hasEmptyDir && hasServed && !whyStateful(pod)
-    ? [{ evidence, pod, measure: 'Survival', minSeconds: 60, suspicion }]
-    : [];
+  const ranBeforeOnset = crashing.every(({ createdAtMs }) => createdAtMs < onsetMs - SETTLE_MS);
+  if (!evidence || !pod?.hasEmptyDir || !ranBeforeOnset || whyStateful(pod)) return [];
+  const suspicion = evidence.outage?.reason === 'Crashing' ? 'LeftoverFiles' : 'FailsProbe';
+  return [{ evidence, pod, measure: 'Survival', minSeconds: MIN_SURVIVAL_SECONDS, suspicion }];
 };
 
-/** A log that agrees takes nothing from this evidence, and one alone gives none. */
+/**
+ * Names the measurement that shows that only this pod fails. Logs never count here, because clients can write into
+ * them.
+ */
 const singledOutBy = (
-  { decision }: Input,
+  { decision }: RestartFacts,
   { workload, pods }: TrialSubject,
   { pod: { uid }, evidence }: Pick<TrialProposal, 'pod' | 'evidence'>,
   failsAlone: boolean,
@@ -121,91 +146,111 @@ const singledOutBy = (
   const stopped = cluesAt(decision?.leads?.clues ?? [], 'Cpu', workload.ref).flatMap(
     (each) => each.stopped,
   );
-  const isFrozen = decision?.check === 'Frozen' && only(stopped)?.uid === uid;
+  const isFrozen = decision?.check === 'Frozen' && soleItem(stopped)?.uid === uid;
   return isFrozen && pods.length > 1 ? 'CpuTime' : undefined;
 };
 
-const trialOf = (input: Input, subject: TrialSubject, suspicion: RestartSuspicion): Proposals => {
+/** Picks the pod that is likeliest to fail, among those that have not restarted since the symptom began. */
+const podToRestart = (
+  input: RestartFacts,
+  subject: TrialSubject,
+  evidence: Evidence,
+  onlyPodUid: string | undefined,
+): PodFacts | undefined => {
+  const loggingPods = loggedErrorOf(input, subject)?.pods ?? [];
+  // Each sign outweighs all that follow it.
+  const scoreOf = ({ uid }: PodFacts): number => {
+    const isRankedFirst = uid === input.disturbance?.suspects[0].podUid;
+    const logsError = loggingPods.some((pod) => pod.uid === uid);
+    const hasSymptom = subject.workload.rollout !== null && uid === evidence.subject.pod.uid;
+    return 4 * Number(isRankedFirst) + 2 * Number(logsError) + Number(hasSymptom);
+  };
+  const beganMs = beganAtMs(evidence);
+  const isUntried = (pod: PodFacts): boolean =>
+    mayKeepBadFiles(input, subject, pod)
+      ? pod.createdAtMs < beganMs
+      : pod.containers.every(({ startedAtMs }) => (startedAtMs ?? Infinity) < beganMs);
+  return subject.pods
+    .filter(({ uid }) => onlyPodUid === undefined || uid === onlyPodUid)
+    .toSorted((a, b) => scoreOf(b) - scoreOf(a) || inOrder(a, b))
+    .find(isUntried);
+};
+
+/** Proposes a trial for a suspicion, if there is a symptom to measure and a pod that has not been tried. */
+const proposeTrial = (
+  input: RestartFacts,
+  subject: TrialSubject,
+  suspicion: RestartSuspicion,
+): Proposals => {
   const { workload, pods, symptoms } = subject;
   if (pods.some(({ ready }) => !ready)) return forUnready(input, subject);
-  const errors = symptoms.find(({ detector }) => detector === 'ErrorRate');
+  const errorSymptom = symptoms.find(({ detector }) => detector === 'ErrorRate');
   const evidence =
-    errors ??
+    errorSymptom ??
     symptoms.find(({ detector, measures }) => detector === 'Latency' && 'boundMs' in measures);
   if (evidence === undefined) return [];
-  const named = namedReplica(input, subject);
-  const failing = evidence.subject.pod.uid;
-  const isAlone =
+
+  const namedUid = namedReplica(input, subject);
+  const failingUid = evidence.subject.pod.uid;
+  const failsAlone =
     subjectKey(evidence) === workload.ref.uid &&
     replacesOnePod({ suspicion }, evidence) &&
-    (named === undefined || named === failing);
-  const single = isAlone ? failing : named;
-  const logging = errorOf(input, subject)?.pods ?? [];
-  const isKnownToFail = ({ uid }: PodFacts): number =>
-    4 * Number(uid === input.disturbance?.suspects[0].podUid) +
-    2 * Number(logging.some((each) => each.uid === uid)) +
-    Number(workload.rollout !== null && uid === evidence.subject.pod.uid);
-  // A process that started after the fault began has been tried already.
-  const isUntried = (pod: PodFacts): boolean =>
-    keepsFiles(input, subject, pod)
-      ? pod.createdAtMs < beganAtMs(evidence)
-      : pod.containers.every(({ startedAtMs }) => (startedAtMs ?? Infinity) < beganAtMs(evidence));
-  const pod = pods
-    .filter(({ uid }) => single === undefined || uid === single)
-    .toSorted((a, b) => isKnownToFail(b) - isKnownToFail(a) || inOrder(a, b))
-    .find(isUntried);
-  const measure = errors ? 'Errors' : 'Latency';
-  // A login or a connection that fails in one pod may fail in the others later.
-  const isOneReplica =
-    single && !isAlone && (suspicion === 'Failing' || restsOnLead(input.decision?.check));
+    (namedUid === undefined || namedUid === failingUid);
+  const onlyPodUid = failsAlone ? failingUid : namedUid;
+  const pod = podToRestart(input, subject, evidence, onlyPodUid);
   if (pod === undefined) return [];
+
+  // A login or a connection that traces show failing in one pod may fail in the others later.
+  const mayBeConfinedToPod = suspicion === 'Failing' || restsOnLead(input.decision?.check);
+  const isOneReplica = onlyPodUid && !failsAlone && mayBeConfinedToPod;
   return [
     {
       workload,
       evidence,
       pod,
-      measure,
+      measure: errorSymptom ? 'Errors' : 'Latency',
       suspicion: isOneReplica ? 'OneReplica' : suspicion,
-      singledOutBy: single && singledOutBy(input, subject, { pod, evidence }, isAlone),
+      singledOutBy: onlyPodUid && singledOutBy(input, subject, { pod, evidence }, failsAlone),
     },
   ];
 };
 
-const checked = (
-  input: Input,
-  lead: Omit<RestartLead, 'proposal'>,
+/** Runs the checks of explanations.ts on each proposal. */
+const withObjections = (
+  input: RestartFacts,
+  candidate: Omit<RestartCandidate, 'proposal'>,
   proposals: Proposals,
 ): Proposals => {
-  const error = errorOf(input, lead.subject);
+  const error = loggedErrorOf(input, candidate.subject);
   const [errorClass] = error?.classes ?? [];
-  // One log does not withhold the restart, but the approver should know of it.
+  // An error that points away from the pod rests on one log. It does not stop the restart, but the approver sees it.
   const isDoubtful =
     input.decision?.check === 'NoSpace' ||
     (error && originOf(error) === 'Server' && !errorHas(errorClass, 'mayComeFromClientState'));
   return proposals.map((proposal) => ({
     ...proposal,
     ...(isDoubtful && { errorClass }),
-    objection: objectionTo(input, { ...lead, proposal }),
+    objection: objectionTo(input, { ...candidate, proposal }),
   }));
 };
 
-/** The workloads whose calls fail: the suspect itself if the failure is seen as its own, and its direct callers. */
-const clientsOf = ({ disturbance, affected }: Input): readonly TrialSubject[] => {
-  const cause = disturbance?.suspects[0].party;
-  const callers = callersIn(disturbance);
+/**
+ * Returns the workloads whose calls fail: the first suspect if it reports failures itself, or else its direct callers.
+ */
+const clientsOf = ({ disturbance, affected }: RestartFacts): readonly TrialSubject[] => {
+  const causeUid = disturbance?.suspects[0].party.workload?.uid;
   const reporting = affected.filter(({ symptoms }) => !symptoms.every(isReportedByCallers));
-  const own = reporting.filter(({ workload }) => workload.ref.uid === cause?.workload?.uid);
-  return own.length > 0
-    ? own
-    : reporting.filter(({ workload }) =>
-        callers.some(({ party }) => party.workload?.uid === workload.ref.uid),
-      );
+  const reportingCause = reporting.filter(({ workload }) => workload.ref.uid === causeUid);
+  if (reportingCause.length > 0) return reportingCause;
+  const callerUids = callersIn(disturbance).map(({ party }) => party.workload?.uid);
+  return reporting.filter(({ workload }) => callerUids.includes(workload.ref.uid));
 };
 
-const ofStuckUpdate = ({ workload, pods, symptoms, history }: Input): Proposals => {
+/** Proposes to delete the broken pod that keeps a StatefulSet from rolling out its corrected template. */
+const forStuckUpdate = ({ workload, pods, symptoms, history }: RestartFacts): Proposals => {
   const pod = podBeforeCorrection(workload, pods);
   // Going back to a limit at which pods were killed is no correction.
-  const isSetBack = history.some(
+  const wasLimitSetBack = history.some(
     ({ workloadUid, phase, trial, finishedAtMs }) =>
       workloadUid === workload.ref.uid &&
       phase === 'Undone' &&
@@ -213,15 +258,17 @@ const ofStuckUpdate = ({ workload, pods, symptoms, history }: Input): Proposals 
       trial.revision === workload.update.revision &&
       (pod?.createdAtMs ?? 0) <= (finishedAtMs ?? 0),
   );
-  if (isSetBack && pod?.phase === 'Running') return [];
+  if (wasLimitSetBack && pod?.phase === 'Running') return [];
   const evidence: Evidence | undefined = symptoms.find(({ outage }) => outage) ?? symptoms[0];
-  return pod && evidence && evidence.outage?.reason !== 'NodeLost'
-    ? [{ evidence, pod, measure: 'Readiness', suspicion: 'StuckUpdate', followsFix: true }]
-    : [];
+  if (!pod || !evidence || evidence.outage?.reason === 'NodeLost') return [];
+  return [{ evidence, pod, measure: 'Readiness', suspicion: 'StuckUpdate', followsFix: true }];
 };
 
-/** Returns whether the calls that a workload makes may not arrive. The errors of a `Silent` one are those of its callers. */
-const mayBeCutOff = (input: Input, { workload }: TrialSubject): boolean => {
+/**
+ * Returns whether the calls that a workload makes may not arrive. If it is `Silent`, the errors are those of its
+ * callers.
+ */
+const mayBeCutOff = (input: RestartFacts, { workload }: TrialSubject): boolean => {
   const { kind = 'Code', party } = input.disturbance?.suspects[0] ?? {};
   const failsToConnect = hasError(input, 'Unreachable', 'Timeout', 'ConnectionLost');
   return party?.workload?.uid === workload.ref.uid
@@ -229,124 +276,142 @@ const mayBeCutOff = (input: Input, { workload }: TrialSubject): boolean => {
     : failsToConnect || CALL_FAULT_KINDS.includes(kind);
 };
 
-/** Calls or logins that fail in a way that points to the client. */
-const ofClients = (input: Input): Proposals =>
+/** Proposes to restart a client that may keep an old password, certificate or connection. */
+const forStaleClients = (input: RestartFacts): Proposals =>
   clientsOf(input).flatMap((subject) => {
-    const server = serverOf(input, subject);
+    const server = serverStateOf(input, subject);
     const trial = (suspicion: RestartSuspicion) =>
-      checked(input, { subject }, trialOf(input, subject, suspicion));
+      withObjections(input, { subject }, proposeTrial(input, subject, suspicion));
     if (server === 'Down') return [];
     if (hasError(input, 'LoginRefused')) return trial('LoginRefused');
     if (hasError(input, 'CertificateExpired')) return trial('CertificateExpired');
-    // A failover is over by then, and connections to the former primary are left.
-    const isDemoted = hasError(input, 'ServerState') && input.nowMs - input.onsetMs >= DOUBT_MS;
-    return isDemoted || (server === 'Moved' && mayBeCutOff(input, subject))
-      ? trial('StaleConnection')
-      : [];
+    // A failover would be over by now, so what is left may be connections to the previous primary.
+    const mayCallOldPrimary =
+      hasError(input, 'ServerState') && input.nowMs - input.onsetMs >= SETTLE_MS;
+    const mayCallOldAddress = server === 'Moved' && mayBeCutOff(input, subject);
+    return mayCallOldPrimary || mayCallOldAddress ? trial('StaleConnection') : [];
   });
 
-const ofOwnFault = (input: Input): Proposals => {
+/** Proposes to restart the workload that is the first suspect. */
+const forOwnFault = (input: RestartFacts): Proposals => {
   const { disturbance, workload, pods } = input;
   const { kind = 'Code', podUid, party } = disturbance?.suspects[0] ?? {};
-  if (
-    isExplainedByLimit(input) ||
-    (party !== undefined && party.workload?.uid !== workload.ref.uid)
-  )
-    return [];
-  const lead = { subject: input };
+  const blamesOther = party !== undefined && party.workload?.uid !== workload.ref.uid;
+  if (isExplainedByLimit(input) || blamesOther) return [];
+  const subject: TrialSubject = input;
   if (pods.some(({ ready }) => !ready))
-    return checked(input, lead, [...forUnready(input, input), ...forCrashes(input)]);
+    return withObjections(input, { subject }, [
+      ...forUnready(input, subject),
+      ...forCrashes(input),
+    ]);
+
+  if (!PROCESS_FAULT_KINDS.includes(kind)) return [];
   const isConfirmed = disturbance !== null && isSure(disturbance);
-  // That is left to a `restart` step, which may need no approval.
-  const blamesOnePod = isConfirmed && Boolean(podUid) && pods.length > 1;
-  const error = input.decision?.check === 'OwnError' ? errorOf(input, input) : undefined;
-  const isOwn = error !== undefined && error.classes[0] !== 'ProgramBug';
+  if (kind === 'Slow' && !isConfirmed) return [];
+  // A confirmed fault of one replica is left to a `restart` step, which may need no approval.
+  if (isConfirmed && podUid && pods.length > 1) return [];
+
+  const error = input.decision?.check === 'OwnError' ? loggedErrorOf(input, subject) : undefined;
+  const logsOwnError = error !== undefined && error.classes[0] !== 'ProgramBug';
   const failsAlone = input.symptoms.some(({ measures }) => FAILS_ALONE in measures);
-  return PROCESS_FAULT_KINDS.includes(kind) && (isConfirmed || kind !== 'Slow') && !blamesOnePod
-    ? checked(input, lead, trialOf(input, input, isOwn && !failsAlone ? 'OwnError' : 'Failing'))
-    : [];
+  const suspicion = logsOwnError && !failsAlone ? 'OwnError' : 'Failing';
+  return withObjections(input, { subject }, proposeTrial(input, subject, suspicion));
 };
 
-/** Connections fail or run out. That looks like a fault of the server, but nothing shows that it is down. */
-const ofConnections = (input: Input): Proposals => {
+const hasExhaustedPool = ({ symptoms }: TrialSubject): boolean =>
+  symptoms.some(({ classification }) => classification === 'pool-exhausted');
+
+/** Proposes to restart a client whose connections fail or run out, while nothing shows that its server is down. */
+const forFailedConnections = (input: RestartFacts): Proposals => {
   const { kind = 'Code' } = input.disturbance?.suspects[0] ?? {};
   // A driver may keep using a session that its database has ended.
-  const isLost = kind === 'Database' && hasError(input, 'ConnectionLost');
-  const isUnreached = isLost || (CALL_FAULT_KINDS.includes(kind) && hasError(input, 'Unreachable'));
-  const mayLeak = kind === 'Database' && !hasError(input, 'Unreachable', 'ServerState');
+  const hasLostSession = kind === 'Database' && hasError(input, 'ConnectionLost');
+  const isUnreached =
+    hasLostSession || (CALL_FAULT_KINDS.includes(kind) && hasError(input, 'Unreachable'));
+  const mayLeakConnections = kind === 'Database' && !hasError(input, 'Unreachable', 'ServerState');
   return clientsOf(input).flatMap((subject) => {
-    const server = serverOf(input, subject);
+    const server = serverStateOf(input, subject);
     if (server === 'Down' || server === 'Unclear') return [];
-    if (
-      mayLeak &&
-      subject.symptoms.some(({ classification }) => classification === 'pool-exhausted')
-    )
-      return checked(input, { subject }, trialOf(input, subject, 'PoolExhausted'));
+    if (mayLeakConnections && hasExhaustedPool(subject))
+      return withObjections(input, { subject }, proposeTrial(input, subject, 'PoolExhausted'));
     // A readiness probe may check a server that is not observed.
     const mayBeClient = server === 'Ready' || subject.pods.every(({ ready }) => ready);
-    return isUnreached && mayBeClient && mayBeCutOff(input, subject)
-      ? checked(input, { subject, unreached: server }, trialOf(input, subject, 'StaleConnection'))
-      : [];
+    if (!isUnreached || !mayBeClient || !mayBeCutOff(input, subject)) return [];
+    const proposals = proposeTrial(input, subject, 'StaleConnection');
+    return withObjections(input, { subject, unreached: server }, proposals);
   });
 };
 
 /** Traces show that the client has lost a session, or has used up its pool. */
-const hasKeptState = (input: Input, { symptoms }: TrialSubject): boolean =>
-  hasError(input, 'ConnectionLost', 'PoolExhausted') ||
-  symptoms.some(({ classification }) => classification === 'pool-exhausted');
+const hasKeptState = (input: RestartFacts, client: TrialSubject): boolean =>
+  hasError(input, 'ConnectionLost', 'PoolExhausted') || hasExhaustedPool(client);
 
-const ofBackends = (input: Input): Proposals => {
+/** Proposes to restart the backend that is next in turn, if any is. */
+const forBackends = (input: RestartFacts): Proposals => {
   if (isExplainedByLimit(input)) return [];
-  const isStale = ofClients(input).length > 0;
-  const [turn] = [
-    ...input.affected.filter(
-      ({ workload }) => workload.ref.uid === input.decision?.leads?.client.uid,
-    ),
-    ...clientsOf(input),
-  ].flatMap((client) => backendTurn(input, client, isStale || hasKeptState(input, client)) ?? []);
-  return turn ? checked(input, turn, [turn.proposal]) : [];
+  const hasStaleClient = forStaleClients(input).length > 0;
+  const investigatedUid = input.decision?.leads?.client.uid;
+  const investigated = input.affected.filter(
+    ({ workload }) => workload.ref.uid === investigatedUid,
+  );
+  for (const client of [...investigated, ...clientsOf(input)]) {
+    const turn = backendTurn(input, client, hasStaleClient || hasKeptState(input, client));
+    if (turn) return withObjections(input, turn, [turn.proposal]);
+  }
+  return [];
 };
 
 export interface Restart extends RestartVerdict {
   readonly proposals: readonly TrialProposal[];
 }
 
-const free = (proposals: Proposals): Proposals => proposals.filter(({ objection }) => !objection);
+const withoutObjection = (proposals: Proposals): Proposals =>
+  proposals.filter(({ objection }) => !objection);
 
-/** The first suspicion that no check objects to decides, unless it is the turn of a backend. */
-const restartFor = (input: Input): Restart => {
-  const { disturbance } = input;
-  const against = (check: RestartCheck, proposals: Proposals = []): Restart => ({
-    verdict: RESTART_CHECKS[check][0],
-    check,
-    proposals,
-  });
-  if (isCausedByEnvironment(disturbance?.suspects[0].kind)) return against('NoSuspicion');
-  const backends = ofBackends(input);
-  const own = [
-    ofStuckUpdate(input),
-    ...(backends.length > 0
-      ? [backends]
-      : [ofClients, ofOwnFault, ofConnections].map((check) => check(input))),
+const verdictAgainst = (check: RestartCheck, proposals: Proposals = []): Restart => ({
+  verdict: RESTART_CHECKS[check][0],
+  check,
+  proposals,
+});
+
+/**
+ * Returns the proposals of each source, the most specific first. While it is a backend's turn, its clients get none.
+ */
+const proposalsBySource = (input: RestartFacts): readonly Proposals[] => {
+  const backendProposals = forBackends(input);
+  if (backendProposals.length > 0) return [forStuckUpdate(input), backendProposals];
+  return [
+    forStuckUpdate(input),
+    forStaleClients(input),
+    forOwnFault(input),
+    forFailedConnections(input),
   ];
-  const proposals = own.map(free).find(({ length }) => length > 0) ?? [];
-  const next = proposals.find(
+};
+
+/** The first source with a proposal that no check objects to decides. */
+const restartFor = (input: RestartFacts): Restart => {
+  if (isCausedByEnvironment(input.disturbance?.suspects[0].kind))
+    return verdictAgainst('NoSuspicion');
+  const bySource = proposalsBySource(input);
+  const proposals = bySource.map(withoutObjection).find(({ length }) => length > 0) ?? [];
+  const untried = proposals.find(
     ({ workload = input.workload }) => !hadUselessTrial(input, workload.ref.uid),
   );
-  // The planner still takes these once the undo has failed.
-  if (input.isExplainedByChange && !next?.followsFix) return against('SuspectChange', proposals);
-  if (next) return { verdict: 'MayHelp', check: next.suspicion, proposals };
-  const otherwise = hasNewProcessFailed(input, input) ? 'NewProcessFails' : 'NoSuspicion';
-  return against(
-    proposals.length > 0 ? 'Tried' : (own.flat()[0]?.objection ?? otherwise),
-    proposals,
-  );
+  // The proposals are passed on, because the planner takes them once the undo of the change has failed.
+  if (input.isExplainedByChange && !untried?.followsFix)
+    return verdictAgainst('SuspectChange', proposals);
+  if (untried) return { verdict: 'MayHelp', check: untried.suspicion, proposals };
+  if (proposals.length > 0) return verdictAgainst('Tried', proposals);
+
+  const firstObjection = bySource.flat()[0]?.objection;
+  if (firstObjection) return verdictAgainst(firstObjection);
+  return verdictAgainst(hasNewProcessFailed(input, input) ? 'NewProcessFails' : 'NoSuspicion');
 };
 
 /** What the remedies that are tried on one pod get: the verdict, and not the ranking behind it. */
 export type TrialFacts = Omit<TrialContext, 'disturbance' | 'decision'> & {
   readonly restart: Restart;
-  /** The fault is that of a backend, or is being looked for there. */
+  /** The fault is in a backend, or the backends are still being investigated. */
   readonly mayBeOfBackend: boolean;
 };
 
@@ -357,6 +422,6 @@ export const trialFactsOf = (context: TrialContext, nowMs: UnixMs): TrialFacts =
   const restart = restartFor(input);
   const mayBeOfBackend =
     ['Investigating', 'OutsideOfPods', 'StoreRecovering'].includes(restart.check) ||
-    ofBackends(input).length > 0;
+    forBackends(input).length > 0;
   return { ...facts, restart, mayBeOfBackend };
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads from the watches what the remedies that are tried on one pod need to know about a fault. */
+/**
+ * Gathers what the remedies need to know about a fault before they propose a *trial*: a fix, such as a restart, that
+ * is tried on one pod and then measured. The planner calls `trialContextOf`, which reads only from the watches, and
+ * passes the result to suspicion.ts.
+ */
 
 import type {
   ActionSummary,
@@ -20,7 +24,7 @@ import {
   type Suspect,
   visibleIn,
 } from '../../../../base/domain/diagnosis/disturbance.ts';
-import { isCausedByChange as isKindOfChange } from '../../../../base/domain/diagnosis/fault.ts';
+import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { healableIn, type WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
@@ -36,11 +40,13 @@ import type { AssessedCase, Decision } from '../model.ts';
 export interface TrialSubject {
   readonly workload: WorkloadFacts;
   readonly pods: readonly PodFacts[];
-  /** Its own or, if it has none, those of its callers. */
+  /** The workload's symptoms or, if it has none, those of its callers. */
   readonly symptoms: readonly Evidence[];
 }
 
-/** Its own fields are about the root cause if the policy can heal that, and otherwise about the nearest victim. */
+/**
+ * The fields of `TrialSubject` describe the root cause if the policy can heal that, and otherwise the nearest victim.
+ */
 export interface TrialContext extends TrialSubject, Shortages {
   readonly disturbance: Disturbance | null;
   readonly decision: Decision | undefined;
@@ -48,7 +54,7 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly affected: readonly TrialSubject[];
   /** A release, a setting or a flag probably explains the fault. */
   readonly isExplainedByChange: boolean;
-  /** Something that may reach it was edited just before, and nothing has ruled that out. */
+  /** An object that may affect the workload was edited just before the fault, and that edit has not been ruled out. */
   readonly followsEdit: boolean;
   /** The Incident names another cause, which it keeps while the evidence fades. */
   readonly isShownAsVictim: boolean;
@@ -62,9 +68,13 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly isWatched: (pod: PodFacts, container: string) => boolean;
 }
 
-/** A Service that was created again has nothing to undo, but its clients may keep the old address. */
-const isStrong = ({ verdict, change }: WeighedChange): boolean =>
-  verdict !== 'Possible' && !(change.object.kind === 'Service' && !isEdit(change));
+/**
+ * A Service that was created again does not count: there is nothing to undo, and its clients may keep the old address.
+ */
+const isStrongSuspect = ({ verdict, change }: WeighedChange): boolean => {
+  const isRecreatedService = change.object.kind === 'Service' && !isEdit(change);
+  return verdict !== 'Possible' && !isRecreatedService;
+};
 
 const isOpenEdit = ({ verdict, change, isUnrelated }: WeighedChange): boolean =>
   verdict !== 'Cleared' && !isUnrelated && isEdit(change) && change.kind !== 'Replicas';
@@ -73,23 +83,25 @@ const isOpenEdit = ({ verdict, change, isUnrelated }: WeighedChange): boolean =>
 const isUnrelatedNeighbor = ({ role, isAddressed, verdict, change }: WeighedChange): boolean =>
   role === 'other' && !isAddressed && verdict === 'Unproven' && change.kind !== 'NetworkPolicy';
 
-/** While nearly every request fails, waiting for a coincidence to be ruled out costs more than a trial. */
 const followsEdit = ({ assessment }: AssessedCase, { symptoms }: TrialSubject): boolean => {
+  if (suspectRows(assessment).length > 0) return true;
   const failsAll = symptoms.some(({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL);
-  const isResponse = ({ change }: WeighedChange): boolean =>
-    isRestartOnly(change) && change.atMs > Math.min(...symptoms.map(beganAtMs));
-  return (
-    suspectRows(assessment).length > 0 ||
-    (assessment.weighing?.weighed ?? []).some(
-      (each) => isOpenEdit(each) && !isResponse(each) && !(failsAll && isUnrelatedNeighbor(each)),
-    )
-  );
+  const onsetMs = Math.min(...symptoms.map(beganAtMs));
+  return (assessment.weighing?.weighed ?? []).filter(isOpenEdit).some((edit) => {
+    const isRestartAfterOnset = isRestartOnly(edit.change) && edit.change.atMs > onsetMs;
+    if (isRestartAfterOnset) return false;
+    // While nearly every request fails, waiting for a coincidence to be ruled out costs more than a trial.
+    return !(failsAll && isUnrelatedNeighbor(edit));
+  });
 };
 
 /** For this long, a release before a restart may still be the cause. */
 const RELEASE_MS = 1_800_000;
 
-/** A restart looks like a release, but it explains no lack of memory, and leaves nothing to undo. */
+/**
+ * Returns whether the recent rollouts only restarted the pods. A restart looks like a release, but leaves nothing to
+ * undo.
+ */
 const wasOnlyRestarted = ({ changes }: ClusterState, { workload }: TrialSubject): boolean => {
   const rollouts = changes.of(workload.ref, 0).filter(({ kind }) => kind === 'Template');
   const lastMs = Math.max(...rollouts.map(({ atMs }) => atMs));
@@ -99,8 +111,8 @@ const wasOnlyRestarted = ({ changes }: ClusterState, { workload }: TrialSubject)
   );
 };
 
-/** Someone has answered the fault with a restart, whose pods fail like those of a bad release. */
-const followsOnset = (
+/** A user has responded to the fault with a restart, whose pods then fail like those of a bad release. */
+const wasRestartedAfterOnset = (
   state: ClusterState,
   subject: TrialSubject,
   symptoms: readonly Evidence[],
@@ -111,8 +123,11 @@ const followsOnset = (
     .filter(isRestartOnly)
     .some(({ atMs }) => atMs > Math.min(...symptoms.map(beganAtMs)));
 
-/** A restart loads new credentials, but explains no other error of a backend. */
-const blamesBackend = (decision: Decision | undefined, { workload }: TrialSubject): boolean => {
+/**
+ * Returns whether a lead blames a backend for an error that a restart of the client cannot have caused. A restart can
+ * cause a refused login or an expired certificate, because it loads new credentials.
+ */
+const leadBlamesBackend = (decision: Decision | undefined, { workload }: TrialSubject): boolean => {
   const { party, errorClass } = decision?.fault?.suspects[0] ?? {};
   return (
     restsOnLead(decision?.check) &&
@@ -129,32 +144,33 @@ const isExplainedByChange = (
   { cause, symptoms }: { cause: Suspect | undefined; symptoms: readonly Evidence[] },
 ): boolean => {
   if (cause?.flag !== undefined) return true;
-  const strong = suspects.filter(isStrong);
+  const strongSuspects = suspects.filter(isStrongSuspect);
+  // A mere restart explains neither a lack of memory nor the error of a backend.
   const hasOtherReason =
-    shortages.shortage?.resource === 'memory' || blamesBackend(decision, subject);
+    shortages.shortage?.resource === 'memory' || leadBlamesBackend(decision, subject);
   if (hasOtherReason && wasOnlyRestarted(state, subject))
-    return strong.some(({ change }) => !isRestartOnly(change));
-  if (followsOnset(state, subject, symptoms)) return strong.length > 0;
+    return strongSuspects.some(({ change }) => !isRestartOnly(change));
+  if (wasRestartedAfterOnset(state, subject, symptoms)) return strongSuspects.length > 0;
+  if (strongSuspects.length > 0 || releaseVerdict === 'Pending' || releaseVerdict === 'Cause')
+    return true;
   const looksLikeRelease =
     cause?.kind === 'Rollout' || symptoms.some(({ detector }) => detector === 'RolloutRegression');
-  return (
-    strong.length > 0 ||
-    releaseVerdict === 'Pending' ||
-    releaseVerdict === 'Cause' ||
-    (looksLikeRelease && releaseVerdict !== 'Cleared')
-  );
+  return looksLikeRelease && releaseVerdict !== 'Cleared';
 };
 
-/** The ranking blames any recent deploy of a failing workload. If the checks do not, their kind of fault counts. */
+/**
+ * The ranking blames any recent deploy of a failing workload. If the checks have decided otherwise, their kind of
+ * fault counts.
+ */
 const withDecidedKind = (ranked: Disturbance, decision: Decision | undefined): Disturbance => {
-  const [[first], decided] = [ranked.suspects, decision?.fault?.suspects[0]];
-  return isKindOfChange(first.kind) &&
-    decided &&
-    decided.party.workload?.uid === first.party.workload?.uid
-    ? withFirst(ranked, { kind: decided.kind })
-    : ranked;
+  const [first] = ranked.suspects;
+  const decided = decision?.fault?.suspects[0];
+  if (!decided || !isCausedByChange(first.kind)) return ranked;
+  if (decided.party.workload?.uid !== first.party.workload?.uid) return ranked;
+  return withFirst(ranked, { kind: decided.kind });
 };
 
+/** Returns `undefined` if the policy can heal no workload of the case, and for a concurrency finding. */
 export const trialContextOf = (
   state: ClusterState,
   { policy: { metadata }, targets }: WatchedPolicy,
@@ -165,9 +181,10 @@ export const trialContextOf = (
   const disturbance =
     assessedCase.disturbance && visibleIn(metadata.namespace, assessedCase.disturbance);
   const cause = disturbance?.suspects[0];
-  const all = assessedCase.symptoms.filter(({ trigger }) => trigger.policyUid === metadata.uid);
-  const byWorkload = Map.groupBy(all, subjectKey);
-  const shown = assessedCase.assessment.reportedCause;
+  const symptoms = assessedCase.symptoms.filter(
+    ({ trigger }) => trigger.policyUid === metadata.uid,
+  );
+  const symptomsByWorkload = Map.groupBy(symptoms, subjectKey);
   const healable = healableIn(targets);
   const subjectOf = (uid = ''): TrialSubject | undefined => {
     const workload = healable.find(({ ref }) => ref.uid === uid);
@@ -175,44 +192,42 @@ export const trialContextOf = (
       .podsOf(uid)
       .map(({ facts }) => facts)
       .filter(isLiving);
-    return workload && { workload, pods, symptoms: byWorkload.get(uid) ?? all };
+    return workload && { workload, pods, symptoms: symptomsByWorkload.get(uid) ?? symptoms };
   };
   const subject = subjectOf(cause?.party.workload?.uid) ?? subjectOf(workloadUidOf(assessedCase));
-  return (
-    subject && {
-      ...subject,
-      disturbance: disturbance && withDecidedKind(disturbance, assessedCase.assessment.decision),
-      decision: assessedCase.assessment.decision,
-      shortage: assessedCase.assessment.shortages.shortage,
-      suspected: assessedCase.assessment.shortages.suspected,
-      awaitsCpu: assessedCase.assessment.shortages.awaitsCpu === true,
-      affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
-      isExplainedByChange: isExplainedByChange(state, assessedCase, subject, {
-        cause,
-        symptoms: all,
-      }),
-      followsEdit: followsEdit(assessedCase, subject),
-      isShownAsVictim:
-        shown?.cause !== undefined &&
-        assessedCase.assessment.doubt === undefined &&
-        shown.cause.workloadUid !== subject.workload.ref.uid,
-      history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
-      state,
-      subjectOf,
-      isWatched: ({ uid }, container) => targets.containers.includes(containerKey(uid, container)),
-    }
-  );
+  if (subject === undefined) return undefined;
+
+  const { decision, shortages, reportedCause, doubt } = assessedCase.assessment;
+  const confirmedCause = doubt === undefined ? reportedCause?.cause : undefined;
+  return {
+    ...subject,
+    disturbance: disturbance && withDecidedKind(disturbance, decision),
+    decision,
+    shortage: shortages.shortage,
+    suspected: shortages.suspected,
+    awaitsCpu: shortages.awaitsCpu === true,
+    affected: [...symptomsByWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
+    isExplainedByChange: isExplainedByChange(state, assessedCase, subject, { cause, symptoms }),
+    followsEdit: followsEdit(assessedCase, subject),
+    isShownAsVictim:
+      confirmedCause !== undefined && confirmedCause.workloadUid !== subject.workload.ref.uid,
+    history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
+    state,
+    subjectOf,
+    isWatched: ({ uid }, container) => targets.containers.includes(containerKey(uid, container)),
+  };
 };
 
+/** Which pod to try a remedy on, and how to measure the result. */
 export interface TrialProposal
   extends Pick<TrialSpec, 'measure' | 'suspicion' | 'errorClass' | 'singledOutBy'> {
   readonly evidence: Evidence;
   readonly pod: PodFacts;
   readonly container?: string;
   readonly minSeconds?: number;
-  /** Defaults to that of the context. */
+  /** Defaults to the workload of the context. */
   readonly workload?: WorkloadFacts;
-  /** The workload whose symptom the restart of its backend is to end. */
+  /** For the restart of a backend: the client whose symptom should end. */
   readonly client?: WorkloadRef;
   /** The remedy completes the fix of a bad deploy. */
   readonly followsFix?: boolean;
@@ -221,13 +236,12 @@ export interface TrialProposal
 /** Failures that begin within this time of each other may be one fault. */
 export const TOGETHER_MS = 120_000;
 
-/** The remedy was applied, and did not end the fault. */
-export const wasInVain = ({ finishedAtMs, reason, trial }: ActionSummary): boolean =>
-  finishedAtMs !== null &&
-  (trial?.verdict === 'NotBetter' ||
-    trial?.verdict === 'Unclear' ||
-    (trial !== undefined &&
-      comparesAfterwards(trial) &&
-      (reason === 'ReplacementNotReady' || reason === 'Ineffective')) ||
-    // A pod without requests clears nothing, but an expired certificate may as well be the server's.
-    (trial?.verdict === 'NoTraffic' && trial.suspicion === 'CertificateExpired'));
+/** Returns whether a trial was applied, and did not end the fault. */
+export const wasInVain = ({ finishedAtMs, reason, trial }: ActionSummary): boolean => {
+  if (finishedAtMs === null || trial === undefined) return false;
+  if (trial.verdict === 'NotBetter' || trial.verdict === 'Unclear') return true;
+  const hasFailed = reason === 'ReplacementNotReady' || reason === 'Ineffective';
+  if (comparesAfterwards(trial) && hasFailed) return true;
+  // A pod without requests proves nothing, but an expired certificate may as well be the server's.
+  return trial.verdict === 'NoTraffic' && trial.suspicion === 'CertificateExpired';
+};
