@@ -415,7 +415,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^src/(control|cli|console)/',
-        pathNot: '^src/control/healing/(diagnose/|report/status\\.ts$)',
+        pathNot: '^src/control/healing/(diagnose/|report/headline\\.ts$)',
       },
       to: { path: '^src/(base/domain/diagnosis/disturbance\\.ts$|analysis/diagnosis/)' },
     },

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Builds `status.crashLog`. A workload can log anything, so no decision reads it. No pass waits for a log either: its
- * node may be unreachable. The line is not part of the summary, and so stays out of notifications and pull requests.
+ * Builds `status.crashLog`: the last log line of a container that has crashed. The reporter calls `of` in each pass.
+ *
+ * A workload can log anything, so no decision reads this field. The line is not part of the summary either, and so stays
+ * out of notifications and pull requests. Logs are read in the background, because a node may be unreachable.
  */
+
 import type { Incident } from '../../../api/incident.ts';
 import type { CrashLog } from '../../../api/incident-crash.ts';
 import { FairMap } from '../../../base/domain/runtime/bounded-cache.ts';
@@ -23,30 +26,33 @@ const FIRST_RETRY_MS = 5_000;
 /** The first crash comes a little before its symptoms. */
 const EARLY_MS = 30_000;
 
-/** A container that was killed did not log why. */
+/** Lists the containers of a pod that have crashed since a time. A container that was killed did not log why. */
 const crashesOf = (pod: ObservedPod, sinceMs: UnixMs) =>
-  crashingContainers(pod).flatMap(({ name, startedAtMs, lastTermination: end }) =>
-    end === null || end.finishedAtMs < sinceMs || end.reason === 'OOMKilled' || end.isStopped
-      ? []
-      : {
-          pod: pod.facts.name,
-          container: name,
-          time: timeText(end.finishedAtMs),
-          previous: startedAtMs !== null || pod.obstacle?.container === name,
-        },
-  );
+  crashingContainers(pod).flatMap(({ name, startedAtMs, lastTermination: end }) => {
+    if (end === null || end.finishedAtMs < sinceMs) return [];
+    if (end.reason === 'OOMKilled' || end.isStopped) return [];
+    return {
+      pod: pod.facts.name,
+      container: name,
+      time: timeText(end.finishedAtMs),
+      previous: startedAtMs !== null || pod.obstacle?.container === name,
+    };
+  });
+
+type Crash = ReturnType<typeof crashesOf>[number];
 
 interface Entry {
+  /** When a log may be read again. */
   readonly dueMs: MonoMs;
-  /** The line still has its data, and stays in memory. */
-  readonly found: CrashLog | undefined;
-  /** Remembered, because the mark goes with its workload. */
+  /** The line as it was logged. It may contain user data, so it stays in memory, and only a quote is stored. */
+  readonly raw: CrashLog | undefined;
+  /** The workload forbids quotes of its logs. This is remembered, because the workload may be deleted. */
   isWithheld: boolean;
 }
 
 const quoted = oncePer((crash: CrashLog): CrashLog => ({ ...crash, line: quoteOf(crash.line) }));
 
-/** A stored line may be a class already. */
+/** Replaces the line with its error class. A stored line may be a class already. */
 const classAlone = (crash: CrashLog): CrashLog | undefined => {
   const line = isErrorClass(crash.line) ? crash.line : classOfLine(crash.line);
   return line && { ...crash, line };
@@ -64,18 +70,19 @@ export class CrashLogs {
   }
 
   lineWithData(incidentUid: string): CrashLog | undefined {
-    return this.#entries.get(incidentUid)?.found;
+    return this.#entries.get(incidentUid)?.raw;
   }
 
   /** Quotes the newest line that is known, and starts to read that of a newer crash. */
   of(incident: Incident): CrashLog | undefined {
-    const found = this.#newest(incident);
-    if (found === undefined) return undefined;
+    const newest = this.#newest(incident);
+    if (newest === undefined) return undefined;
     const entry = this.#entries.get(incident.metadata.uid);
     const isWithheld = entry?.isWithheld || this.#withholds(incident);
     if (entry) entry.isWithheld = isWithheld;
-    if (isWithheld) return classAlone(found);
-    return found === entry?.found ? quoted(found) : found;
+    if (isWithheld) return classAlone(newest);
+    // A line from the stored status is a quote already.
+    return newest === entry?.raw ? quoted(newest) : newest;
   }
 
   #withholds({ metadata: { namespace }, spec }: Incident): boolean {
@@ -85,24 +92,38 @@ export class CrashLogs {
   #newest(incident: Incident): CrashLog | undefined {
     const { state, clock, readLog } = this.#ports;
     if (readLog === undefined) return undefined;
-    const [{ namespace, uid }, { spec, status }] = [incident.metadata, incident];
-    const [entry, sinceMs] = [this.#entries.get(uid), onsetOf(incident) - EARLY_MS];
-    const known = entry?.found ?? status?.crashLog;
-    const found = known && Date.parse(known.time) >= sinceMs ? known : undefined;
-    if (this.#reading.has(namespace) || (entry && clock.monoMs() < entry.dueMs)) return found;
+    const { namespace, uid } = incident.metadata;
+    const entry = this.#entries.get(uid);
+    const sinceMs = onsetOf(incident) - EARLY_MS;
+    const last = entry?.raw ?? incident.status?.crashLog;
+    const known = last && Date.parse(last.time) >= sinceMs ? last : undefined;
+    if (this.#reading.has(namespace) || (entry && clock.monoMs() < entry.dueMs)) return known;
+
     const [crash] = state
-      .podsOf(spec.subject.workload.uid)
+      .podsOf(incident.spec.subject.workload.uid)
       .filter(({ facts }) => facts.namespace === namespace && !facts.deleting)
       .flatMap((pod) => crashesOf(pod, sinceMs))
       .sort((a, b) => b.time.localeCompare(a.time));
-    // After a restart of the operator the log is read again, as the stored quote may lack what decisions need.
-    if (crash === undefined || (entry && found && crash.time <= found.time)) return found;
+    if (crash === undefined) return known;
+    // Without an entry, as after a restart of the operator, the log is read again: the stored quote lacks the line's data.
+    const isAlreadyRead = entry && known && crash.time <= known.time;
+    if (!isAlreadyRead) this.#startReading(incident, crash, entry);
+    return known;
+  }
+
+  #startReading(
+    incident: Incident,
+    { pod, container, time, previous }: Crash,
+    entry: Entry | undefined,
+  ): void {
+    const { clock, readLog, log } = this.#ports;
+    if (readLog === undefined) return;
+    const { namespace, uid } = incident.metadata;
     const isWithheld = this.#withholds(incident);
-    const { pod, container, time, previous } = crash;
     this.#reading.add(namespace);
     void readLog({ namespace, pod, container, previous })
       .catch((error) => {
-        this.#ports.log[entry ? 'debug' : 'warn']('cannot read the log of a crashed container', {
+        log[entry ? 'debug' : 'warn']('cannot read the log of a crashed container', {
           entity: `${namespace}/${pod}`,
           error: String(error),
         });
@@ -113,10 +134,9 @@ export class CrashLogs {
         this.#reading.delete(namespace);
         this.#entries.set(namespace, uid, {
           dueMs: clock.monoMs() + (line || entry ? INTERVAL_MS : FIRST_RETRY_MS),
-          found: line ? { pod, container, time, line } : entry?.found,
+          raw: line ? { pod, container, time, line } : entry?.raw,
           isWithheld,
         });
       });
-    return found;
   }
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When a workload lost its last Ready pod. That pod may be gone, and a trigger fires only later. Pure. */
+/**
+ * Estimates when a workload lost its last Ready pod, for `status.harm`. That pod may be gone, and a trigger fires only
+ * later. A *gap* is a time in which the counts of Ready replicas show none.
+ */
 
 import type { PodFacts } from '../../../base/domain/actions/healing.ts';
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
@@ -10,19 +13,20 @@ export const STEADY_MS = 15_000;
 
 type Counts = NonNullable<Evidence['replicas']>;
 
-/** Finds the start of the present gap. `isSeen`: the counts begin before it. */
-const gapIn = (counts: Counts) => {
+/** Finds the start of the present gap. `isStartSeen` is false if the counts already begin with it. */
+const presentGapIn = (counts: Counts) => {
+  if (counts.at(-1)?.ready !== 0) return undefined;
   const timeAt = (index: number): UnixMs => Date.parse(counts[index]?.time ?? '');
-  const gaps = counts.flatMap(({ ready }, index) => (ready === 0 ? index : []));
-  const first = gaps.findLast(
-    (index, at) => at === 0 || timeAt(index) - timeAt((gaps[at - 1] ?? 0) + 1) >= STEADY_MS,
-  );
-  return first === undefined || counts.at(-1)?.ready !== 0
-    ? undefined
-    : { sinceMs: timeAt(first), isSeen: first > 0 };
+  const zeroIndexes = counts.flatMap(({ ready }, index) => (ready === 0 ? index : []));
+  // A pod that was Ready for less than STEADY_MS between two zeros does not end the gap.
+  const start = zeroIndexes.findLast((index, position) => {
+    const previousZero = zeroIndexes[position - 1];
+    return previousZero === undefined || timeAt(index) - timeAt(previousZero + 1) >= STEADY_MS;
+  });
+  return start === undefined ? undefined : { sinceMs: timeAt(start), isStartSeen: start > 0 };
 };
 
-/** The condition of a pod that never served dates from its creation. */
+/** Returns when a pod stopped serving, or nothing if it never served. Its Ready condition then dates from its creation. */
 const servedUntilMs = ({ notReadySinceMs = 0, createdAtMs }: PodFacts): UnixMs | [] =>
   notReadySinceMs - createdAtMs >= STEADY_MS ? notReadySinceMs : [];
 
@@ -39,12 +43,16 @@ export const downSinceMs = (
   { pods, counts, onsetMs, wasServing }: DownFacts,
   nowMs: UnixMs,
 ): UnixMs => {
-  const [gap, lostMs] = [gapIn(counts), Math.max(...pods.flatMap(servedUntilMs))];
+  const gap = presentGapIn(counts);
+  // -Infinity if none of the present pods has served.
+  const lostMs = Math.max(...pods.flatMap(servedUntilMs));
   // Replicas are counted every few seconds, and a pod has the exact time.
-  if (gap?.isSeen)
+  if (gap?.isStartSeen)
     return gap.sinceMs - lostMs < STEADY_MS ? Math.min(lostMs, gap.sinceMs) : gap.sinceMs;
   if (wasServing && gap === undefined) return nowMs;
-  const createdMs = Math.min(...pods.map(({ createdAtMs }) => createdAtMs));
-  const estimateMs = [lostMs, Math.max(onsetMs, createdMs)].find(Number.isFinite) ?? onsetMs;
+
+  const oldestPodMs = Math.min(...pods.map(({ createdAtMs }) => createdAtMs));
+  const fallbackMs = pods.length > 0 ? Math.max(onsetMs, oldestPodMs) : onsetMs;
+  const estimateMs = Number.isFinite(lostMs) ? lostMs : fallbackMs;
   return Math.min(estimateMs, gap?.sinceMs ?? nowMs);
 };

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Builds `status.harm`. Triggers wait before they fire, and a verification takes minutes. The pods show at once that a
- * workload is down, or back. Only texts, notifications and statistics read the result: no action depends on it.
+ * Builds `status.harm`: how many pods serve, since when the workload is down, and when it recovered. The reporter calls
+ * `harmStatus` in each pass. Triggers wait before they fire, and a verification takes minutes, but the pods show at once
+ * that a workload is down, or back. Only texts, notifications and statistics read the result. No action depends on it.
  */
+
 import type { IncidentHarm } from '../../../api/incident-harm.ts';
 import type { IncidentProblem } from '../../../api/incident-problems.ts';
 import { getsTraffic } from '../../../base/domain/actions/healing.ts';
@@ -14,7 +16,8 @@ import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Update } from '../diagnose/grouping/update.ts';
 import { downSinceMs, STEADY_MS } from './down-since.ts';
 
-const ECHO_MS = 90_000;
+/** The requests that failed in a short outage are reported for this long after the pods are back. */
+const LATE_ALARM_MS = 90_000;
 /** These detectors have nothing to say for a while once the pods that they found are gone. */
 const POD_DETECTORS = ['CrashLoop', 'RolloutRegression'];
 /** Beside any other problem, such as a race, a gap between pods is an ordinary restart. */
@@ -51,7 +54,8 @@ const replicasOf = (
   const { namespace } = input.incident.metadata;
   const subject = state.workloads(namespace).find(({ ref }) => ref.uid === uid);
   if (!subject?.desiredReplicas || !state.isCurrent(['pods'], namespace)) return undefined;
-  const [workload, desired] = [subject.ref.name, subject.desiredReplicas];
+  const workload = subject.ref.name;
+  const desired = subject.desiredReplicas;
   // A pod that is being replaced has left its ReplicaSet, and still serves.
   const released = state
     .releasedPods()
@@ -70,20 +74,16 @@ const replicasOf = (
   return { workload, desired, pods, serving, isSteady: steady.length >= desired };
 };
 
-const podsOf = (
+type PodsStatus = NonNullable<IncidentHarm['pods']>;
+
+/** Builds `harm.pods` in the first pass in which no pod serves. */
+const beginDowntime = (
   input: Input,
-  { workload, desired, pods, serving }: Replicas,
+  { workload, desired, pods }: Replicas,
+  before: PodsStatus | undefined,
   nowMs: UnixMs,
-): IncidentHarm['pods'] => {
-  const stored = input.before.harm?.pods;
-  const before = stored?.workload === workload ? stored : undefined;
-  const counts = { workload, desired, ready: Math.min(desired, serving.length) };
-  const sinceMs = Date.parse(before?.downSince ?? '');
-  if (before?.ready === 0 && serving.length > 0) {
-    const backMs = Math.min(...serving.map((pod) => pod.readySinceMs ?? pod.facts.createdAtMs));
-    return { ...before, ...counts, downUntil: timeText(Math.max(sinceMs || 0, backMs)) };
-  }
-  if (before?.ready === 0 || serving.length > 0) return { ...before, ...counts };
+): PodsStatus => {
+  const counts = { workload, desired, ready: 0 };
   const { replicas = [] } =
     input.availability?.find(({ subject }) => subject.workload?.name === workload) ?? {};
   // A CRD that was not upgraded drops the field, so its first value must be the same in each pass.
@@ -96,93 +96,119 @@ const podsOf = (
     },
     nowMs,
   );
-  const { downUntil, ...kept } = before ?? {};
+  const { downUntil, ...earlier } = before ?? {};
   if (downUntil === undefined) return { ...counts, downSince: timeText(lostMs) };
+
+  // The workload was down before. If it was back only for a moment, that downtime goes on.
   const backMs = Date.parse(downUntil);
-  if (lostMs - backMs < STEADY_MS) return { ...kept, ...counts };
-  const earlierDownSeconds =
-    (before?.earlierDownSeconds ?? 0) + (Math.round((backMs - sinceMs) / 1_000) || 0);
+  if (lostMs - backMs < STEADY_MS) return { ...earlier, ...counts };
+  const lastDownSeconds = Math.round((backMs - Date.parse(before?.downSince ?? '')) / 1_000) || 0;
+  const earlierDownSeconds = (before?.earlierDownSeconds ?? 0) + lastDownSeconds;
   return { ...counts, downSince: timeText(lostMs), earlierDownSeconds };
 };
 
-/** The comparison of a release is about its pods or about its requests. Ready pods say nothing of the latter. */
-const isAboutPods = ({ incident }: Input, { detector, workload }: IncidentProblem): boolean =>
-  detector === 'CrashLoop' ||
-  (detector === 'RolloutRegression' &&
-    (incident.status?.evidence ?? []).some(
-      (row) => row.workload === workload && ['crashes', 'never-ready'].includes(row.classification),
-    ));
+/** Builds `harm.pods`, from the present pods and the value of the last pass. */
+const podsStatus = (input: Input, replicas: Replicas, nowMs: UnixMs): PodsStatus => {
+  const { workload, desired, serving } = replicas;
+  const stored = input.before.harm?.pods;
+  const before = stored?.workload === workload ? stored : undefined;
+  const wasDown = before?.ready === 0;
+  const isDown = serving.length === 0;
+  if (isDown && !wasDown) return beginDowntime(input, replicas, before, nowMs);
 
-type Lookup = (workloadUid: string) => Replicas | undefined;
+  const status = { ...before, workload, desired, ready: Math.min(desired, serving.length) };
+  if (isDown || !wasDown) return status;
+  const downMs = Date.parse(before.downSince ?? '') || 0;
+  const backMs = Math.min(...serving.map((pod) => pod.readySinceMs ?? pod.facts.createdAtMs));
+  return { ...status, downUntil: timeText(Math.max(downMs, backMs)) };
+};
 
-/** A lack of data is no recovery, and does not take one back. */
-const recoveryTime = (input: Input, replicas: Lookup, pods: IncidentHarm['pods']) => {
+/** Returns whether a problem is that pods crash or never get Ready. Ready pods say nothing about a problem of requests. */
+const isAboutPods = ({ incident }: Input, { detector, workload }: IncidentProblem): boolean => {
+  if (detector === 'CrashLoop') return true;
+  if (detector !== 'RolloutRegression') return false;
+  return (incident.status?.evidence ?? []).some(
+    (row) => row.workload === workload && ['crashes', 'never-ready'].includes(row.classification),
+  );
+};
+
+type ReplicasLookup = (workloadUid: string) => Replicas | undefined;
+
+/** Returns whether a problem is over. If its detector has no data, steady pods can show that instead. */
+const isOver = (problem: IncidentProblem, input: Input, replicasIn: ReplicasLookup): boolean => {
+  const { state, detector, workloadUid } = problem;
+  if (state === 'Clear') return true;
+  if (!POD_DETECTORS.includes(detector)) return false;
+  const replicas = replicasIn(workloadUid);
+  if (!replicas?.isSteady || replicas.serving.length !== replicas.pods.length) return false;
+  if (isAboutPods(input, problem)) return true;
+  return input.problems.some((each) => each.workloadUid === workloadUid && each.state === 'Clear');
+};
+
+/** Builds `harm.recoveredAt`. A lack of data is no recovery, and does not take one back. */
+const recoveryTime = (input: Input, replicasIn: ReplicasLookup, pods: IncidentHarm['pods']) => {
   const { before, problems, recovery, supersededBy } = input;
   if (problems.length === 0 || problems.some(({ state }) => state === 'Firing')) return undefined;
   const known = before.harm?.recoveredAt;
   if (known !== undefined || supersededBy !== undefined) return known;
   if (recovery.state === 'Firing' || recovery.state === 'Gone' || pods?.ready === 0)
     return undefined;
-  const isOver = (problem: IncidentProblem): boolean => {
-    const { state, detector, workloadUid: uid } = problem;
-    if (state === 'Clear') return true;
-    const own = replicas(uid);
-    return (
-      POD_DETECTORS.includes(detector) &&
-      own?.isSteady === true &&
-      own.serving.length === own.pods.length &&
-      (isAboutPods(input, problem) ||
-        problems.some((each) => each.workloadUid === uid && each.state === 'Clear'))
-    );
-  };
-  const times = [...problems.map((each) => each.lastTransitionTime), pods?.downUntil ?? []].flat();
-  return problems.every(isOver) ? timeText(Math.max(...times.map(Date.parse))) : undefined;
+  if (!problems.every((each) => isOver(each, input, replicasIn))) return undefined;
+
+  const times = problems.map((each) => each.lastTransitionTime);
+  if (pods?.downUntil !== undefined) times.push(pods.downUntil);
+  return timeText(Math.max(...times.map(Date.parse)));
 };
 
-/** The requests that failed in a short outage are reported only after the pods are back. That is no relapse. */
-const isEcho = ({ before, problems }: Input, nowMs: UnixMs): boolean => {
+/** Returns whether all that fires is the late report of requests that failed in a short outage. That is no relapse. */
+const isLateAlarm = ({ before, problems }: Input, nowMs: UnixMs): boolean => {
   const { recoveredAt, pods } = before.harm ?? {};
-  return (
-    recoveredAt !== undefined &&
-    nowMs - Date.parse(pods?.downUntil ?? '') < ECHO_MS &&
-    problems.every(
-      ({ state, detector }) => state !== 'Firing' || ['ErrorRate', 'Latency'].includes(detector),
-    )
-  );
+  const isJustBack =
+    recoveredAt !== undefined && nowMs - Date.parse(pods?.downUntil ?? '') < LATE_ALARM_MS;
+  const firing = problems.filter(({ state }) => state === 'Firing');
+  return isJustBack && firing.every(({ detector }) => ['ErrorRate', 'Latency'].includes(detector));
+};
+
+/** Pods are counted from the first failure until the recovery, and again if failures return. */
+const shouldCountPods = ({ before: { harm }, problems }: Input): boolean => {
+  const failures = problems.filter(({ detector }) => FAILURE_DETECTORS.includes(detector));
+  if (harm?.recoveredAt) return failures.some(({ state }) => state === 'Firing');
+  return harm?.pods !== undefined || failures.some(({ state }) => state !== 'Clear');
+};
+
+/** Returns whether only surplus pods fail, as in a rollout that is stuck, while all desired replicas still serve. */
+const isContained = (input: Input, replicasIn: ReplicasLookup): boolean => {
+  const wasContained = input.before.harm?.contained === true;
+  const affectsOnlySurplus = (problem: IncidentProblem): boolean => {
+    if (!isAboutPods(input, problem)) return false;
+    const replicas = replicasIn(problem.workloadUid);
+    return replicas?.isSteady === true && (replicas.pods.length > replicas.desired || wasContained);
+  };
+  const lasting = input.problems.filter(({ state }) => state !== 'Clear');
+  return lasting.length > 0 && lasting.every(affectsOnlySurplus);
 };
 
 export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentHarm | undefined => {
   const { incident, problems } = input;
-  // A CRD that drops the problems drops this too, and their times would be new in each pass.
+  // A CRD that was not upgraded drops `problems` and `harm`, and their times would be new in each pass.
   if (incident.status !== undefined && incident.status.problems === undefined) return undefined;
-  const replicas: Lookup = (uid) => replicasOf(state, input, uid, nowMs);
   const { outage, harm: before } = input.before;
-  const lasting = problems.filter((each) => each.state !== 'Clear');
-  const isFollowed =
-    (before?.pods !== undefined && !before.recoveredAt) ||
-    lasting.some(
-      (each) =>
-        FAILURE_DETECTORS.includes(each.detector) &&
-        (each.state === 'Firing' || !before?.recoveredAt),
-    );
-  const own = replicas(
-    problems.find(({ workload }) => workload === outage?.workload)?.workloadUid ??
-      incident.spec.subject.workload.uid,
-  );
-  const pods = isFollowed ? own && podsOf(input, own, nowMs) : before?.pods;
-  const isSpared = (problem: IncidentProblem): boolean => {
-    const its = isAboutPods(input, problem) ? replicas(problem.workloadUid) : undefined;
-    return its?.isSteady === true && (its.pods.length > its.desired || before?.contained === true);
-  };
-  const contained = lasting.length > 0 && lasting.every(isSpared);
-  const recoveredAt = isEcho(input, nowMs)
+  const replicasIn: ReplicasLookup = (uid) => replicasOf(state, input, uid, nowMs);
+
+  const problemAtOutage = problems.find(({ workload }) => workload === outage?.workload);
+  const replicas = replicasIn(problemAtOutage?.workloadUid ?? incident.spec.subject.workload.uid);
+  const pods = shouldCountPods(input)
+    ? replicas && podsStatus(input, replicas, nowMs)
+    : before?.pods;
+  const contained = isContained(input, replicasIn);
+  const recoveredAt = isLateAlarm(input, nowMs)
     ? before?.recoveredAt
-    : recoveryTime(input, replicas, pods);
-  return pods || contained || recoveredAt
-    ? {
-        ...(pods && { pods }),
-        ...(contained && { contained }),
-        ...(recoveredAt && { recoveredAt }),
-      }
-    : undefined;
+    : recoveryTime(input, replicasIn, pods);
+
+  if (!pods && !contained && !recoveredAt) return undefined;
+  return {
+    ...(pods && { pods }),
+    ...(contained && { contained }),
+    ...(recoveredAt && { recoveredAt }),
+  };
 };

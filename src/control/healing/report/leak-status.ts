@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reports on the Incident of a leak, whose pods are healed one by one: what is done about the most urgent. Pure. */
+/**
+ * Builds the status of the Incident of a memory leak. reporter.ts calls `leakReport`. Leaking pods are replaced one by
+ * one, so the *headline* (state, reason and message) says what is being done about the most urgent. A leak can last for
+ * days and its numbers change in each pass, so this file also decides whether a report is worth a write.
+ */
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
@@ -39,16 +43,17 @@ export interface LeakInput {
   readonly incident: Incident;
   readonly leak: LeakState;
   readonly recovery: Recovery;
-  /** What its kills or its full memory cause now. */
+  /** The problems that the leak's kills or its full memory cause now. */
   readonly problems?: IncidentStatus['problems'];
   readonly ending: () => Ending;
   /** Returns the last refusal to heal a run. */
   readonly refusalOf: (evidence: Evidence) => Refusal | null;
   readonly expectedRefusalOf: ExpectedRefusal;
+  /** Returns the refusal of a rule of the policy, such as a runbook, for a run. */
   readonly ruleRefusalOf?: (evidence: Evidence) => Refusal | null;
 }
 
-type Standing = Pick<
+type LeakHeadline = Pick<
   IncidentReport,
   'state' | 'reason' | 'outcome' | 'leaderToMove' | 'manualStep' | 'blockedUntil'
 > & {
@@ -59,32 +64,37 @@ type Standing = Pick<
 
 /** How stale the details may be when the wording has changed, and when only the numbers in it have. */
 const MAX_AGE_MS = { wording: 30_000, numbers: 300_000 } as const;
-/** An estimate is renewed after this share of the time that it gave. */
+/** A stored estimate of the time until the kill is renewed after this share of that time. */
 const ESTIMATE_SHARE = 0.1;
 
-const isAboutToAsk = (record: HealingAction): boolean =>
-  record.spec.mode === 'Approve' && phaseOf(record) === 'Planned';
+const MAX_CAUSE_SUMMARY = 1024;
 
-const resultOf = (record: HealingAction): Omit<Standing, 'state'> => {
-  const { phase = 'Planned', reason = phase, message = '' } = record.status ?? {};
+const isAboutToAsk = (action: HealingAction): boolean =>
+  action.spec.mode === 'Approve' && phaseOf(action) === 'Planned';
+
+const resultOf = (action: HealingAction): Omit<LeakHeadline, 'state'> => {
+  const { phase = 'Planned', reason = phase, message = '' } = action.status ?? {};
   if (phase !== 'Simulated') return { reason, message };
-  const intended = `would ${actionIdOf(record)} ${record.spec.target.name}`;
+  const intended = `would ${actionIdOf(action)} ${action.spec.target.name}`;
   return { reason: 'DryRunPassed', message: message || intended };
 };
 
 /** Returns the state while a pod is being replaced, or its replacement waits for approval. */
-const inProgress = ({ actions, firing }: LeakState, counts = isLiveFix): Standing | null => {
+const inProgress = (
+  { actions, firing }: LeakState,
+  isRelevant = isLiveFix,
+): LeakHeadline | null => {
   const open = actions.filter(
-    (record) => counts(record) && isOpen(record) && !isAboutToAsk(record),
+    (action) => isRelevant(action) && isOpen(action) && !isAboutToAsk(action),
   );
-  const acting = open.find((record) => !isAwaitingApproval(record));
+  const acting = open.find((action) => !isAwaitingApproval(action));
   if (acting !== undefined) {
     const reason = phaseOf(acting);
     return { state: 'Mitigating', reason, message: `${acting.metadata.name} is ${reason}` };
   }
-  const asking = open.find(({ spec }) => spec.target.uid === firing[0]?.pod.uid) ?? open[0];
-  if (asking === undefined) return null;
-  const { message = '', approval } = asking.status ?? {};
+  const request = open.find(({ spec }) => spec.target.uid === firing[0]?.pod.uid) ?? open[0];
+  if (request === undefined) return null;
+  const { message = '', approval } = request.status ?? {};
   return {
     state: 'Open',
     reason: 'AwaitingApproval',
@@ -93,41 +103,45 @@ const inProgress = ({ actions, firing }: LeakState, counts = isLiveFix): Standin
   };
 };
 
-/** That the restart is refused matters more than a rule that waits for an approver or for its result. */
-const ruleInProgress = ({ leak, refusalOf }: LeakInput): Standing | null =>
-  inProgress(
-    leak,
-    (record) =>
-      isLeakRule(record) &&
-      record.spec.mode !== 'DryRun' &&
-      (phaseOf(record) === 'Settling' || !leak.firing.some(({ evidence }) => refusalOf(evidence))),
-  );
+/** Like `inProgress`, for the action of a rule. A refused restart matters more than a rule that only waits. */
+const ruleInProgress = ({ leak, refusalOf }: LeakInput): LeakHeadline | null =>
+  inProgress(leak, (action) => {
+    if (!isLeakRule(action) || action.spec.mode === 'DryRun') return false;
+    if (phaseOf(action) === 'Settling') return true;
+    return !leak.firing.some(({ evidence }) => refusalOf(evidence));
+  });
 
-const withRuleRefusal = (standing: Standing, { leak, ruleRefusalOf }: LeakInput): Standing => {
+const withRuleRefusal = (
+  headline: LeakHeadline,
+  { leak, ruleRefusalOf }: LeakInput,
+): LeakHeadline => {
   const refusal = leak.firing.map(({ evidence }) => ruleRefusalOf?.(evidence)).find(Boolean);
   // A guard that refuses both, such as a pause, is named once.
-  return refusal && refusal.reason !== standing.reason
-    ? { ...standing, message: `${standing.message}; no rule runs: ${refusal.message}` }
-    : standing;
+  return refusal && refusal.reason !== headline.reason
+    ? { ...headline, message: `${headline.message}; no rule runs: ${refusal.message}` }
+    : headline;
 };
 
+/** Returns the last finished attempt to heal a container run. The action of a rule counts only as a dry run. */
+const lastAttemptOn = (
+  { pod, container }: FiringRun,
+  { actions }: LeakState,
+): HealingAction | undefined =>
+  actions.findLast((action) => {
+    if (isStopgapRecord(action) || isOpen(action)) return false;
+    if (isLeakRule(action) && phaseOf(action) !== 'Simulated') return false;
+    const { target, cause } = action.spec;
+    return target.uid === pod.uid && Date.parse(cause.observedAt) >= (container.startedAtMs ?? 0);
+  });
+
 /** Says why the most urgent run is not being healed. */
-const whileFiring = (
-  { pod, container, evidence }: FiringRun,
-  { leak, refusalOf }: LeakInput,
-): Standing => {
+const whileFiring = (run: FiringRun, { leak, refusalOf }: LeakInput): LeakHeadline => {
+  const { evidence } = run;
   const refusal = refusalOf(evidence);
   const { workload } = evidence.subject;
   if (workload && isOnlyWatched(workload))
     return { state: 'Open', reason: 'UnsupportedOwner', message: whyOnlyWatched(workload) };
-  const last = leak.actions.findLast(
-    (record) =>
-      !isStopgapRecord(record) &&
-      !(isLeakRule(record) && phaseOf(record) !== 'Simulated') &&
-      !isOpen(record) &&
-      record.spec.target.uid === pod.uid &&
-      Date.parse(record.spec.cause.observedAt) >= (container.startedAtMs ?? 0),
-  );
+  const last = lastAttemptOn(run, leak);
   const result = last && resultOf(last);
   // After a dry run the cooldown refuses the next one, but the result of the dry run is more useful to show.
   const isAfterDryRun = result?.reason === 'DryRunPassed' && refusal?.reason === 'Cooldown';
@@ -136,53 +150,53 @@ const whileFiring = (
 };
 
 /** Returns why a user is needed. That lasts while the leak does, unless a later restart succeeds. */
-const escalation = ({ leak, refusalOf }: LeakInput): Standing | null => {
+const escalation = ({ leak, refusalOf }: LeakInput): LeakHeadline | null => {
   const { status, firing, runs } = leak;
-  const tooSoon = firing
+  const recurrenceRefusal = firing
     .map(({ evidence }) => refusalOf(evidence))
     .find((each) => each?.reason === 'Recurrence');
-  if (tooSoon) return { state: 'Escalated', ...refused(tooSoon) };
+  if (recurrenceRefusal) return { state: 'Escalated', ...refused(recurrenceRefusal) };
   const last = lastTried(leak);
   const hasSucceeded = last !== undefined && phaseOf(last) === 'Succeeded';
   const { state, reason, message = '', closedAt = '', blockedUntil } = status;
-  if (isGivenUp(status) && !(hasSucceeded && (last.status?.finishedAt ?? '') > closedAt))
+  const hasSucceededSince = hasSucceeded && (last.status?.finishedAt ?? '') > closedAt;
+  if (isGivenUp(status) && !hasSucceededSince)
     return { state, reason, message, blockedUntil, isStored: true };
+
+  if (last === undefined || hasSucceeded) return null;
   // A failed restart whose pod is still there is tried again.
-  return last === undefined ||
-    hasSucceeded ||
-    runs.some(({ pod }) => pod.uid === last.spec.target.uid)
-    ? null
-    : { state: 'Escalated', ...resultOf(last) };
+  const isPodStillThere = runs.some(({ pod }) => pod.uid === last.spec.target.uid);
+  return isPodStillThere ? null : { state: 'Escalated', ...resultOf(last) };
 };
 
-/** Appends the result of the stopgap, which on its own neither mitigates nor resolves the Incident. */
+/** Appends the result of an action that only gains time. On its own, that neither mitigates nor resolves the Incident. */
 const withStopgap = (
-  { isStored, ...standing }: Standing,
+  { isStored, ...headline }: LeakHeadline,
   { actions, status, runs }: LeakState,
-): Standing => {
+): LeakHeadline => {
   const stopgap = actions.findLast(
-    (record) => isStopgapRecord(record) && record.spec.target.uid === status.current?.pod.uid,
+    (action) => isStopgapRecord(action) && action.spec.target.uid === status.current?.pod.uid,
   );
-  if (stopgap === undefined || isStored || standing.reason === 'AwaitingApproval') return standing;
+  if (stopgap === undefined || isStored || headline.reason === 'AwaitingApproval') return headline;
   const phase = phaseOf(stopgap);
   const name = `${actionIdOf(stopgap)} ${phase}`;
   const text = [name, stopgap.status?.message].filter(Boolean).join(': ');
   const run = runs.find(({ pod }) => pod.uid === stopgap.spec.target.uid);
   const isSameRun =
     String(run?.container.restartCount) === stopgap.spec.cause.measures['restartCount'];
-  return phase === 'Succeeded' && isSameRun && standing.reason === 'RecoveryUnconfirmed'
+  return phase === 'Succeeded' && isSameRun && headline.reason === 'RecoveryUnconfirmed'
     ? { state: 'Open', reason: 'TimeGained', message: `the container still leaks; ${text}` }
-    : { ...standing, message: `${standing.message}; ${text}` };
+    : { ...headline, message: `${headline.message}; ${text}` };
 };
 
-const standingOf = (input: LeakInput): Standing => {
+const headlineOf = (input: LeakInput): LeakHeadline => {
   const { leak, recovery, ending } = input;
   const [first] = leak.firing;
   const busy = inProgress(leak) ?? ruleInProgress(input);
   const resolution = busy === null ? resolutionOf(recovery, ending) : undefined;
   if (resolution !== undefined) return withStopgap(resolution, leak);
   const reason = recovery.state === 'Unknown' ? 'NoData' : 'RecoveryUnconfirmed';
-  const idle: Standing = first
+  const idle: LeakHeadline = first
     ? withRuleRefusal(whileFiring(first, input), input)
     : { state: 'Open', reason, message: recovery.message };
   return withStopgap(escalation(input) ?? busy ?? idle, leak);
@@ -197,34 +211,63 @@ const leaderToMoveOf = ({ leak: { firing, actions }, refusalOf }: LeakInput): st
     .map((each) => each?.leaderToMove)
     .find(Boolean);
 
-/** Stored details are refreshed only occasionally, to limit writes to etcd. */
-const isCurrent = (
+/** Returns whether the stored message and evidence are recent enough. They are refreshed rarely, to limit writes to etcd. */
+const areDetailsCurrent = (
   before: IncidentStatus,
   message: string,
   { firing, nowMs }: LeakState,
 ): boolean => {
-  const [stored, present] = [before.message ?? '', message.slice(0, MAX_MESSAGE)];
-  const isSameWording = withoutNumbers(stored) === withoutNumbers(present);
+  const isSameWording =
+    withoutNumbers(before.message ?? '') === withoutNumbers(message.slice(0, MAX_MESSAGE));
   if (firing.length === 0) return isSameWording;
-  const seenAt = before.occurrences?.lastSeenAt ?? before.evidence?.[0]?.observedAt;
-  const ageMs = nowMs - Date.parse(seenAt ?? '');
-  const leftMs =
-    Number(before.evidence?.[0]?.measures['ttoMedianTimeToOomMs']) || Number.POSITIVE_INFINITY;
-  const numbersMs = Math.min(MAX_AGE_MS.numbers, ESTIMATE_SHARE * leftMs);
-  return ageMs < Math.max(MAX_AGE_MS.wording, isSameWording && before.occurrences ? numbersMs : 0);
+  const [row] = before.evidence ?? [];
+  const ageMs = nowMs - Date.parse(before.occurrences?.lastSeenAt ?? row?.observedAt ?? '');
+  if (ageMs < MAX_AGE_MS.wording) return true;
+  if (!isSameWording || !before.occurrences) return false;
+  const leftMs = Number(row?.measures['ttoMedianTimeToOomMs']) || Infinity;
+  return ageMs < Math.min(MAX_AGE_MS.numbers, ESTIMATE_SHARE * leftMs);
 };
 
-/** A CRD that drops the problems drops the levels too, and must not cause a write in each pass. */
+/** A CRD that was not upgraded drops `problems` and `impactLevels`, which must not cause a write in each pass. */
 const hasSameProblems = (before: IncidentStatus, { problems }: IncidentReport): boolean =>
   before.impactLevels === undefined || before.problems?.length === problems?.length;
 
+/** Returns whether a field has changed that a user or another controller acts on. */
+const hasKeyFieldChanged = (before: IncidentStatus, report: IncidentReport): boolean =>
+  before.state !== report.state ||
+  before.reason !== report.reason ||
+  !hasSameProblems(before, report) ||
+  before.blockedUntil !== report.blockedUntil ||
+  (before.expectedKill === undefined) !== (report.expectedKill === undefined) ||
+  before.leaderToMove !== report.leaderToMove ||
+  before.manualStep?.command !== report.manualStep?.command;
+
+const isWorthWriting = (
+  before: IncidentStatus | undefined,
+  report: IncidentReport,
+  message: string,
+  leak: LeakState,
+): boolean => {
+  if (before === undefined || hasKeyFieldChanged(before, report)) return true;
+  const hasNewAction =
+    report.actions !== undefined && before.actions?.at(-1) !== report.actions.at(-1);
+  const isFiring = leak.firing.length > 0;
+  const hasFirstEvidence = isFiring && before.evidence === undefined;
+  if (hasNewAction || hasFirstEvidence) return true;
+  // The first counts of a leak that fires can wait for the next refresh of the details.
+  const canCountsWait = isFiring && before.occurrences === undefined;
+  if (!canCountsWait && areCountsDue(before.occurrences, leak.status.occurrences, leak.nowMs))
+    return true;
+  return !areDetailsCurrent(before, message, leak);
+};
+
 /** A pod may be evicted before the first report, and then only its HealingAction has the evidence. */
-const recordedBy = (record: HealingAction | undefined): Partial<IncidentReport> => {
-  if (record === undefined) return {};
-  const { type, summary, quantity, observedAt, measures } = record.spec.cause;
+const evidenceFromAction = (action: HealingAction | undefined): Partial<IncidentReport> => {
+  if (action === undefined) return {};
+  const { type, summary, quantity, observedAt, measures } = action.spec.cause;
   const row = {
     quantity,
-    workload: record.spec.workload.name,
+    workload: action.spec.workload.name,
     classification: 'leak',
     observedAt,
     summary,
@@ -241,43 +284,27 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
   const { leak, problems = [] } = input;
   const before = input.incident.status;
   const { openedAt, occurrences, current, needsCodeFixSince } = leak.status;
-  const standing = standingOf(input);
+  const headline = headlineOf(input);
   const hasReturned =
     before?.state === 'Resolved' || before?.state === 'Flapping' || needsCodeFixSince !== undefined;
   const evidence = leak.firing[0]?.evidence;
   const report: IncidentReport = {
-    ...standing,
+    ...headline,
     openedAt,
     occurrences,
     current,
     needsCodeFixSince,
-    ...(standing.state === 'Open' && hasReturned && { state: 'Flapping' }),
+    ...(headline.state === 'Open' && hasReturned && { state: 'Flapping' }),
     problems: problems.length > 0 ? problems : undefined,
     leaderToMove: leaderToMoveOf(input),
     expectedKill:
-      standing.state === 'Resolved' ? undefined : expectedKillOf(leak, input.expectedRefusalOf),
+      headline.state === 'Resolved' ? undefined : expectedKillOf(leak, input.expectedRefusalOf),
     ...actionNames(leak.actions),
-    ...(before?.evidence === undefined && recordedBy(leak.actions.at(-1))),
+    ...(before?.evidence === undefined && evidenceFromAction(leak.actions.at(-1))),
     ...(evidence && {
-      cause: { type: evidence.detector, summary: evidence.summary.slice(0, 1024) },
+      cause: { type: evidence.detector, summary: evidence.summary.slice(0, MAX_CAUSE_SUMMARY) },
       evidence: [evidenceRow(evidence)],
     }),
   };
-  const isSame =
-    before?.state === report.state &&
-    before.reason === report.reason &&
-    hasSameProblems(before, report) &&
-    before.blockedUntil === report.blockedUntil &&
-    (before.expectedKill === undefined) === (report.expectedKill === undefined) &&
-    before.leaderToMove === report.leaderToMove &&
-    before.manualStep?.command === report.manualStep?.command &&
-    (report.actions === undefined || before.actions?.at(-1) === report.actions.at(-1)) &&
-    (evidence === undefined || before.evidence !== undefined) &&
-    // The first counts of a leak that fires go with its next details.
-    !(
-      (before.occurrences ?? !evidence) &&
-      areCountsDue(before.occurrences, occurrences, leak.nowMs)
-    ) &&
-    isCurrent(before, standing.message, leak);
-  return isSame ? null : report;
+  return isWorthWriting(before, report, headline.message, leak) ? report : null;
 };

@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-/** An overload needs nobody while replicas are being added for it, whoever adds them. Pure. */
+/**
+ * Rewords the report on an overload while replicas are being added, by Homeostat or by anyone else. For a few minutes the
+ * Incident then has the reason `Overloaded`, and does not say that there is no fix.
+ */
+
 import type { Incident } from '../../../api/incident.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
 
-/** From the onset: for the autoscaler, the start of the pods, the queue, and the scrape that shows the result. */
+/** The time from the onset for the autoscaler to react, the pods to start, the queue to drain, and a scrape to show it. */
 const ALLOWED_MS = 300_000;
 /** The load rises before requests fail. */
 const EARLIER_MS = 60_000;
 
 type State = Pick<ClusterState, 'changes' | 'holds' | 'podsOf' | 'workloads'>;
 
-/** Describes how a workload was scaled up since a time; `undefined`: it was not. */
+/** Describes how a workload was scaled up since a time. Returns `undefined` if it was not. */
 const scalingSince = (
   state: State,
   { metadata, spec }: Incident,
@@ -25,16 +29,17 @@ const scalingSince = (
     .holds(metadata.namespace)
     .find((each) => each.spec.workload.uid === uid)
     ?.status?.changes?.at(-1);
-  const isWritten = change?.how === 'Floor' || change?.how === 'Replicas';
-  if (isWritten && change.to > change.replicas && Date.parse(change.time) >= fromMs)
+  const isByHomeostat = change?.how === 'Floor' || change?.how === 'Replicas';
+  if (isByHomeostat && change.to > change.replicas && Date.parse(change.time) >= fromMs)
     return `Homeostat has scaled ${name} up to ${change.to} replicas (${ready})`;
+
   const { desiredReplicas = 0 } =
     state.workloads(metadata.namespace).find(({ ref }) => ref.uid === uid) ?? {};
-  const older = pods.filter(({ facts }) => facts.createdAtMs < fromMs).length;
+  const olderPods = pods.filter(({ facts }) => facts.createdAtMs < fromMs).length;
   const isScaled = state.changes
     .of({ ...spec.subject.workload, namespace: metadata.namespace }, fromMs)
     .some(({ kind }) => kind === 'Replicas');
-  return isScaled && pods.length > older && desiredReplicas > older
+  return isScaled && pods.length > olderPods && desiredReplicas > olderPods
     ? `the workload was scaled up to ${desiredReplicas} replicas (${ready})`
     : undefined;
 };
@@ -52,10 +57,10 @@ export const withScaling = (
   const onsetMs = Date.parse(since);
   const scaling = scalingSince(state, incident, onsetMs - EARLIER_MS);
   if (scaling === undefined) return report;
-  return nowMs - onsetMs < (isFading ? 2 : 1) * ALLOWED_MS
-    ? { ...report, reason: 'Overloaded', message: scaling }
-    : {
-        ...report,
-        message: `no further fix is known, and the overload goes on although ${scaling}`,
-      };
+  const allowedMs = isFading ? 2 * ALLOWED_MS : ALLOWED_MS;
+  if (nowMs - onsetMs < allowedMs) return { ...report, reason: 'Overloaded', message: scaling };
+  return {
+    ...report,
+    message: `no further fix is known, and the overload goes on although ${scaling}`,
+  };
 };

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Computes the state, reason and message of an Incident about the symptoms of a workload. reporter.ts calls
- * `caseReport`, and adds the rest of the status. Pure.
+ * Builds the core of the status of an Incident about the symptoms of a workload. reporter.ts calls `caseReport`, and adds
+ * the rest. headline.ts chooses the state, reason and message. This file adds the cause, the evidence and the counts, and
+ * keeps a stored text while only its numbers change, to save writes. The states are:
  *
  * ```
  *   Open --a step is taken--> Mitigating --the symptoms are over--> Resolved --they return--> Flapping (open again)
@@ -11,357 +12,66 @@
  * ```
  */
 
-import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
-import type { IncidentState, IncidentStatus } from '../../../api/incident.ts';
+import type { IncidentStatus } from '../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
-import { verifiedPhase } from '../../../base/domain/actions/action-result.ts';
-import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
-import type { ObservedChange } from '../../../base/domain/diagnosis/change.ts';
-import { isDeployedAfter } from '../../../base/domain/diagnosis/deploy.ts';
-import { isRootOf, isSure } from '../../../base/domain/diagnosis/disturbance.ts';
-import { MAX_TOGETHER } from '../../../base/domain/evidence/deadlock.ts';
-import {
-  type Evidence,
-  isRefusedToCallers,
-  subjectKey,
-} from '../../../base/domain/evidence/evidence.ts';
-import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
-import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
-import {
-  isAwaitingApproval,
-  isOpen,
-  isOverwritten,
-  isSuspending,
-  phaseOf,
-} from '../../../kubernetes/objects/healing-action.ts';
+import { isOpen, isSuspending } from '../../../kubernetes/objects/healing-action.ts';
 import { takesFields } from '../../../kubernetes/objects/helm-fields.ts';
 import { updateConcurrency } from '../../incidents/concurrency.ts';
 import { evidenceRow, runbookUrlIn } from '../../incidents/evidence.ts';
-import { needsUserNow } from '../../incidents/left-to-user.ts';
-import {
-  areCountsDue,
-  countOccurrences,
-  hasActed,
-  type PodContainer,
-} from '../../incidents/occurrences.ts';
+import { areCountsDue, countOccurrences } from '../../incidents/occurrences.ts';
 import {
   type IncidentReport,
   isGivenUp,
   isSuspensionReason,
   MAX_MESSAGE,
   mergedInto,
-  refused,
 } from '../../incidents/status.ts';
-import {
-  factAbout,
-  faultText,
-  kindText,
-  placeText,
-  unconfirmedText,
-  whyRestartWaits,
-} from '../../incidents/text/diagnosis.ts';
+import { factAbout, faultText, kindText, placeText } from '../../incidents/text/diagnosis.ts';
 import { isDeployedByHelm } from '../../incidents/text/suspect.ts';
 import { withReplicas } from '../detect/availability/replica-history.ts';
-import { blamesEdit, doubtAbout } from '../diagnose/assessment/diagnosis.ts';
 import { needlessRollback } from '../diagnose/assessment/stage.ts';
-import {
-  isFinding,
-  isOnlyReportedByCallers,
-  symptomsIn,
-  workloadUidOf,
-} from '../diagnose/faults/cases.ts';
-import { describeAction, type Ending, resolutionOf } from '../diagnose/faults/ending.ts';
+import { isFinding, symptomsIn } from '../diagnose/faults/cases.ts';
 import { isOutage, outageStatus } from '../diagnose/faults/outages.ts';
 import { isLeak } from '../diagnose/faults/problems.ts';
-import type { Update } from '../diagnose/grouping/update.ts';
-import type { Assessment, IncidentCase } from '../diagnose/model.ts';
-import { noticeOf, suspensionOf } from './suspension-text.ts';
-import { inhibitedBy } from './symptom-decision.ts';
+import { type CaseReportInput, type Headline, headlineOf, keepsReason } from './headline.ts';
+import { suspensionOf } from './suspension-text.ts';
 
-/** Everything that the status is computed from. `incidentCase` is the reported case, whose cause may be an outage. */
-interface CaseReportInput extends Update {
-  readonly ending: () => Ending;
-  /** The HealingActions on its workload, for any Incident. */
-  readonly workloadActions: readonly HealingAction[];
-  readonly changesOf: (action: HealingAction) => readonly ObservedChange[];
-  /** The containers of its workload. */
-  readonly containers: readonly PodContainer[];
-  /** The HealingActions of its newest occurrence, oldest first. */
-  readonly actions: readonly HealingAction[];
-  /** Whether a step remains to be tried; `observed` if no policy may act. */
-  readonly ladder: 'step' | 'none' | 'observed';
-  /** That step would not be simulated. */
-  readonly isLive?: boolean | undefined;
-  /** One such step is a rule. */
-  readonly hasLiveRule?: boolean | undefined;
-  readonly refusal: Refusal | null;
-  readonly assessment: Assessment;
-  readonly nowMs: UnixMs;
-}
+const MAX_CAUSE_SUMMARY = 1024;
+const MAX_EVIDENCE_ROWS = 4;
 
-interface Standing extends Refusal {
-  readonly state: IncidentState;
-  readonly keepsTrying?: true;
-  readonly foldedInto?: string | undefined;
-  readonly blockedUntil?: string | undefined;
-  readonly outcome?: IncidentStatus['outcome'];
-  readonly outcomeDoubt?: IncidentStatus['outcomeDoubt'];
-  readonly manualStep?: IncidentStatus['manualStep'];
-}
-
-const open = (reason: IncidentReason, message: string): Standing => ({
-  state: 'Open',
-  reason,
-  message,
-});
-
-/** How long the symptom may take to return after its fix was overwritten. */
-const RELAPSE_MS = 300_000;
-
-/** The bad values are back, so a pause of the symptom is no recovery. */
-const beforeRelapse = ({ actions, changesOf, nowMs }: CaseReportInput): Standing | undefined => {
-  const last = actions.at(-1);
-  if (last === undefined || !isOverwritten(last) || last.spec.suspension) return undefined;
-  const { finishedAt = '', message = '' } = last.status ?? {};
-  const endMs = Date.parse(finishedAt);
-  return nowMs - endMs < RELAPSE_MS && !isDeployedAfter(changesOf(last), endMs)
-    ? { state: 'Escalated', keepsTrying: true, reason: 'OwnedByController', message }
-    : undefined;
-};
-
-const withoutSymptom = (input: CaseReportInput): Standing => {
-  const { recovery, actions } = input;
-  const suspending = actions.find(isSuspending);
-  if (suspending !== undefined) {
-    const notice = noticeOf(suspending, input.incident.status?.gitBaseline);
-    const { error, message = notice } = suspending.status?.suspension ?? {};
-    return { state: 'Mitigating', reason: 'AwaitingRevert', message: error ?? message };
-  }
-  const state = 'Resolved';
-  if (input.supersededBy !== undefined && recovery.state !== 'Clear')
-    return {
-      state,
-      reason: 'Merged',
-      outcome: 'Merged',
-      foldedInto: input.supersededBy,
-      message: recovery.message,
-    };
-  const waiting = recovery.state === 'Gone' ? undefined : beforeRelapse(input);
-  if (waiting !== undefined) return waiting;
-  // How the fault ended is told by the Incident of its root cause.
-  const isMerged = input.before.foldedInto !== undefined && !actions.some(hasActed);
-  const resolution = resolutionOf(
-    recovery,
-    isMerged ? () => ({ outcome: 'Merged', cause: '' }) : input.ending,
-  );
-  if (resolution !== undefined) return resolution;
-  return recovery.state === 'Firing'
-    ? open('Detected', recovery.message)
-    : open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
-};
-
-/** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */
-const keepsReason = ({ reason, foldedInto }: Partial<IncidentStatus> = {}): boolean =>
-  reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined);
-
-const inDoubt = (
-  { incident, disturbance }: IncidentCase,
-  shown: IncidentDiagnosis | null,
-): Standing => {
-  const { reason, message = '' } = incident?.status ?? {};
-  if (reason && keepsReason(incident?.status)) return open(reason, message);
-  return open(
-    'NotConfident',
-    shown?.doubt === undefined
-      ? `no action is taken, because the newest telemetry no longer confirms the root cause: ${doubtAbout(disturbance)}`
-      : unconfirmedText(shown.doubt),
-  );
-};
-
-/** Says why no step is proposed. */
-const whyNoRemedy = ({ deadlock, subject }: Evidence): string => {
-  if (deadlock === undefined) return 'no action fixes this, and a restart would not help';
-  const { kind, blockers } = deadlock;
-  if (kind === 'Database')
-    return 'the database has ended these deadlocks; only a `rollback` step helps, if a release brought them';
-  if (blockers.length === 0)
-    return 'the blocker is unknown, and restarting a pod that only waits would make it worse';
-  if (blockers.every(({ workload }) => workload?.uid !== subject.workload?.uid))
-    return 'this workload only waits; the blocker is in another one, where it needs its own `deadlock` trigger';
-  if (kind !== 'Cycle') return 'the policy has no `restart` step for the blocker';
-  return blockers.length > MAX_TOGETHER
-    ? `the call cycle has more than ${MAX_TOGETHER} stuck pods; delete all of them at once`
-    : 'a call cycle is replaced only as a whole: each of its workloads needs a `deadlock` trigger that fires and a `restart` step, in this namespace';
-};
-
-/** Builds `status.cause`. It keeps its text while only the numbers change, which are not worth a write. */
+/** Builds `status.cause` for a concurrency finding. The stored text stays while only its numbers change. */
 const causeOfFinding = (
   { concurrency, deadlock, detector, summary }: Evidence,
   before: IncidentStatus['cause'],
 ): NonNullable<IncidentStatus['cause']> => {
   const type = deadlock?.kind === 'Cycle' ? 'CallCycle' : (concurrency?.[0]?.kind ?? detector);
-  const text = summary.slice(0, 1024);
+  const text = summary.slice(0, MAX_CAUSE_SUMMARY);
   const isSame = before?.type === type && withoutNumbers(before.summary) === withoutNumbers(text);
   return isSame ? before : { type, summary: text };
 };
 
-const whyNoStep = (incidentCase: IncidentCase, shown: IncidentDiagnosis | null): Standing => {
-  if (isFinding(incidentCase)) return open('NoRemedy', whyNoRemedy(incidentCase.symptoms[0]));
-  const { disturbance } = incidentCase;
-  if (incidentCase.outage?.reason === 'ResponsesStopped' && !incidentCase.outage.isUnexplained)
-    return open(
-      'NoRemedy',
-      'this is only reported, because the change may be meant to deny these requests',
-    );
-  if (incidentCase.outage !== undefined)
-    return open('NoRemedy', 'no action of the policy ends this outage, so it needs a manual fix');
-  if (disturbance === null || !isSure(disturbance)) return inDoubt(incidentCase, shown);
-  const { name, workload } = disturbance.suspects[0].party;
-  const isRefused = incidentCase.symptoms.some(
-    (each) => isRefusedToCallers(each) && subjectKey(each) === workload?.uid,
-  );
-  const unwatched =
-    workload === null ? '' : '; no trigger fires there, so nothing is done there either';
-  const elsewhere = isRefused
-    ? `no action is taken, because the calls to ${name} do not arrive, and it reports no fault itself`
-    : `no action on this workload would help, because the root cause is ${name}${unwatched}`;
-  const noRemedy = isOnlyReportedByCallers(incidentCase)
-    ? 'only its callers report the failures, which is not enough for an action: check its pods, and the network to them'
-    : (whyRestartWaits(shown?.restart) ?? 'no action of the policy fixes this kind of fault');
-  return isRootOf(
-    disturbance,
-    incidentCase.incident?.spec.subject.workload.uid ?? workloadUidOf(incidentCase),
-  )
-    ? open('NoRemedy', noRemedy)
-    : open('Inhibited', elsewhere);
-};
-
-/** Why nothing is done must agree with the cause that is shown, which the analysis alone may not have found. */
-const whyNoUndo = (
-  { assessment: { weighing, doubt } }: CaseReportInput,
-  shown: IncidentDiagnosis | null,
-): Standing | undefined => {
-  if (shown === null) return undefined;
-  if (doubt === 'Change') return open('NotConfident', unconfirmedText(shown.doubt));
-  if (!blamesEdit(shown)) return undefined;
-  const matchesWeighedFault =
-    weighing?.place === shown.cause?.name && weighing?.fault.kind === shown.cause?.kind;
-  return matchesWeighedFault
-    ? undefined
-    : open('NoRemedy', 'no action of the policy undoes this change');
-};
-
-const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
-
-const isStoppedTrial = ({ spec, status }: HealingAction): boolean =>
-  spec.trial !== undefined && (status?.trial?.stop !== undefined || status?.phase === 'Undone');
-
-/** After a rule has failed, only these refusals of the next step are waited out without calling anybody. */
-const BRIEF = ['Cooldown', 'FactMissing', 'StaleData', 'TargetBusy', 'TargetChanged', 'WarmingUp'];
-
-/**
- * These last for hours, and the trigger of a rule may measure no harm that would call somebody. A wait for
- * `maxConcurrent` has the reason of a budget, but no `until`.
- */
-const isUsedUp = ({ reason, until }: Refusal): boolean =>
-  reason === 'BreakerOpen' || (reason === 'BudgetExhausted' && until !== undefined);
-
-const withStep = (input: CaseReportInput): Standing => {
-  const { incident, actions, refusal, isLive, hasLiveRule, nowMs } = input;
-  if (refusal === null) return open('Detected', 'Homeostat is preparing a fix');
-  const { reason } = refusal;
-  const last = actions.at(-1);
-  const hasRuleFailed =
-    reason === 'Ineffective' ||
-    (last?.spec.rule && UNSUCCESSFUL.has(phaseOf(last)) && reason !== 'Scaling');
-  if ((hasRuleFailed && !BRIEF.includes(reason)) || (hasLiveRule && isUsedUp(refusal)))
-    return { state: 'Escalated', keepsTrying: true, ...refused(refusal) };
-  const isEscalated = reason === 'Recurrence' || (isLive && needsUserNow(incident, reason, nowMs));
-  return { state: isEscalated ? 'Escalated' : 'Open', ...refused(refusal) };
-};
-
-const withSymptom = (
-  input: CaseReportInput,
-  incidentCase: IncidentCase,
-  shown: IncidentDiagnosis | null,
-): Standing => {
-  const { incident, actions, ladder } = input;
-  if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
-  if (ladder === 'step') return withStep(input);
-  const last = actions.at(-1);
-  const { workload } = incident.spec.subject;
-  if (!last && isOnlyWatched(workload) && workload.uid === workloadUidOf(incidentCase))
-    return open('NoRemedy', whyOnlyWatched(workload));
-  const idle = whyNoUndo(input, shown) ?? whyNoStep(incidentCase, shown);
-  if (last?.status === undefined) return idle;
-  const { phase, reason = phase, message = '', suspension } = last.status;
-  if (suspension?.reason === 'Redeployed')
-    return { state: 'Escalated', reason: suspension.reason, message: suspension.message };
-  // An escalation is final, and a change that can be undone may yet be found.
-  if (isStoppedTrial(last)) return open(reason, message);
-  if (UNSUCCESSFUL.has(verifiedPhase(last.status)))
-    return {
-      state: 'Escalated',
-      reason,
-      message: `no step is left after the ${describeAction(last)}: ${message}`,
-      // Another trigger, or a bad release, must still get its fix.
-      ...((last.spec.rule || reason === 'OwnedByController') && { keepsTrying: true }),
-    };
-  return phase === 'Simulated' || phase === 'Rejected'
-    ? open(reason, `${describeAction(last)}: ${message}`)
-    : idle;
-};
-
-/** @param shown the diagnosis in the Incident, which the message must agree with */
-const standingOf = (input: CaseReportInput, shown: IncidentDiagnosis | null): Standing => {
-  const { incident, incidentCase, actions } = input;
-  const record = actions.findLast(isOpen);
-  if (
-    record !== undefined &&
-    (input.supersededBy === undefined || phaseOf(record) !== 'Verifying')
-  ) {
-    const reason = phaseOf(record);
-    const notice = noticeOf(record, incident.status?.gitBaseline);
-    const progress = [`the ${describeAction(record)} is in progress`, notice];
-    return isAwaitingApproval(record)
-      ? {
-          ...open(reason, record.status?.message ?? ''),
-          blockedUntil: record.status?.approval?.blockedUntil,
-          leaderToMove: record.status?.approval?.leaderToMove,
-        }
-      : { state: 'Mitigating', reason, message: progress.filter(Boolean).join('; ') };
-  }
-  if (incidentCase === null) return withoutSymptom(input);
-  const cause = incidentCase.causedBy ?? incidentCase.incident;
-  if (cause === null) return open('Detected', 'the root cause appears to be in another workload');
-  const { uid, namespace, name } = cause.metadata;
-  return uid === incident.metadata.uid
-    ? withSymptom(input, incidentCase, shown)
-    : { state: 'Open', ...inhibitedBy(cause), foldedInto: `${namespace}/${name}` };
-};
-
+/** Builds `status.cause` from a diagnosis. */
 const causeOf = (diagnosis: IncidentDiagnosis) => {
   const { cause, doubt, evidence } = diagnosis;
-  const seen = evidence[0]?.text ?? '';
   if (cause === undefined || (cause.percent === 0 && doubt !== undefined))
-    return { type: 'Unknown', summary: `The cause is not known: ${seen}` };
+    return { type: 'Unknown', summary: `The cause is not known: ${evidence[0]?.text ?? ''}` };
   const { name, kind } = cause;
   const fact = factAbout(name, evidence[0]);
-  return doubt === undefined
-    ? {
-        type: kind,
-        summary: placeText(diagnosis, fact) ?? `The cause is ${faultText(cause)}: ${fact}`,
-      }
-    : {
-        type: 'Unknown',
-        summary: `The cause is not confirmed. The first suspect is ${name} (${kindText(cause)}): ${fact}`,
-      };
+  if (doubt !== undefined) {
+    const summary = `The cause is not confirmed. The first suspect is ${name} (${kindText(cause)}): ${fact}`;
+    return { type: 'Unknown', summary };
+  }
+  return {
+    type: kind,
+    summary: placeText(diagnosis, fact) ?? `The cause is ${faultText(cause)}: ${fact}`,
+  };
 };
 
-/** Ends the message of an Incident with the admission, and with how to bring the release back. */
-const withMistake = (
+/** If a rollback did not help, ends the message with that admission, and with how to bring the release back. */
+const withNeedlessRollback = (
   message: string,
   rollback: HealingAction | undefined,
   isHelmRelease: boolean,
@@ -376,18 +86,22 @@ const withMistake = (
   return message.slice(0, MAX_MESSAGE - admission.length) + admission;
 };
 
-/** An escalation lasts until the fault is over. That of an overdue suspension is ended by the suspension controller. */
-const withHistory = (standing: Standing, before: Partial<IncidentStatus>): Standing => {
-  const { reason = standing.reason, message = '', occurrences } = before;
-  if (isGivenUp(before) && (standing.state !== 'Resolved' || isSuspensionReason(reason)))
+/**
+ * Corrects a headline by the stored status. An escalation lasts until the fault is over, or for an overdue suspension
+ * until the suspension controller ends it. An Incident that has returned is Flapping in place of Open.
+ */
+const withHistory = (headline: Headline, before: Partial<IncidentStatus>): Headline => {
+  const { reason = headline.reason, message = '', occurrences } = before;
+  if (isGivenUp(before) && (headline.state !== 'Resolved' || isSuspensionReason(reason)))
     return { state: 'Escalated', reason, message };
   const hasReturned = (occurrences?.count ?? 1) > 1;
-  return standing.state === 'Open' && hasReturned ? { ...standing, state: 'Flapping' } : standing;
+  return headline.state === 'Open' && hasReturned ? { ...headline, state: 'Flapping' } : headline;
 };
 
 /** `lastSeenAt` alone is worth a write this often. */
-const SEEN_MS = 300_000;
+const LAST_SEEN_INTERVAL_MS = 300_000;
 
+/** Counts the occurrences. Returns no fields if the new counts are not worth a write. */
 const countsOf = (input: CaseReportInput, isWrittenAnyway: boolean) => {
   const { incident, incidentCase, containers, workloadActions: actions, nowMs } = input;
   const showing = (incidentCase?.symptoms ?? []).flatMap(({ subject }) =>
@@ -395,37 +109,46 @@ const countsOf = (input: CaseReportInput, isWrittenAnyway: boolean) => {
       ({ pod, container }) => pod.uid === subject.pod.uid && container.name === subject.container,
     ),
   );
-  const isShowing = incidentCase?.symptoms.some(isOutage) === true;
-  const counts = countOccurrences({ incident, containers, showing, isShowing, actions, nowMs });
+  const hasOutage = incidentCase?.symptoms.some(isOutage) === true;
+  const counts = countOccurrences({
+    incident,
+    containers,
+    showing,
+    isShowing: hasOutage,
+    actions,
+    nowMs,
+  });
   const before = incident.status?.occurrences;
   const isDue =
     isWrittenAnyway ||
     areCountsDue(before, counts.occurrences, nowMs) ||
-    Date.parse(counts.occurrences.lastSeenAt) - Date.parse(before?.lastSeenAt ?? '') >= SEEN_MS;
+    Date.parse(counts.occurrences.lastSeenAt) - Date.parse(before?.lastSeenAt ?? '') >=
+      LAST_SEEN_INTERVAL_MS;
   return isDue ? counts : {};
 };
 
-/** A message in which only the numbers change is not worth a write. */
+/** Returns the message to store. The stored message stays if it is final, or if only its numbers would change. */
 const messageOf = (
-  standing: Standing,
+  headline: Headline,
   { incident, incidentCase, actions }: CaseReportInput,
 ): string => {
   const { state, reason, message: stored = '' } = incident.status ?? {};
-  const isKept = keepsReason(incident.status) && standing.message === stored;
-  if (isKept || (isGivenUp(incident.status) && standing.state === state)) return stored;
-  const message = withMistake(
-    standing.message,
+  const isKept = keepsReason(incident.status) && headline.message === stored;
+  const staysEscalated = isGivenUp(incident.status) && headline.state === state;
+  if (isKept || staysEscalated) return stored;
+  const message = withNeedlessRollback(
+    headline.message,
     needlessRollback(actions, incidentCase),
     isDeployedByHelm(incident.status),
   );
   const isUnchanged =
-    reason === standing.reason &&
+    reason === headline.reason &&
     !actions.some((each) => isOpen(each) || isSuspending(each)) &&
     withoutNumbers(stored) === withoutNumbers(message);
   return isUnchanged ? stored : message;
 };
 
-const ownReport = (input: CaseReportInput): IncidentReport => {
+const reportOfOwnFault = (input: CaseReportInput): IncidentReport => {
   const { incident, incidentCase, assessment } = input;
   const { reportedCause: diagnosis, stage, weighing, changes, deploy, unknownChanges } = assessment;
   const before: Partial<IncidentStatus> = incident.status ?? {};
@@ -434,12 +157,14 @@ const ownReport = (input: CaseReportInput): IncidentReport => {
     incidentCase !== null && isFinding(incidentCase) ? incidentCase.symptoms[0] : null;
   const symptoms = incidentCase && symptomsIn(namespace, incidentCase);
   const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
-  const standing = withHistory(standingOf(input, (weighing && diagnosis) ?? null), before);
+  // `weighing` is missing while there is no fault to diagnose, and the diagnosis is then one from an earlier pass.
+  const shown = weighing && diagnosis ? diagnosis : null;
+  const headline = withHistory(headlineOf(input, shown), before);
   return {
     problems: input.problems,
     supersededBy: input.supersededBy,
     ...runbookUrlIn(symptoms),
-    evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
+    evidence: before.evidence ?? symptoms?.slice(0, MAX_EVIDENCE_ROWS).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
     outage: withReplicas(
       outageStatus(namespace, incidentCase, input.before.outage),
@@ -448,21 +173,23 @@ const ownReport = (input: CaseReportInput): IncidentReport => {
     ),
     suspension: suspensionOf(input.actions, before.gitBaseline),
     foldedInto: incidentCase === null ? input.before.foldedInto : undefined,
-    ...standing,
-    message: messageOf(standing, input),
+    ...headline,
+    message: messageOf(headline, input),
     ...(diagnosis && { cause: causeOf(diagnosis) }),
     diagnosis,
     ...(weighing && { changes, deploy, unknownChanges }),
     ...(finding && { cause: causeOfFinding(finding, before.cause) }),
-    ...countsOf(input, before.reason !== standing.reason),
+    ...countsOf(input, before.reason !== headline.reason),
   };
 };
 
-/** Computes the report on an Incident that is not Resolved. One whose symptoms follow from a leak joins its Incident. */
+/** Builds the report on an unresolved Incident. If its symptoms follow from a leak, it is merged into the leak's Incident. */
 export const caseReport = (input: CaseReportInput): IncidentReport => {
   const { incident, incidentCase, actions } = input;
-  const covering = incidentCase?.incident;
+  const explaining = incidentCase?.incident;
   const followsLeak =
-    covering?.metadata.namespace === incident.metadata.namespace && isLeak(covering);
-  return followsLeak && !actions.some(isOpen) ? mergedInto(covering.metadata) : ownReport(input);
+    explaining?.metadata.namespace === incident.metadata.namespace && isLeak(explaining);
+  return followsLeak && !actions.some(isOpen)
+    ? mergedInto(explaining.metadata)
+    : reportOfOwnFault(input);
 };

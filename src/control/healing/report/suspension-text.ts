@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What an Incident says about a suspension, from its first write on. Pure. */
+/** Words what an Incident says while a HealingAction keeps the GitOps sync suspended, so that a bad release stays undone. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { GitBaseline } from '../../../api/suspension.ts';
@@ -11,22 +12,21 @@ export const suspensionOf = (
   actions: readonly HealingAction[],
   baseline: GitBaseline | undefined,
 ): IncidentStatus['suspension'] => {
-  const record = actions.findLast(
+  const action = actions.findLast(
     (each) => isSuspending(each) && each.status?.suspension?.reason !== 'RestoredByParent',
   );
-  const since = record?.status?.steps?.[0]?.sentAt;
-  return record?.spec.suspension === undefined || since === undefined
-    ? undefined
-    : {
-        since,
-        held: heldText(record.spec.suspension, baseline?.refusal !== undefined),
-        resumeCommand: resumeCommand(holdOf(record, record.spec.suspension)),
-      };
+  const since = action?.status?.steps?.[0]?.sentAt;
+  if (action?.spec.suspension === undefined || since === undefined) return undefined;
+  return {
+    since,
+    held: heldText(action.spec.suspension, baseline?.refusal !== undefined),
+    resumeCommand: resumeCommand(holdOf(action, action.spec.suspension)),
+  };
 };
 
-/** Says what a HealingAction holds, and how to resume; empty if it holds nothing. */
-export const noticeOf = (record: HealingAction, baseline: GitBaseline | undefined): string => {
-  const suspension = suspensionOf([record], baseline);
+/** Says what a HealingAction has suspended, and how to resume it. Empty if it has suspended nothing. */
+export const noticeOf = (action: HealingAction, baseline: GitBaseline | undefined): string => {
+  const suspension = suspensionOf([action], baseline);
   return suspension === undefined
     ? ''
     : `${suspension.held}. To resume now, even with the bad release: \`${suspension.resumeCommand}\``;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Says what is being done about one symptom, or why nothing is. The status of a HealingPolicy lists these. Pure. */
+/** Says what is being done about one symptom, or why nothing is. The status of a HealingPolicy lists these. */
 
 import type { ContainerDecision, Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';

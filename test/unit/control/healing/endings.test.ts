@@ -5,10 +5,10 @@ import type { Incident } from '../../../../src/api/incident.ts';
 import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import {
   endingOf as faultEndingOf,
-  type RecoveryHistory,
   resolutionOf,
 } from '../../../../src/control/healing/diagnose/faults/ending.ts';
 import { trackedFromStatus } from '../../../../src/control/healing/diagnose/faults/tracked.ts';
+import type { RecoveryHistory } from '../../../../src/control/healing/diagnose/faults/workload-history.ts';
 import {
   type LeakState,
   recoveryOfLeak,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Questions about a fault and its symptoms, which several steps ask. Pure. */
+/**
+ * Questions about a fault and its symptoms, which several steps ask. "The fault's workload" is the workload of its first
+ * symptom, which is the one that its Incident is about.
+ */
 
 import type { Incident, Violation } from '../../../../api/incident.ts';
 import { isRootOf, isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
@@ -21,29 +24,34 @@ import type { Fault } from '../model.ts';
 /** Affected workloads recover a little later than the root cause does. */
 export const RECOVERY_LAG_MS = 120_000;
 
-/** Returns the uid of the workload that the Incident of a case is about. */
+/** Returns the uid of the fault's workload. */
 export const workloadUidOf = ({ symptoms }: Fault): string => subjectKey(symptoms[0]);
 
-/** Returns whether the workload that a case is about shows no symptom in its own telemetry. */
+/** Moves the first symptom that passes a test to the front, which makes its workload the fault's workload. */
+export const withFirstSymptom = (fault: Fault, isFirst: (symptom: Evidence) => boolean): Fault => {
+  const first = fault.symptoms.find(isFirst) ?? fault.symptoms[0];
+  return { ...fault, symptoms: [first, ...fault.symptoms.filter((each) => each !== first)] };
+};
+
+/** Returns whether the fault's workload shows no symptom in its own telemetry. */
 export const isOnlyReportedByCallers = (fault: Fault): boolean =>
   fault.symptoms.every(
     (each) => subjectKey(each) !== workloadUidOf(fault) || isReportedByCallers(each),
   );
 
-/** Returns whether a case is a concurrency finding, which needs no root cause analysis. */
+/** Returns whether a fault is a concurrency finding, such as a deadlock, which needs no root cause analysis. */
 export const isFinding = ({ symptoms: [first] }: Fault): boolean =>
   isConcurrencyDetector(first.detector);
 
 /** Returns whether a fault is a leak, whose symptoms are the container runs in which it shows. */
 export const isLeaking = ({ symptoms: [first] }: Fault): boolean => first.symptom === undefined;
 
-/** Returns whether the workload that a case is about is known to be where the fault is. */
-export const isAtCause = (fault: Fault): boolean =>
-  isFinding(fault) ||
-  isLeaking(fault) ||
-  (fault.disturbance !== null &&
-    isSure(fault.disturbance) &&
-    isRootOf(fault.disturbance, workloadUidOf(fault)));
+/** Returns whether the fault's workload is known to be the cause. */
+export const isAtCause = (fault: Fault): boolean => {
+  if (isFinding(fault) || isLeaking(fault)) return true;
+  const { disturbance } = fault;
+  return disturbance !== null && isSure(disturbance) && isRootOf(disturbance, workloadUidOf(fault));
+};
 
 export const namespaceOf = ({ symptoms }: Fault): string => symptoms[0].subject.pod.namespace;
 
@@ -56,24 +64,23 @@ export const closedAtMs = ({ status }: Incident | Violation): UnixMs =>
   status?.closedAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(status.closedAt);
 
 /**
- * Returns whether a caller may be at fault as well as the workload that a case is about: the pods are Ready and report
- * nothing, and no second caller is refused.
+ * Returns whether a caller is as likely to be the cause as the fault's workload. That is so if the only sign against the
+ * workload is that the calls of a single caller are refused.
  */
-export const mayBeOfCaller = (fault: Fault): boolean => {
+export const mayBeCausedByCaller = (fault: Fault): boolean => {
   const { disturbance, symptoms } = fault;
-  const isRefused = symptoms.every(
-    (each) => subjectKey(each) !== workloadUidOf(fault) || isRefusedToCallers(each),
-  );
-  if (!isRefused || disturbance === null) return isRefused;
+  const ownSymptoms = symptoms.filter((each) => subjectKey(each) === workloadUidOf(fault));
+  if (!ownSymptoms.every(isRefusedToCallers)) return false;
+  if (disturbance === null) return true;
   const [{ party, kind }] = disturbance.suspects;
   const callers = disturbance.victims.filter(({ through }) => through === party.name);
   return kind === 'Silent' && callers.length <= 1;
 };
 
 /** Below this probability a suspect has nothing against it but its symptom. */
-const UNSUPPORTED = 0.3;
+const MIN_SUPPORTED_PROBABILITY = 0.3;
 
-/** Returns whether a detector finds what a failing callee causes. */
+/** Returns whether a detector finds failing or slow requests, which a callee can cause. */
 export const detectsRequestFaults = ({ detector }: { readonly detector: string }): boolean =>
   detector === 'ErrorRate' || detector === 'Latency';
 
@@ -91,15 +98,15 @@ export const isUnexplained = (fault: Fault): boolean => {
   // When a caller cannot reach anything, every workload that it calls looks as if it did not respond.
   if (disturbance === null) return symptoms.every(isReportedByCallers);
   const [{ probability, kind }] = disturbance.suspects;
-  // Without spans, slow or failing work cannot be told from a call that is.
-  const mayWait = disturbance.doubt !== null && (kind === 'Slow' || kind === 'Code');
-  const isWeak = isRootOf(disturbance, workloadUidOf(fault))
-    ? probability < UNSUPPORTED || mayWait
-    : !isSure(disturbance) && symptoms.every(isRefusedToCallers);
-  return isWeak && !isCausedByChange(kind) && symptoms.every(detectsRequestFaults);
+  if (isCausedByChange(kind) || !symptoms.every(detectsRequestFaults)) return false;
+  if (!isRootOf(disturbance, workloadUidOf(fault)))
+    return !isSure(disturbance) && symptoms.every(isRefusedToCallers);
+  // Without spans, a workload that is slow or fails by itself looks the same as one whose callee does.
+  const mayWaitForCallee = disturbance.doubt !== null && (kind === 'Slow' || kind === 'Code');
+  return probability < MIN_SUPPORTED_PROBABILITY || mayWaitForCallee;
 };
 
-/** The workloads in which a concurrency finding is. They differ from the subject if that only waits. */
+/** Returns the uids of the workloads that cause a concurrency finding. Its subject is not among them if that only waits. */
 export const blockersOf = (evidence: Evidence): readonly string[] => {
   const blocking = evidence.deadlock === undefined ? [] : blockingWorkloads(evidence.deadlock);
   return blocking.length > 0 ? blocking : [subjectKey(evidence)];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Two steps of pass.ts. `groupSymptoms` puts each firing symptom into exactly one fault, by the ranking and by the
- * outages that Kubernetes reports. `doubtSlightDelay` then withdraws a delay that cannot explain failures. Pure.
+ * outages that Kubernetes reports. `doubtSlightDelay` then withdraws a delay that cannot explain failures.
  */
 
 import {
@@ -43,6 +43,7 @@ const groupOf = (symptom: Evidence, ranked: readonly Disturbance[]): Disturbance
   const calleeFaults = ranked.filter(({ victims }) =>
     victims.some(({ party, hasLatentFault }) => hasLatentFault && party.workload?.uid === uid),
   );
+  // A workload that was cut off from a callee fails for that reason, even if its errors began earlier.
   const laterCutOff = ranked.find(
     (each) =>
       detector === 'ErrorRate' &&
@@ -51,6 +52,7 @@ const groupOf = (symptom: Evidence, ranked: readonly Disturbance[]): Disturbance
       each.victims.some(({ party, isCutOff }) => isCutOff && party.workload?.uid === uid),
   );
   const severeEnough = ranked.filter((each) => !isTooSlight(each, symptom));
+  // In order of precedence. A symptom that nothing explains is grouped with the others of its workload.
   return (
     placeOf(symptom, ranked) ??
     disturbanceOf(calleeFaults, uid, sinceMs) ??
@@ -69,10 +71,12 @@ const faultOf = (disturbance: Disturbance | null, symptoms: readonly Evidence[])
     return disturbance.victims.findIndex(({ party }) => party.workload?.uid === subjectKey(each));
   };
   // The sides of a call cycle begin together, and must keep their order.
-  const side = (each: Evidence): string => (disturbance === null ? subjectKey(each) : '');
+  const sideOfCycle = (each: Evidence): string => (disturbance === null ? subjectKey(each) : '');
   const sorted = symptoms.toSorted(
     (a, b) =>
-      distance(a) - distance(b) || side(a).localeCompare(side(b)) || beganAtMs(a) - beganAtMs(b),
+      distance(a) - distance(b) ||
+      sideOfCycle(a).localeCompare(sideOfCycle(b)) ||
+      beganAtMs(a) - beganAtMs(b),
   );
   return { disturbance, symptoms: sorted as [Evidence, ...Evidence[]] };
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Many programs exit until their database is up, and an installation starts all of them at once. Pure. */
+/**
+ * Holds back the Incident for a crash loop right after an installation. Many programs exit until their database is up,
+ * and an installation starts all of them at once.
+ */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -20,30 +23,44 @@ export interface Workloads {
   readonly nowMs: UnixMs;
 }
 
-const endsOf = ({ facts }: ObservedPod) =>
+const terminationsOf = ({ facts }: ObservedPod) =>
   facts.containers.flatMap(({ lastTermination }) => lastTermination ?? []);
 
-const mayBeWaiting = (uid: string, namespace: string, seen: Workloads): boolean => {
-  const all = seen.workloadsIn(namespace);
-  const { createdAtMs = -Infinity, generation } = all.find(({ ref }) => ref.uid === uid) ?? {};
-  if (generation !== 1 || seen.nowMs - createdAtMs >= PROGRESS_DEADLINE_MS) return false;
-  const isTogether = (ms = Infinity): boolean => Math.abs(ms - createdAtMs) <= TOGETHER_MS;
-  const upMs = all
-    .filter((each) => each.ref.uid !== uid && isTogether(each.createdAtMs))
+/** Returns when the last pod that was installed with a workload began to listen. Infinity while one is still starting. */
+const othersListenAtMs = (
+  uid: string,
+  createdAtMs: UnixMs,
+  workloads: readonly WorkloadFacts[],
+  seen: Workloads,
+): UnixMs => {
+  const isInstalledTogether = (ms = Infinity): boolean => Math.abs(ms - createdAtMs) <= TOGETHER_MS;
+  const listenTimesMs = workloads
+    .filter((each) => each.ref.uid !== uid && isInstalledTogether(each.createdAtMs))
     .flatMap(({ ref }) => seen.podsOf(ref.uid))
-    .filter((pod) => isTogether(pod.facts.createdAtMs) && endsOf(pod).length === 0)
+    .filter((pod) => isInstalledTogether(pod.facts.createdAtMs) && terminationsOf(pod).length === 0)
     .filter(({ facts, isStarting }) => facts.ready || isStarting || facts.phase === 'Pending')
-    .reduce((last, pod) => Math.max(last, (pod.readySinceMs ?? Infinity) + LISTEN_MS), -Infinity);
-  // The kubelet doubles its backoff, so the next attempt is due within as much time again.
-  const triedMs = upMs + (upMs - createdAtMs) + LISTEN_MS;
-  const ends = seen.podsOf(uid).flatMap(endsOf);
-  return (
-    seen.nowMs < triedMs &&
-    ends.every(({ reason, finishedAtMs }) => reason !== 'OOMKilled' && finishedAtMs < upMs)
-  );
+    .map((pod) => (pod.readySinceMs ?? Infinity) + LISTEN_MS);
+  return listenTimesMs.reduce((last, ms) => Math.max(last, ms), -Infinity);
 };
 
-/** Returns whether a fault is only that new workloads exit, and none has since those installed with it were up. */
+/** Returns whether a new workload has exited only while the workloads that were installed with it were not up yet. */
+const mayBeWaiting = (uid: string, namespace: string, seen: Workloads): boolean => {
+  const workloads = seen.workloadsIn(namespace);
+  const { createdAtMs = -Infinity, generation } =
+    workloads.find(({ ref }) => ref.uid === uid) ?? {};
+  if (generation !== 1 || seen.nowMs - createdAtMs >= PROGRESS_DEADLINE_MS) return false;
+
+  const othersUpMs = othersListenAtMs(uid, createdAtMs, workloads, seen);
+  // The kubelet doubles its backoff, so the next attempt is due within as much time again.
+  const nextAttemptMs = othersUpMs + (othersUpMs - createdAtMs) + LISTEN_MS;
+  const exitedOnlyBefore = seen
+    .podsOf(uid)
+    .flatMap(terminationsOf)
+    .every(({ reason, finishedAtMs }) => reason !== 'OOMKilled' && finishedAtMs < othersUpMs);
+  return seen.nowMs < nextAttemptMs && exitedOnlyBefore;
+};
+
+/** Returns whether all symptoms of a fault are crashes of new workloads that may be waiting for the others. */
 export const awaitsInstallation = (fault: Fault, seen: Workloads): boolean =>
   fault.symptoms.every(
     (each) =>

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Builds `status.manualFixes`: what somebody other than Homeostat did to end a fault. */
+
 import type { Incident } from '../../../../api/incident.ts';
 import { COURSE_LIMITS, type ManualFix } from '../../../../api/incident-course.ts';
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
@@ -7,19 +9,19 @@ import { timeText } from '../../../../base/domain/runtime/clock.ts';
 
 const RESOURCE_FIELD = /\.resources\.(requests|limits)\./;
 
+const MAX_NAME_LENGTH = 253;
+
 const typeOf = (change: ObservedChange): string => {
   const { kind, fields } = change;
   if (isRestartOnly(change)) return 'Restart';
-  return kind === 'Template' &&
-    fields.length > 0 &&
-    fields.every(({ path }) => RESOURCE_FIELD.test(path))
-    ? 'Resources'
-    : kind;
+  const changesOnlyResources =
+    fields.length > 0 && fields.every(({ path }) => RESOURCE_FIELD.test(path));
+  return kind === 'Template' && changesOnlyResources ? 'Resources' : kind;
 };
 
 /**
- * Describes what someone did to end a problem; `undefined`: that was not observed.
- * @param changes those of the fixed workload before it recovered; without any, its pods were replaced
+ * Returns `undefined` if it was not observed what exactly was done.
+ * @param changes the changes of the fixed workload before it recovered. Empty if its pods were only replaced.
  */
 export const manualFixesOf = (
   { status }: Incident,
@@ -28,14 +30,16 @@ export const manualFixesOf = (
 ): ManualFix[] | undefined => {
   if (changes.length === 0) {
     const template = status?.occurrences?.template;
-    const isSame = template && pods.every(({ templateHash }) => templateHash === template);
-    return isSame ? [{ type: 'Restart' }] : undefined;
+    const hasSameTemplate = template && pods.every(({ templateHash }) => templateHash === template);
+    return hasSameTemplate ? [{ type: 'Restart' }] : undefined;
   }
-  if (changes.some(({ operation, fields }) => operation === 'Updated' && fields.length === 0))
-    return undefined;
+  const hasUnknownFields = changes.some(
+    ({ operation, fields }) => operation === 'Updated' && fields.length === 0,
+  );
+  if (hasUnknownFields) return undefined;
   return changes.slice(-COURSE_LIMITS.fixes).map((change) => ({
     type: typeOf(change),
-    name: change.object.name.slice(0, 253),
+    name: change.object.name.slice(0, MAX_NAME_LENGTH),
     time: timeText(change.atMs),
     isUndo: change.isUndo,
   }));

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Merges what the trigger `unavailable` finds with the other symptoms of the same fault. Pure. */
+/**
+ * An *outage* is what the trigger `unavailable` reads from Kubernetes objects: a workload lacks Ready pods, or its Service
+ * leads nowhere. The analysis does not rank outages. So `withOutages` adds each outage to the fault that telemetry shows
+ * for it, or makes it a fault of its own. `outageCause` later decides whether the outage is the cause to report.
+ */
+
 import type { IncidentOutage } from '../../../../api/unavailable.ts';
 import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import {
@@ -15,12 +20,7 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { isProgramFailure, isTotal, type Outage } from '../../../../base/domain/evidence/outage.ts';
-
-/** Symptoms of one fault, the first of which is at the workload that its Incident is about. */
-interface Group {
-  readonly disturbance: Disturbance | null;
-  readonly symptoms: readonly [Evidence, ...Evidence[]];
-}
+import type { Fault } from '../model.ts';
 
 type OutageEvidence = Evidence & { readonly outage: Outage };
 type Outages = readonly [OutageEvidence, ...OutageEvidence[]];
@@ -28,77 +28,82 @@ type Outages = readonly [OutageEvidence, ...OutageEvidence[]];
 /** Onsets that are further apart are those of two faults, unless more than the time links them. */
 const SAME_FAULT_MS = 600_000;
 
-const KINDS: Partial<Record<Outage['reason'], FaultKind>> = {
+const FAULT_KIND_BY_REASON: Partial<Record<Outage['reason'], FaultKind>> = {
   OOMKilled: 'Memory',
   Crashing: 'Crash',
   KilledByProbe: 'Crash',
 };
 
-/** Returns whether evidence is of the trigger `unavailable`, and fires. */
+/** Returns whether evidence comes from the trigger `unavailable`, and fires. */
 export const isOutage = (evidence: Evidence): evidence is OutageEvidence =>
   evidence.outage !== undefined;
 
-/** Returns whether Kubernetes gives a reason that no other Incident explains, even one that lists the workload. */
-export const hasOwnReason = ({ symptoms }: Group): boolean =>
+/** Returns whether a fault has an outage with a reason, such as a missing image, that no other Incident can explain. */
+export const hasOwnReason = ({ symptoms }: Fault): boolean =>
   symptoms.some((each) => isOutage(each) && !isProgramFailure(each.outage.reason));
 
 const namespaceOf = ({ subject }: Evidence): string => subject.pod.namespace;
 
-/** Callers know a workload whose Service leads nowhere only by a host name. */
-const isAtRoot = ({ disturbance, symptoms }: Group, each: OutageEvidence): boolean => {
+/** Returns whether an outage is in the fault's first suspect. */
+const isAtRoot = ({ disturbance, symptoms }: Fault, evidence: OutageEvidence): boolean => {
   if (disturbance === null) return false;
   const { name, workload } = disturbance.suspects[0].party;
-  if (workload !== null) return isRootOf(disturbance, subjectKey(each));
+  if (workload !== null) return isRootOf(disturbance, subjectKey(evidence));
+  // Callers know a workload whose Service leads nowhere only by a host name.
   const [host, namespace = namespaceOf(symptoms[0])] = name.replace(/:\d+$/, '').split('.');
-  return (
-    namespace === namespaceOf(each) && host === (each.outage.service ?? each.subject.workload?.name)
+  const service = evidence.outage.service ?? evidence.subject.workload?.name;
+  return namespace === namespaceOf(evidence) && host === service;
+};
+
+/** Telemetry cannot decide between a caller and a callee that does not respond, but a total outage of the callee can. */
+const provesCalleeDown = ({ disturbance }: Fault, evidence: OutageEvidence): boolean => {
+  if (disturbance === null || isSure(disturbance)) return false;
+  const [first, ...otherSuspects] = disturbance.suspects;
+  if (first.party.workload?.namespace !== namespaceOf(evidence)) return false;
+  const { outage } = evidence;
+  if (!isTotal(outage) || outage.doubt !== undefined || isProgramFailure(outage.reason))
+    return false;
+  return otherSuspects.some(
+    ({ party, kind }) => kind === 'Silent' && party.workload?.uid === subjectKey(evidence),
   );
 };
 
-/** Telemetry cannot decide between a caller and a callee that does not answer, but a total outage of the callee does. */
-const settlesDoubt = ({ disturbance }: Group, each: OutageEvidence): boolean =>
-  disturbance !== null &&
-  !isSure(disturbance) &&
-  disturbance.suspects[0].party.workload?.namespace === namespaceOf(each) &&
-  isTotal(each.outage) &&
-  each.outage.doubt === undefined &&
-  !isProgramFailure(each.outage.reason) &&
-  disturbance.suspects
-    .slice(1)
-    .some(({ party, kind }) => kind === 'Silent' && party.workload?.uid === subjectKey(each));
-
-/** No fault of its pods breaks the Service of a workload, so one that they had before must not hide that. */
-const brokeLater = ({ symptoms }: Group, each: OutageEvidence): boolean =>
-  each.outage.service !== undefined &&
-  symptoms
-    .filter((other) => subjectKey(other) === subjectKey(each) && !isReportedByCallers(other))
-    .some(
-      (other) =>
-        beganAtMs(each) - beganAtMs(other) >
-        (other.detector === 'CrashLoop' ? AFTER_MS.reported : AFTER_MS.counted),
-    );
-
-const belongsTo = (group: Group, each: OutageEvidence): boolean => {
-  const { disturbance, symptoms } = group;
-  const { outage } = each;
-  if (brokeLater(group, each)) return false;
-  const hasSymptom = symptoms.some((other) => subjectKey(other) === subjectKey(each));
-  const isVictim =
-    hasSymptom ||
-    disturbance?.victims.some(({ party }) => party.workload?.uid === subjectKey(each)) === true;
-  const isRoot = isAtRoot(group, each);
-  const laterMs = Math.min(...symptoms.map(beganAtMs)) - beganAtMs(each);
-  const isTimely = Math.abs(laterMs) <= SAME_FAULT_MS;
-  if (isProgramFailure(outage.reason)) return isRoot || hasSymptom || (isVictim && isTimely);
-  if (outage.reason === 'NodeLost' && isVictim && isTimely) return true;
-  if (isTimely && settlesDoubt(group, each)) return true;
-  // No fault of a callee deletes an image or uses up a quota.
-  const isUnconfirmed = disturbance === null || !isSure(disturbance);
-  const mayBeRoot = isRoot || (isUnconfirmed && subjectKey(symptoms[0]) === subjectKey(each));
-  return mayBeRoot && (isTimely || (laterMs > 0 && isTotal(outage)));
+/** A fault of the pods cannot break their Service. So a Service that broke well after such a fault is a second fault. */
+const hasServiceBrokenLater = ({ symptoms }: Fault, evidence: OutageEvidence): boolean => {
+  if (evidence.outage.service === undefined) return false;
+  return symptoms
+    .filter((each) => subjectKey(each) === subjectKey(evidence) && !isReportedByCallers(each))
+    .some((each) => {
+      const toleranceMs = each.detector === 'CrashLoop' ? AFTER_MS.reported : AFTER_MS.counted;
+      return beganAtMs(evidence) - beganAtMs(each) > toleranceMs;
+    });
 };
 
-/** The objects leave no doubt about where the fault is, so no ranking is needed. */
+/** Returns whether an outage is one more symptom of a fault. */
+const belongsTo = (fault: Fault, evidence: OutageEvidence): boolean => {
+  if (hasServiceBrokenLater(fault, evidence)) return false;
+  const { disturbance, symptoms } = fault;
+  const { outage } = evidence;
+  const uid = subjectKey(evidence);
+  const hasSymptom = symptoms.some((each) => subjectKey(each) === uid);
+  const isVictim =
+    hasSymptom || disturbance?.victims.some(({ party }) => party.workload?.uid === uid) === true;
+  const isRoot = isAtRoot(fault, evidence);
+  const outageLeadMs = Math.min(...symptoms.map(beganAtMs)) - beganAtMs(evidence);
+  const beganTogether = Math.abs(outageLeadMs) <= SAME_FAULT_MS;
+
+  if (isProgramFailure(outage.reason)) return isRoot || hasSymptom || (isVictim && beganTogether);
+  if (outage.reason === 'NodeLost' && isVictim && beganTogether) return true;
+  if (beganTogether && provesCalleeDown(fault, evidence)) return true;
+
+  // No fault of a callee deletes an image or uses up a quota, so any other outage belongs only to a fault at its root.
+  const isUnconfirmed = disturbance === null || !isSure(disturbance);
+  const mayBeRoot = isRoot || (isUnconfirmed && subjectKey(symptoms[0]) === uid);
+  const wasDownBefore = outageLeadMs > 0 && isTotal(outage);
+  return mayBeRoot && (beganTogether || wasDownBefore);
+};
+
+/** Names the workload of the first outage as the cause. The objects show where the fault is, so no ranking is needed. */
 const disturbanceOfOutages = (
   [first, ...others]: Outages,
   victims: Disturbance['victims'] = [],
@@ -107,11 +112,12 @@ const disturbanceOfOutages = (
     name: workload?.name ?? '',
     workload,
   });
-  const [party, namespace] = [partyOf(first), namespaceOf(first)];
+  const party = partyOf(first);
+  const namespace = namespaceOf(first);
   const signs = [{ text: first.summary, observed: first.observed, namespace, traceIds: [] }];
-  const kind = KINDS[first.outage.reason] ?? 'Unavailable';
+  const kind = FAULT_KIND_BY_REASON[first.outage.reason] ?? 'Unavailable';
   const { doubt = null } = first.outage;
-  const all = [
+  const affected = [
     ...victims,
     ...others.map((each) => ({
       party: partyOf(each),
@@ -126,72 +132,83 @@ const disturbanceOfOutages = (
       { party, podUid: null, kind, probability: doubt === null ? 1 : 0.5, signs, isFact: true },
     ],
     doubt,
-    victims: all.filter((each) => each.party.workload?.uid !== subjectKey(first)),
+    victims: affected.filter((each) => each.party.workload?.uid !== subjectKey(first)),
   };
 };
 
 const blamesNodeOrZone = ({ suspects: [{ kind }] }: Disturbance): boolean =>
   kind === 'Node' || kind === 'Zone';
 
-/** Returns whether evidence is of an outage because of a lost node. */
+/** Returns whether evidence reports an outage because of a lost node. */
 export const isNodeLoss = ({ outage }: Evidence): boolean => outage?.reason === 'NodeLost';
 
-/** Finds the node or zone that several workloads have lost, if it is the reason of an outage. */
-export const placeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | undefined =>
-  isNodeLoss(each)
-    ? all.find(
-        (ranked) =>
-          blamesNodeOrZone(ranked) &&
-          ranked.suspects[0].party.namespace === namespaceOf(each) &&
-          ranked.victims.some(({ party }) => party.workload?.uid === subjectKey(each)),
-      )
-    : undefined;
+/** Finds the ranked fault of the node or zone whose loss has caused an outage. */
+export const placeOf = (
+  evidence: Evidence,
+  ranked: readonly Disturbance[],
+): Disturbance | undefined => {
+  if (!isNodeLoss(evidence)) return undefined;
+  return ranked.find(
+    (each) =>
+      blamesNodeOrZone(each) &&
+      each.suspects[0].party.namespace === namespaceOf(evidence) &&
+      each.victims.some(({ party }) => party.workload?.uid === subjectKey(evidence)),
+  );
+};
 
 /** Workloads of one namespace share an outage if they share its node or its Service. */
-const sharedKey = (each: OutageEvidence): string => {
-  const { reason, nodes, service } = each.outage;
-  const shared = reason === 'NodeLost' ? `node ${nodes[0]}` : service && `service ${service}`;
-  return `${namespaceOf(each)} ${shared ?? subjectKey(each)}`;
+const sharedKey = (evidence: OutageEvidence): string => {
+  const { reason, nodes, service } = evidence.outage;
+  const namespace = namespaceOf(evidence);
+  if (reason === 'NodeLost') return `${namespace} node ${nodes[0]}`;
+  const shared = service && `service ${service}`;
+  return `${namespace} ${shared ?? subjectKey(evidence)}`;
 };
 
-/** Adds each outage to the group of its fault, or makes it a group. */
-export const withOutages = (
-  groups: readonly Group[],
-  firing: readonly Evidence[],
-): readonly Group[] => {
-  const all = [...groups];
-  for (const same of Map.groupBy(firing.filter(isOutage), sharedKey).values()) {
-    const outages = same.toSorted((a, b) => a.outage.ready - b.outage.ready) as unknown as Outages;
-    const at = groups.findIndex((group) => outages.some((each) => belongsTo(group, each)));
-    const host = all[at];
-    if (host === undefined) {
-      all.push({ disturbance: disturbanceOfOutages(outages), symptoms: outages });
-      continue;
-    }
-    const { disturbance, symptoms } = host;
-    if (disturbance !== null && settlesDoubt(host, outages[0])) {
-      const caller = {
-        party: disturbance.suspects[0].party,
-        through: outages[0].subject.workload?.name ?? '',
-        text: 'its calls get no response',
-        namespace: namespaceOf(outages[0]),
-      };
-      const settled = disturbanceOfOutages(outages, [caller, ...disturbance.victims]);
-      all[at] = { disturbance: settled, symptoms: [...outages, ...symptoms] };
-      continue;
-    }
-    const isAtCause =
-      disturbance !== null && isSure(disturbance) && isRootOf(disturbance, subjectKey(symptoms[0]));
-    all[at] = {
-      disturbance,
-      symptoms: isAtCause ? [...symptoms, ...outages] : [...outages, ...symptoms],
+/** Adds outages to the fault that they belong to. They become its first symptoms, unless its cause already is. */
+const joinOutages = (fault: Fault, outages: Outages): Fault => {
+  const { disturbance, symptoms } = fault;
+  const [first] = outages;
+  if (disturbance !== null && provesCalleeDown(fault, first)) {
+    // The caller, which was the first suspect, becomes a victim.
+    const caller = {
+      party: disturbance.suspects[0].party,
+      through: first.subject.workload?.name ?? '',
+      text: 'its calls get no response',
+      namespace: namespaceOf(first),
     };
+    const atCallee = disturbanceOfOutages(outages, [caller, ...disturbance.victims]);
+    return { disturbance: atCallee, symptoms: [...outages, ...symptoms] };
   }
-  return all;
+  const isAtCause =
+    disturbance !== null && isSure(disturbance) && isRootOf(disturbance, subjectKey(symptoms[0]));
+  return {
+    disturbance,
+    symptoms: isAtCause ? [...symptoms, ...outages] : [...outages, ...symptoms],
+  };
 };
 
-/** Lists the outages of a case that a namespace may see, the most telling first. */
-export const outagesIn = (namespace: string, { symptoms }: Group): readonly OutageEvidence[] =>
+/** Adds each outage to its fault, or makes it a fault of its own. */
+export const withOutages = (
+  faults: readonly Fault[],
+  firing: readonly Evidence[],
+): readonly Fault[] => {
+  const result = [...faults];
+  for (const shared of Map.groupBy(firing.filter(isOutage), sharedKey).values()) {
+    const outages = shared.toSorted(
+      (a, b) => a.outage.ready - b.outage.ready,
+    ) as unknown as Outages;
+    const index = faults.findIndex((fault) => outages.some((each) => belongsTo(fault, each)));
+    const fault = result[index];
+    if (fault === undefined)
+      result.push({ disturbance: disturbanceOfOutages(outages), symptoms: outages });
+    else result[index] = joinOutages(fault, outages);
+  }
+  return result;
+};
+
+/** Lists the outages of a fault that a namespace may see. Those with a reason of their own come first. */
+export const outagesIn = (namespace: string, { symptoms }: Fault): readonly OutageEvidence[] =>
   symptoms
     .filter(isOutage)
     .filter((each) => namespaceOf(each) === namespace)
@@ -200,13 +217,13 @@ export const outagesIn = (namespace: string, { symptoms }: Group): readonly Outa
         Number(isProgramFailure(a.outage.reason)) - Number(isProgramFailure(b.outage.reason)),
     );
 
-/** Builds `status.outage`, which keeps what was found last. */
+/** Builds `status.outage`, which keeps the last outage after it has ended. */
 export const outageStatus = (
   namespace: string,
-  group: Group | null,
+  fault: Fault | null,
   before: IncidentOutage | undefined,
 ): IncidentOutage | undefined => {
-  const [first] = group === null ? [] : outagesIn(namespace, group);
+  const [first] = fault === null ? [] : outagesIn(namespace, fault);
   if (first === undefined) return before;
   const { reason, message, ready, desired, nodes, service, causedBy } = first.outage;
   return {
@@ -221,32 +238,37 @@ export const outageStatus = (
   };
 };
 
-/** The analysis sees only that the new pods are not Ready. A release that changed their volumes is named by its change. */
-const awaitsVolume = (group: Group, each: OutageEvidence): boolean =>
-  each.outage.reason === 'VolumeUnavailable' &&
-  isAtRoot(group, each) &&
-  group.disturbance?.suspects[0].release?.kind === 'NotReady';
+/** The analysis sees only that the pods of a release are not Ready, while the outage knows that they wait for a volume. */
+const awaitsVolume = (fault: Fault, evidence: OutageEvidence): boolean =>
+  evidence.outage.reason === 'VolumeUnavailable' &&
+  isAtRoot(fault, evidence) &&
+  fault.disturbance?.suspects[0].release?.kind === 'NotReady';
+
+const saysMoreThanRanking = (fault: Fault, evidence: OutageEvidence): boolean => {
+  const { disturbance } = fault;
+  const { kind = '', isSlightDelay } = disturbance?.suspects[0] ?? {};
+  if (isSlightDelay && !isCausedByChange(kind)) return true;
+  if (awaitsVolume(fault, evidence)) return true;
+
+  const isConfirmed = disturbance !== null && isSure(disturbance);
+  if (isConfirmed && ['Rollout', 'Configuration'].includes(kind)) return false;
+  const { reason } = evidence.outage;
+  const isRoot = isAtRoot(fault, evidence);
+  if (isProgramFailure(reason)) return isRoot && ['OOMKilled', 'KilledByProbe'].includes(reason);
+  return isRoot || !isConfirmed;
+};
 
 /** Returns the outage of a fault as its cause, where that says more than the analysis. */
-export const outageCause = (group: Group, namespace: string): Disturbance | undefined => {
-  const [first, ...others] = outagesIn(namespace, group);
+export const outageCause = (fault: Fault, namespace: string): Disturbance | undefined => {
+  const [first, ...others] = outagesIn(namespace, fault);
   if (first === undefined) return undefined;
-  const { disturbance, symptoms } = group;
-  const { outage } = first;
+  const { disturbance, symptoms } = fault;
   if (disturbance !== null && blamesNodeOrZone(disturbance) && isNodeLoss(first)) return undefined;
-  const isRoot = isAtRoot(group, first);
-  const isConfirmed = disturbance !== null && isSure(disturbance);
-  const kind = disturbance?.suspects[0].kind ?? '';
-  const saysMore =
-    (isProgramFailure(outage.reason)
-      ? ['OOMKilled', 'KilledByProbe'].includes(outage.reason) && isRoot
-      : isRoot || !isConfirmed) && !(isConfirmed && ['Rollout', 'Configuration'].includes(kind));
-  const isAlone = symptoms.every(isOutage);
-  const isWorse = disturbance?.suspects[0].isSlightDelay && !isCausedByChange(kind);
-  if (![saysMore, isAlone, isWorse, awaitsVolume(group, first)].includes(true)) return undefined;
-  // Callers that fail are the proof that the objects lack.
-  const { doubt: _, ...proven } = outage;
-  const shown = isAlone || !isRoot ? first : { ...first, outage: proven };
-  const victims = isAlone ? [] : disturbance?.victims;
-  return disturbanceOfOutages([shown, ...others], victims);
+  if (symptoms.every(isOutage)) return disturbanceOfOutages([first, ...others]);
+  if (!saysMoreThanRanking(fault, first)) return undefined;
+
+  // Callers that fail at the same workload remove any doubt that the objects have left.
+  const { doubt: _, ...provenOutage } = first.outage;
+  const cause = isAtRoot(fault, first) ? { ...first, outage: provenOutage } : first;
+  return disturbanceOfOutages([cause, ...others], disturbance?.victims);
 };

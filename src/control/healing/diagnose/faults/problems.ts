@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A problem is what one detector finds in one workload. An Incident stores its problems, and ends with them. Pure. */
+/**
+ * A *problem* is what one detector finds in one workload, such as the error rate of `web`. An Incident lists its problems
+ * in `status.problems`, and ends when they are over. This file identifies problems, finds their Incidents, and brings
+ * the list up to date from the newest evidence.
+ */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
@@ -23,14 +27,14 @@ import { RECOVERY_LAG_MS } from './cases.ts';
 /** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
 const NEW_BASELINE_MS = 3 * 86_400_000;
 
-/** A batch or two without harm are chance, so no alarm ends sooner after the last harm. */
+/** A batch or two without harm may be chance, so an alarm lasts at least this long after the last harm. */
 const QUIET_MS = 15_000;
 
 /** What one detector finds in one workload now. */
 export interface Problem {
   readonly detector: string;
   readonly workloadUid: string;
-  /** `Fading`: the harm has stopped, and only its alarm lasts. It opens no Incident, and changes no diagnosis. */
+  /** `Fading`: the harm has stopped, and only its alarm lasts. Such a problem opens no Incident, and changes no diagnosis. */
   readonly state: 'Active' | 'Fading' | 'Clear' | 'Unknown';
   readonly harmSeenMs: UnixMs;
 }
@@ -49,6 +53,7 @@ export const problemOf = (evidence: Evidence): Problem => {
   };
 };
 
+/** Returns whether the harm of all these symptoms has stopped, although their alarms last. */
 export const isFading = (symptoms: readonly Evidence[]): boolean =>
   symptoms.every((each) => problemOf(each).state === 'Fading');
 
@@ -59,11 +64,11 @@ export const currentProblem = (
   nowMs: UnixMs,
 ): Problem => {
   const { detector, workloadUid, state, endedAt = '', lastTransitionTime } = row;
-  const [raised] = evidence
+  const [firing] = evidence
     .filter((each) => each.firing || (state === 'Firing' && isBeingConfirmed(each)))
     .map(problemOf)
     .sort((a, b) => b.harmSeenMs - a.harmSeenMs);
-  if (raised !== undefined) return raised;
+  if (firing !== undefined) return firing;
   if (state !== 'Firing')
     return {
       detector,
@@ -80,11 +85,13 @@ export const currentProblem = (
   };
 };
 
+/** Returns the uid of the workload that an Incident is about. */
 export const subjectOf = ({ spec }: Incident): string => spec.subject.workload.uid;
 
-/** A leak is a problem of one container, in whichever pod and run it shows. All others are of a whole workload. */
+/** Returns whether an Incident is about a leak. Only a leak has no onset. */
 export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
 
+/** A leak is a problem of one container, in whichever pod it shows. All other problems are of a whole workload. */
 const keyOf = (detector: string, workloadUid: string, container = ''): string =>
   `${detector}/${workloadUid}/${container}`;
 
@@ -120,7 +127,10 @@ export const openedFor = (
   key: string,
 ): readonly Incident[] => byFirstProblem(incidents).get(`${namespace}/${key}`) ?? [];
 
-/** Picks the unresolved one among the Incidents of a problem. Earlier releases opened one for each run of a leak. */
+/**
+ * Picks the unresolved Incident among those of one problem. There can be several, because earlier releases of Homeostat
+ * opened one for each run of a leak.
+ */
 export const ongoingOf = (
   incidents: readonly Incident[],
   actionsOf: (incident: Incident) => readonly HealingAction[],
@@ -134,21 +144,21 @@ export const ongoingOf = (
   );
 };
 
-/** Earlier releases and their CRDs store no problems, but name the detectors that have fired. */
+/** Returns the stored problems. Earlier releases of Homeostat stored none, so there they follow from the detectors. */
 export const problemsOf = (incident: Incident): readonly IncidentProblem[] => {
   const { metadata, spec, status } = incident;
   if (status?.problems !== undefined) return status.problems;
   const { name: workload } = spec.subject.workload;
-  const own = status?.diagnosis?.symptoms.filter(
+  const ownSymptoms = status?.diagnosis?.symptoms.filter(
     (each) => each.workload === `${metadata.namespace}/${workload}`,
   );
-  const detectors = new Set([spec, ...(own ?? [])].map(({ detector }) => detector));
+  const detectors = new Set([spec, ...(ownSymptoms ?? [])].map(({ detector }) => detector));
   const lastTransitionTime = status?.occurrences?.lastSeenAt ?? timeText(occurredAtMs(incident));
   const common = { workload, workloadUid: symptomUidOf(incident), lastTransitionTime };
   return [...detectors].map((detector) => ({ ...common, detector, state: 'Unknown' }));
 };
 
-/** Returns whether a problem is over for good, or may only pause. */
+/** Returns whether a problem has been quiet for too long to be only pausing. */
 export const hasEnded = ({ state, lastTransitionTime }: IncidentProblem, nowMs: UnixMs): boolean =>
   state !== 'Firing' && nowMs - Date.parse(lastTransitionTime) >= RECOVERY_LAG_MS;
 
@@ -170,18 +180,21 @@ export const readingOf = (
   nowMs: UnixMs,
 ): Reading => {
   const known = evidence.filter(({ classification }) => classification !== 'unknown');
-  const now = known.find((each) => !hasCleared(each)) ?? known[0];
-  if (now === undefined)
+  const worst = known.find((each) => !hasCleared(each)) ?? known[0];
+  if (worst === undefined)
     return { state: 'Unknown', message: evidence[0]?.summary ?? 'no telemetry yet' };
-  if (!hasCleared(now)) return { state: 'Firing', message: now.summary };
-  const first = status?.evidence?.find(
+  if (!hasCleared(worst)) return { state: 'Firing', message: worst.summary };
+
+  // A detector may have learned the higher latency as normal, so compare with what the Incident has stored.
+  const stored = status?.evidence?.find(
     (row) =>
-      row.quantity === now.quantity &&
-      workloadOfEvidence(row) === now.subject.workload?.name &&
+      row.quantity === worst.quantity &&
+      workloadOfEvidence(row) === worst.subject.workload?.name &&
       nowMs - Date.parse(row.observedAt) <= NEW_BASELINE_MS,
   );
-  const stillSlow = first && relearned(first.measures, now);
-  return { state: stillSlow ? 'Firing' : 'Clear', message: stillSlow || now.summary };
+  const whyStillSlow = stored && relearned(stored.measures, worst);
+  if (whyStillSlow) return { state: 'Firing', message: whyStillSlow };
+  return { state: 'Clear', message: worst.summary };
 };
 
 /** Several triggers may look for one problem. It has ended when the last of them saw it end. */
@@ -190,37 +203,40 @@ const endIn = (evidence: readonly Evidence[]): Pick<IncidentProblem, 'endedAt'> 
   return times.length === 0 ? {} : { endedAt: timeText(Math.max(...times)) };
 };
 
-/** Adds problems to the stored ones, and brings their states up to date. */
+type ReadProblem = (problem: IncidentProblem) => {
+  state: IncidentProblem['state'];
+  evidence?: readonly Evidence[];
+};
+
+/** Adds the problems of `symptoms` to the stored problems, and brings the states of all of them up to date. */
 export const nextProblems = (
   stored: readonly IncidentProblem[],
-  joining: readonly Evidence[],
-  read: (problem: IncidentProblem) => {
-    state: IncidentProblem['state'];
-    evidence?: readonly Evidence[];
-  },
+  symptoms: readonly Evidence[],
+  read: ReadProblem,
   nowMs: UnixMs,
 ): IncidentProblem[] => {
-  const all = new Map(stored.map((each) => [problemKey(each), each]));
-  const lastTransitionTime = timeText(nowMs);
-  for (const each of joining) {
-    const before = all.get(problemKey(each)) ?? ({ state: 'Firing', lastTransitionTime } as const);
-    const isDown = each.outage !== undefined && outageLevel(each.outage) === 'Outage';
-    const place = { workload: each.subject.workload?.name ?? '', workloadUid: subjectKey(each) };
-    all.set(problemKey(each), {
-      state: before.state,
-      lastTransitionTime: before.lastTransitionTime,
-      ...place,
-      detector: each.detector,
+  const byKey = new Map(stored.map((each) => [problemKey(each), each]));
+  const now = timeText(nowMs);
+  for (const symptom of symptoms) {
+    const before = byKey.get(problemKey(symptom));
+    const isDown = symptom.outage !== undefined && outageLevel(symptom.outage) === 'Outage';
+    byKey.set(problemKey(symptom), {
+      state: before?.state ?? 'Firing',
+      lastTransitionTime: before?.lastTransitionTime ?? now,
+      workload: symptom.subject.workload?.name ?? '',
+      workloadUid: subjectKey(symptom),
+      detector: symptom.detector,
       ...(isDown && { down: true }),
     });
   }
-  return [...all.values()].slice(0, MAX_PROBLEMS).map((each) => {
-    const { state, evidence = [] } = read(each);
-    if (each.state === 'Clear' && state !== 'Firing') return each;
-    const { endedAt: _, ...rest } = each;
-    if ((state === 'Firing') === (each.state === 'Firing')) return { ...rest, state };
-    const end = state === 'Clear' && endIn(evidence);
-    return { ...rest, state, lastTransitionTime, ...end };
+  return [...byKey.values()].slice(0, MAX_PROBLEMS).map((problem) => {
+    const { state, evidence = [] } = read(problem);
+    // Missing telemetry does not take a recovery back.
+    if (problem.state === 'Clear' && state !== 'Firing') return problem;
+    const { endedAt: _, ...rest } = problem;
+    const hasStartedOrStopped = (state === 'Firing') !== (problem.state === 'Firing');
+    if (!hasStartedOrStopped) return { ...rest, state };
+    return { ...rest, state, lastTransitionTime: now, ...(state === 'Clear' && endIn(evidence)) };
   });
 };
 
@@ -228,5 +244,6 @@ export const nextProblems = (
 export const symptomKey = (evidence: Evidence): string =>
   `${evidence.trigger.policyUid} ${evidence.trigger.trigger} ${subjectKey(evidence)}`;
 
+/** Returns whether a trigger has seen a problem, but not yet often enough to fire. */
 export const isBeingConfirmed = ({ firing, measures }: Evidence): boolean =>
   !firing && (measures['confirmations'] ?? 0) > 0;

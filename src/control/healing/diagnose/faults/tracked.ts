@@ -15,7 +15,7 @@ export interface Tracked
     >
   > {
   readonly incident: Incident;
-  /** Its problems as of the last pass. */
+  /** The problems that the Incident lists, as of the last pass. */
   readonly listed: readonly IncidentProblem[];
 }
 
@@ -28,23 +28,23 @@ export const trackedFromStatus = (incident: Incident): Tracked => {
 
 /** Returns when the workload of an Incident was seen to recover; Infinity if it was not. */
 export const recoveredAtMs = ({ incident, listed }: Tracked): UnixMs => {
-  const own = listed.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
+  const ownProblems = listed.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
   const hasRecovered =
-    own.some((each) => problemKey(each) === firstKeyOf(incident)) &&
-    own.some(({ state }) => state === 'Clear') &&
-    own.every(({ state }) => state !== 'Firing');
+    ownProblems.some((each) => problemKey(each) === firstKeyOf(incident)) &&
+    ownProblems.some(({ state }) => state === 'Clear') &&
+    ownProblems.every(({ state }) => state !== 'Firing');
   return hasRecovered
-    ? Math.max(...own.map((each) => Date.parse(each.lastTransitionTime)))
+    ? Math.max(...ownProblems.map((each) => Date.parse(each.lastTransitionTime)))
     : Infinity;
 };
 
-/** Requests that fail at once are not slow, so an outage looks like the end of such an Incident. */
+/** Returns whether an Incident lists only slowness. Requests that fail at once are fast, so an outage looks like its end. */
 export const isOnlySlow = ({ listed }: Tracked): boolean => listed.every(detectsDelay);
 
-/** Returns whether a workload is a victim, which it can be before a trigger fires there, and in another namespace. */
+/** Returns whether the diagnosis names a workload as a victim. No trigger need fire there, and it may be in any namespace. */
 export const isAffected = ({ diagnosis }: Pick<Tracked, 'diagnosis'>, uid: string): boolean =>
   diagnosis?.chain.some(({ workloadUid }) => workloadUid === uid) === true;
 
-/** Returns whether it is confirmed where the cause of an Incident is. */
+/** Returns whether the place of an Incident's cause is confirmed. A doubt about a release leaves the place confirmed. */
 export const isConfirmed = ({ diagnosis }: Tracked): boolean =>
   diagnosis !== undefined && (diagnosis.doubt === undefined || diagnosis.release !== undefined);

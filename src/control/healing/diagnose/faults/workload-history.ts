@@ -1,18 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads from the watches what has happened to the workload of an Incident. */
+/** Reads from the watches what has happened to the workloads around an Incident: their actions, changes and pods. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import type { ReplicaHold } from '../../../../api/replica-hold.ts';
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
+import type { ChangeKind, WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { alsoRestores } from '../../../../kubernetes/objects/healing-action.ts';
 import type { PodContainer } from '../../../incidents/occurrences.ts';
-import type { RecoveryHistory } from './ending.ts';
 import { ongoingOf, openedFor, problemKey } from './problems.ts';
+
+/** What has happened to one workload. ending.ts looks in it for what has ended a fault. */
+export interface RecoveryHistory {
+  readonly uid: string;
+  /** The pods that are not being deleted. */
+  readonly pods: readonly Pick<PodFacts, 'uid' | 'createdAtMs' | 'templateHash'>[];
+  /** The actions for any Incident, oldest first. */
+  readonly actions: readonly HealingAction[];
+  /** Oldest first. */
+  readonly changes: readonly WorkloadChange[];
+  /** When a scaling rule last added replicas, which leaves no HealingAction. */
+  readonly scaledUpMs?: UnixMs;
+  /** Returns the kinds of change that may have been missed since a time. */
+  readonly unknownSince: (fromMs: UnixMs) => readonly ChangeKind[];
+}
 
 const byWorkload = oncePer(
   (actions: readonly HealingAction[]): ReadonlyMap<string, readonly HealingAction[]> =>
@@ -33,10 +49,10 @@ export const actionsOn = (
   workloadUid: string,
 ): readonly HealingAction[] => byWorkload(state.actions(namespace)).get(workloadUid) ?? [];
 
-/** A ConfigMap that was edited more recently has ended no symptom yet. */
+/** An edit of a ConfigMap that is newer than this cannot have ended a symptom yet, so missing it does not matter. */
 const UNREAD_MS = 30_000;
 
-/** Only the ReplicaHold of a rule has `firing`. */
+/** Returns when a scaling rule last added replicas, or 0. Only the ReplicaHold of a rule has `status.firing`. */
 const scaledUpMs = (holds: readonly ReplicaHold[], workloadUid: string): UnixMs =>
   holds
     .filter(({ spec, status }) => spec.workload.uid === workloadUid && status?.firing)
@@ -44,16 +60,18 @@ const scaledUpMs = (holds: readonly ReplicaHold[], workloadUid: string): UnixMs 
     .filter(({ how, from, to }) => to > from && (how === 'Floor' || how === 'Replicas'))
     .reduce((last, { time }) => Math.max(last, Date.parse(time)), 0);
 
-/** Returns what has happened to each workload that can be healed in the namespace of an Incident, or only to its own for a Job or a leak. */
+/** Returns the history of each healable workload in an Incident's namespace. For a Job or a leak, only its own counts. */
 export const historiesIn = (
   state: ClusterState,
   { metadata: { namespace }, spec: { subject, since } }: Incident,
   nowMs: UnixMs,
-): readonly RecoveryHistory[] =>
-  (isBatch(subject.workload) || since === undefined
-    ? [{ ref: { ...subject.workload, namespace } }]
-    : state.workloads(namespace)
-  ).map(({ ref }) => ({
+): readonly RecoveryHistory[] => {
+  const isLeak = since === undefined;
+  const refs =
+    isBatch(subject.workload) || isLeak
+      ? [{ ...subject.workload, namespace }]
+      : state.workloads(namespace).map(({ ref }) => ref);
+  return refs.map((ref) => ({
     uid: ref.uid,
     pods: state.podsOf(ref.uid).flatMap(({ facts }) => (facts.deleting ? [] : facts)),
     actions: [
@@ -64,6 +82,7 @@ export const historiesIn = (
     scaledUpMs: scaledUpMs(state.holds(namespace), ref.uid),
     unknownSince: (fromMs) => state.changes.unknown(ref, fromMs, nowMs - UNREAD_MS),
   }));
+};
 
 /** Groups the HealingActions of one namespace by the name of their Incident, once for each version of the list. */
 export const actionsByIncident = oncePer(
@@ -78,19 +97,22 @@ export const actionsFor = (state: ClusterState, { metadata }: Incident): readonl
   );
 
 /**
- * Returns the containers of an Incident's workload, with those of a counted pod that a restart has taken out of its
- * ReplicaSet. A copy of the Incident in another namespace has none.
+ * Returns the containers of an Incident's workload. That includes the pods that the Incident names, which a restart may
+ * have taken out of their ReplicaSet. A copy of the Incident in another namespace has no containers.
  */
 export const containersOf = (
   state: ClusterState,
   { metadata, spec, status }: Incident,
 ): readonly PodContainer[] => {
-  const counted = (status?.occurrences?.containers ?? []).map(({ podUid }) => podUid);
+  const countedUids = (status?.occurrences?.containers ?? []).map(({ podUid }) => podUid);
+  const firstUid = spec.subject.pod?.uid;
+  const namedUids = firstUid === undefined ? countedUids : [firstUid, ...countedUids];
   const pods = [
     ...state.podsOf(spec.subject.workload.uid),
-    ...[spec.subject.pod?.uid ?? [], counted].flat().flatMap((uid) => state.pod(uid) ?? []),
+    ...namedUids.flatMap((uid) => state.pod(uid) ?? []),
   ];
-  return [...new Map(pods.map(({ facts }) => [facts.uid, facts])).values()]
+  const distinctPods = new Map(pods.map(({ facts }) => [facts.uid, facts]));
+  return [...distinctPods.values()]
     .filter(({ namespace }) => namespace === metadata.namespace)
     .flatMap((pod) => pod.containers.map((container) => ({ pod, container })));
 };
@@ -98,6 +120,6 @@ export const containersOf = (
 /** Returns the unresolved Incident that was opened for the problem of some evidence. */
 export const ongoingFor = (state: ClusterState, evidence: Evidence): Incident | undefined => {
   const { namespace } = evidence.subject.pod;
-  const all = openedFor(state.incidents(namespace), namespace, problemKey(evidence));
-  return ongoingOf(all, (each) => actionsFor(state, each));
+  const incidents = openedFor(state.incidents(namespace), namespace, problemKey(evidence));
+  return ongoingOf(incidents, (each) => actionsFor(state, each));
 };

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * An Incident outlasts its cause: its fix is verified, deploys stay suspended, and alarms end late. This works out, in
- * each pass, whether the cause of an Incident is still live, and since when it is not. Pure.
+ * An Incident stays open longer than its cause lasts: the fix is verified, deploys stay suspended, and alarms end late.
+ * A cause that has ended must not explain new faults. So each pass works out whether the cause of an Incident is still
+ * *live*, and if not, when it ended.
  */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
@@ -25,7 +27,7 @@ import type { Tracked } from '../faults/tracked.ts';
 import { evidenceFor, type Observations } from './observations.ts';
 
 export interface Fix {
-  /** When it was complete. */
+  /** When the fix was complete. */
   readonly atMs: UnixMs;
   /** False for a restart, after which the same program may fail in the same way. */
   readonly removesCause: boolean;
@@ -35,30 +37,29 @@ export interface Fix {
 export interface CauseLifetime extends Tracked {
   /** The problems that the Incident lists, as they are now. */
   readonly problems: readonly Problem[];
-  /** Those in the workload that was fixed or is blamed. */
+  /** The problems in the workload that was fixed or is blamed. */
   readonly atRoot: readonly Problem[];
   readonly fix: Fix | undefined;
-  /** When it was removed, or last did harm where it is. Infinity: it is live. */
+  /** When the cause was removed, or last did harm in its own workload. Infinity while the cause is live. */
   readonly endedMs: UnixMs;
-  /** When the cause in the diagnosis was last observed. Infinity: this process cannot observe it. */
+  /** When the cause in the diagnosis was last observed. Infinity if this process cannot observe it. */
   readonly observedMs: UnixMs;
 }
 
-/** An action that is complete and has not failed, unless what it undid was deployed again. */
+/** An action is a fix if it is complete and has not failed, and the change that it undid was not deployed again. */
 const fixBy = (action: HealingAction): Fix | undefined => {
   const { verification, finishedAt = '' } = action.status ?? {};
   const isComplete =
     ['Verifying', 'Succeeded'].includes(phaseOf(action)) ||
     (isSuspending(action) && !isOpen(action));
-  return isComplete && !hasNotLasted(action)
-    ? {
-        atMs: Date.parse(verification?.startedAt ?? finishedAt),
-        removesCause: isUndo(actionIdOf(action)),
-      }
-    : undefined;
+  if (!isComplete || hasNotLasted(action)) return undefined;
+  return {
+    atMs: Date.parse(verification?.startedAt ?? finishedAt),
+    removesCause: isUndo(actionIdOf(action)),
+  };
 };
 
-/** A missing image or a wrong selector does not pass by itself, so its end is somebody's fix. */
+/** A missing image or a wrong selector does not pass by itself, so the end of such an outage means that it was fixed. */
 const fixOfOutage = ({ outage, listed }: Tracked): Fix | undefined => {
   if (!outage || isProgramFailure(outage.reason) || outage.reason === 'NodeLost') return undefined;
   const rows = listed.filter(({ detector }) => detector === UNAVAILABLE);
@@ -74,53 +75,57 @@ export const lastHarmMs = (problems: readonly Problem[]): UnixMs =>
     ? Infinity
     : Math.max(...problems.map(({ harmSeenMs }) => harmSeenMs));
 
-/** A leak does harm from a kill until the container is Ready again. */
+/** Returns when a leak last did harm, or 0 without a kill. It does harm from a kill until the container is Ready again. */
 const endOfKills = (incident: Incident, { podsOf }: Observations): UnixMs => {
   const killedMs = Date.parse(incident.status?.occurrences?.lastKilledAt ?? '');
-  const backMs = podsOf(subjectOf(incident))
+  const readyTimesMs = podsOf(subjectOf(incident))
     .filter(
       ({ facts }) => !facts.deleting && facts.containers.some((each) => each.restartCount > 0),
     )
     .map(({ facts, readySinceMs }) => (facts.ready ? (readySinceMs ?? 0) : Infinity));
-  return Number.isNaN(killedMs) ? 0 : Math.max(killedMs, ...backMs);
+  return Number.isNaN(killedMs) ? 0 : Math.max(killedMs, ...readyTimesMs);
+};
+
+/** Returns whether the ranking of this pass names the Incident's cause, for a fault in the Incident's namespace. */
+const isRankedFirst = ({ incident, diagnosis }: Tracked, seen: Observations): boolean => {
+  const cause = diagnosis?.cause;
+  return seen.disturbances.some(({ suspects: [{ party, kind }], victims }) => {
+    const isSameCause =
+      kind === cause?.kind &&
+      party.name === cause.name &&
+      party.workload?.uid === cause.workloadUid;
+    if (!isSameCause) return false;
+    const involved = [party, ...victims.map((victim) => victim.party)];
+    return involved.some(({ workload }) => workload?.namespace === incident.metadata.namespace);
+  });
 };
 
 /** Returns whether the pods, an outage or the analysis show the cause that the diagnosis names. */
 const isObserved = (
-  {
-    incident,
-    diagnosis,
-    changes = [],
-    atRoot,
-    fix,
-  }: Tracked & Pick<CauseLifetime, 'atRoot' | 'fix'>,
+  tracked: Tracked,
+  { atRoot, fix }: Pick<CauseLifetime, 'atRoot' | 'fix'>,
   seen: Observations,
 ): boolean => {
+  const { diagnosis, changes = [] } = tracked;
   const { cause, release } = diagnosis ?? {};
   if (cause === undefined) return false;
-  const isNamed = seen.disturbances.some(
-    ({ suspects: [{ party, kind }], victims }) =>
-      kind === cause.kind &&
-      party.name === cause.name &&
-      party.workload?.uid === cause.workloadUid &&
-      [{ party }, ...victims].some(
-        (each) => each.party.workload?.namespace === incident.metadata.namespace,
-      ),
+  if (cause.kind === 'Rollout' && release !== undefined) {
+    // A bad release does harm until its pods are gone and their replacements serve.
+    const pods = seen.podsOf(cause.workloadUid ?? '').map(({ facts }) => facts);
+    const stillRuns = pods.some(({ templateHash }) => templateHash === release.template);
+    const hasOnlyUnreadyPods = pods.length > 0 && pods.every(({ ready }) => !ready);
+    return stillRuns || (!fix && hasOnlyUnreadyPods);
+  }
+  if (isRankedFirst(tracked, seen)) return true;
+  if (fix?.removesCause) return false;
+  const isDown = atRoot.some(
+    ({ detector, state }) => detector === UNAVAILABLE && state === 'Active',
   );
-  const pods = seen.podsOf(cause.workloadUid ?? '').map(({ facts }) => facts);
-  if (cause.kind === 'Rollout' && release !== undefined)
-    // A release has harmed until what replaces it serves.
-    return (
-      pods.some(({ templateHash }) => templateHash === release.template) ||
-      (!fix && pods.length > 0 && pods.every(({ ready }) => !ready))
-    );
-  if (fix?.removesCause) return isNamed;
-  return (
-    isNamed ||
-    atRoot.some(({ detector, state }) => detector === UNAVAILABLE && state === 'Active') ||
-    // The verdict on an edit says when failures have outlasted it.
-    changes.some(({ suspect, type }) => suspect && type !== 'Flag' && type !== 'Template')
+  // An edit stops being a suspect once the failures have outlasted it.
+  const suspectsEdit = changes.some(
+    ({ suspect, type }) => suspect && type !== 'Flag' && type !== 'Template',
   );
+  return isDown || suspectsEdit;
 };
 
 /** Identifies the cause that an Incident names, across passes. */
@@ -146,7 +151,8 @@ export const lifetimeOf = (
     currentProblem(row, evidenceFor(incident, problemKey(row), seen), seen.nowMs),
   );
   const closedMs = isUnresolved(incident) ? Infinity : closedAtMs(incident);
-  const at = (uid: string | undefined) => problems.filter((each) => each.workloadUid === uid);
+  const problemsIn = (uid: string | undefined) =>
+    problems.filter((each) => each.workloadUid === uid);
   if (isLeak(incident)) {
     const endedMs = Math.min(closedMs, endOfKills(incident, seen));
     return { ...tracked, problems, atRoot: [], fix: undefined, endedMs, observedMs: Infinity };
@@ -154,16 +160,21 @@ export const lifetimeOf = (
   const { cause, release } = diagnosis ?? {};
   const action = seen.actionsOf(incident).findLast(hasActed);
   const fix = action ? fixBy(action) : fixOfOutage(tracked);
-  const atRoot = at((fix && action?.spec.workload.uid) ?? cause?.workloadUid);
-  // A new leader may have learned a fault as normal, so its silence refutes only what objects would show.
-  const isInObjects = release !== undefined || cause?.fact === true || fix?.removesCause;
-  const observedMs = isObserved({ ...tracked, atRoot, fix }, seen)
+  const fixedUid = fix && action?.spec.workload.uid;
+  const atRoot = problemsIn(fixedUid ?? cause?.workloadUid);
+
+  // A new leader's analysis may have learned the fault as normal. So a cause that this process has never observed counts
+  // as gone only if the cluster's objects would show it.
+  const showsInObjects = release !== undefined || cause?.fact === true || fix?.removesCause;
+  const observedMs = isObserved(tracked, { atRoot, fix }, seen)
     ? seen.nowMs
-    : Math.min(observedBeforeMs, isInObjects ? seen.nowMs : Infinity);
-  const ofShared = observedMs < seen.nowMs ? observedMs : Infinity;
+    : Math.min(observedBeforeMs, showsInObjects ? seen.nowMs : Infinity);
+
+  // A node, a zone or DNS has no problems of its own, so it does harm for as long as it is observed.
+  const vanishedMs = observedMs < seen.nowMs ? observedMs : Infinity;
   const harmedMs = isShared(cause?.kind)
-    ? ofShared
-    : lastHarmMs(atRoot.length > 0 ? atRoot : at(symptomUidOf(incident)));
+    ? vanishedMs
+    : lastHarmMs(atRoot.length > 0 ? atRoot : problemsIn(symptomUidOf(incident)));
   const endedMs = Math.min(closedMs, fix?.removesCause ? fix.atMs : harmedMs);
   return { ...tracked, problems, atRoot, fix, endedMs, observedMs };
 };

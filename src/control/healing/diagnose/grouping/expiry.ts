@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Compares the times of a fault with those of a cause. These limits hold for every rule of explanation. Pure. */
+/**
+ * Decides when the cause of an Incident stops explaining a fault, whichever rule of rules.ts links the two. Either the
+ * harm has gone on for too long after the cause ended (`outlasts`), or the fault is a new one (`succeeds`).
+ */
+
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
 import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
@@ -30,13 +34,14 @@ import type { Fault, IncidentCase } from '../model.ts';
 import { type CauseLifetime, lastHarmMs } from './cause-lifetime.ts';
 import type { Observations } from './observations.ts';
 
-/** A symptom that is away for less has only paused. */
+/** A symptom that returns within this time has only paused. */
 const PAUSE_MS = 30_000;
 /** A rollback may write under the field manager of the release, and a change is logged a little after it is made. */
 const LOGGED_MS = 2_000;
 /** The pods that a fix has started may be slow for this long. */
 const WARM_UP_MS = 300_000;
 
+/** Returns the symptoms in the fault's own namespace. */
 const ownSymptoms = (fault: Fault) => symptomsIn(namespaceOf(fault), fault);
 
 /** Returns whether requests are proven to have failed well after a time. */
@@ -50,17 +55,15 @@ export const outlasts = (fault: Fault, endedMs: UnixMs): boolean =>
 
 /** Returns whether requests failed before the change that an Incident suspects. An onset can be early by one batch. */
 export const precedes = (fault: Fault, { incident, changes = [] }: CauseLifetime): boolean => {
-  const times = changes.filter(({ suspect }) => suspect).map(({ time = '' }) => Date.parse(time));
-  const changedMs = Math.min(...times, Date.parse(incident.spec.since ?? ''));
-  return (
-    times.length > 0 &&
-    ownSymptoms(fault)
-      .filter(detectsFailures)
-      .some((each) => beganAtMs(each) + Math.max(each.sampleIntervalMs, AFTERMATH_MS) < changedMs)
-  );
+  const timesMs = changes.filter(({ suspect }) => suspect).map(({ time = '' }) => Date.parse(time));
+  if (timesMs.length === 0) return false;
+  const changedMs = Math.min(...timesMs, Date.parse(incident.spec.since ?? ''));
+  return ownSymptoms(fault)
+    .filter(detectsFailures)
+    .some((each) => beganAtMs(each) + Math.max(each.sampleIntervalMs, AFTERMATH_MS) < changedMs);
 };
 
-/** Victims do not count: each looks like a cause itself while the real one fades. */
+/** Returns whether a fault has another sure cause. Victims do not count: each looks like a cause while the real one fades. */
 const hasOtherRoot = ({ disturbance }: Fault, cause: CauseLifetime): boolean => {
   if (disturbance === null || !isSure(disturbance)) return false;
   const { name, workload } = disturbance.suspects[0].party;
@@ -71,13 +74,13 @@ const hasOtherRoot = ({ disturbance }: Fault, cause: CauseLifetime): boolean => 
 export const outlastsDiagnosis = (fault: Fault, cause: CauseLifetime, nowMs: UnixMs): boolean => {
   const { observedMs } = cause;
   // After a revert, the kubelet takes minutes to bring a ConfigMap to the pods.
-  const isPending = cause.changes?.some(({ suspect, type }) => suspect && type === 'ConfigMap');
-  return (
-    failsAfter(fault, observedMs + (isPending ? RECOVERY_LAG_MS : 0)) ||
-    (hasOtherRoot(fault, cause) && nowMs > observedMs + AFTERMATH_MS) ||
-    ownSymptoms(fault).some(
-      (each) => detectsDelay(each) && problemOf(each).harmSeenMs > observedMs + WARM_UP_MS,
-    )
+  const suspectsConfigMap = cause.changes?.some(
+    ({ suspect, type }) => suspect && type === 'ConfigMap',
+  );
+  if (failsAfter(fault, observedMs + (suspectsConfigMap ? RECOVERY_LAG_MS : 0))) return true;
+  if (hasOtherRoot(fault, cause) && nowMs > observedMs + AFTERMATH_MS) return true;
+  return ownSymptoms(fault).some(
+    (each) => detectsDelay(each) && problemOf(each).harmSeenMs > observedMs + WARM_UP_MS,
   );
 };
 
@@ -93,117 +96,120 @@ export const isWorseHarm = (
     !isProgramFailure(outage.reason) &&
     outage.reason !== 'NodeLost';
   const isLater = (disturbance?.onsetMs ?? 0) > Date.parse(diagnosis.since) + AFTERMATH_MS;
-  return (
-    (isCutOff && isLater && !hasAction) ||
-    (diagnosis.symptoms.every(detectsDelay) &&
-      symptoms.some(detectsFailures) &&
-      !isCausedByChange(diagnosis.cause?.kind))
-  );
+  if (isCutOff && isLater && !hasAction) return true;
+  const wasOnlySlow = diagnosis.symptoms.every(detectsDelay);
+  return wasOnlySlow && symptoms.some(detectsFailures) && !isCausedByChange(diagnosis.cause?.kind);
 };
 
-type Test = (fault: Fault, cause: CauseLifetime, seen: Observations) => boolean;
+/** Returns whether something shows that `fault` is a new fault, and not the one that `cause` produced. */
+type SuccessionTest = (fault: Fault, cause: CauseLifetime, seen: Observations) => boolean;
 
-/** Without a fix, or after a restart, the same harm in the same workload is the same fault again. */
-const beganAfterGap: Test = (fault, cause, { nowMs }) => {
+/** The Incident's workload had recovered before the fault began. */
+const beganAfterGap: SuccessionTest = (fault, cause, { nowMs }) => {
   const { incident, fix, listed } = cause;
   const recoveredMs = Math.max(fix?.atMs ?? 0, recoveredAtMs(cause));
+  // Without a fix, harm that returns is the same fault, unless slowness has turned into something else.
   if (fix === undefined)
     return recoveredMs < Infinity && isOnlySlow(cause) && !ownSymptoms(fault).some(detectsDelay);
+  // After a restart, the same workload may fail in the same way again.
   if (!fix.removesCause && workloadUidOf(fault) === symptomUidOf(incident)) return false;
-  const lasting = listed.filter(({ state }) => state !== 'Clear').map(problemKey);
-  return ownSymptoms(fault).some((each) => {
-    // With rare scrapes an onset is dated too early, so it also counts when the alarm was raised.
-    const gapMs = beganAtMs(each) > fix.atMs + PAUSE_MS ? PAUSE_MS : RECOVERY_LAG_MS;
-    return (
-      beganAtMs(each) > recoveredMs + PAUSE_MS ||
-      (nowMs >= recoveredMs + gapMs && !lasting.includes(problemKey(each)))
-    );
+
+  const lastingKeys = listed.filter(({ state }) => state !== 'Clear').map(problemKey);
+  return ownSymptoms(fault).some((symptom) => {
+    if (beganAtMs(symptom) > recoveredMs + PAUSE_MS) return true;
+    // With rare scrapes an onset is dated too early, so a new alarm well after the recovery counts too.
+    const gapMs = beganAtMs(symptom) > fix.atMs + PAUSE_MS ? PAUSE_MS : RECOVERY_LAG_MS;
+    return nowMs >= recoveredMs + gapMs && !lastingKeys.includes(problemKey(symptom));
   });
 };
 
-const hasNewerOutage: Test = ({ symptoms: [first] }, { outage: known, fix }) => {
+/** After the fix, Kubernetes reports an outage that the Incident does not know. */
+const hasNewerOutage: SuccessionTest = ({ symptoms: [first] }, { outage: knownOutage, fix }) => {
   const { outage, subject } = first;
   if (fix === undefined || outage === undefined || isProgramFailure(outage.reason)) return false;
-  return known
-    ? known.reason !== outage.reason || known.workload !== subject.workload?.name
-    : beganAtMs(first) > fix.atMs;
+  if (!knownOutage) return beganAtMs(first) > fix.atMs;
+  return knownOutage.reason !== outage.reason || knownOutage.workload !== subject.workload?.name;
 };
 
-/** The callees of a proxy fail one after the other, while its own alarm never ends. */
-const hasNewerRoot: Test = (fault, cause, { nowMs }) => {
-  const { incident, fix, observedMs } = cause;
-  const { cause: named, since = '' } = cause.diagnosis ?? {};
-  const hasCalleeRecovered =
-    isConfirmed(cause) && named?.workloadUid !== subjectOf(incident) && observedMs < nowMs;
-  const afterMs =
-    fix?.atMs ?? (hasCalleeRecovered ? Date.parse(since) + RECOVERY_LAG_MS : Infinity);
-  return hasOtherRoot(fault, cause) && (fault.disturbance?.onsetMs ?? 0) > afterMs;
+/** Another sure cause began later. The callees of a proxy can fail one after the other, while the proxy's alarm never ends. */
+const hasNewerRoot: SuccessionTest = (fault, cause, { nowMs }) => {
+  if (!hasOtherRoot(fault, cause)) return false;
+  const { incident, diagnosis, fix, observedMs } = cause;
+  const onsetMs = fault.disturbance?.onsetMs ?? 0;
+  if (fix !== undefined) return onsetMs > fix.atMs;
+  const blamesCallee = isConfirmed(cause) && diagnosis?.cause?.workloadUid !== subjectOf(incident);
+  const hasCalleeRecovered = blamesCallee && observedMs < nowMs;
+  return hasCalleeRecovered && onsetMs > Date.parse(diagnosis?.since ?? '') + RECOVERY_LAG_MS;
 };
 
-const hasNewerChange: Test = (
-  { disturbance, symptoms },
-  { incident, diagnosis, fix },
-  { changesOf },
-) => {
+/** Somebody changed the fault's first suspect after the fix, and the analysis blames that workload. */
+const hasNewerChange: SuccessionTest = ({ disturbance, symptoms }, cause, seen) => {
+  const { incident, diagnosis, fix } = cause;
   if (fix === undefined || disturbance === null) return false;
   const [{ party, kind, release }] = disturbance.suspects;
-  // After a restart the suspected release still runs, and the change may be its fix.
+  if (party.workload?.namespace !== incident.metadata.namespace) return false;
+
+  // After a restart the suspected release still runs, and the later change may be the fix for it.
   const isOtherRelease = fix.removesCause || release?.template !== diagnosis?.release?.template;
-  const isBlamed =
-    (isSure(disturbance) && disturbance.onsetMs > fix.atMs) ||
-    (release?.kind === 'Contrast' && isOtherRelease) ||
-    (isCausedByChange(kind) && beganAtMs(symptoms[0]) > fix.atMs);
-  return (
-    isBlamed &&
-    party.workload?.namespace === incident.metadata.namespace &&
-    changesOf(party.workload, fix.atMs).some(
+  const blamesOtherRelease = release?.kind === 'Contrast' && isOtherRelease;
+  const isSureAndLater = isSure(disturbance) && disturbance.onsetMs > fix.atMs;
+  const blamesLaterChange = isCausedByChange(kind) && beganAtMs(symptoms[0]) > fix.atMs;
+  if (!isSureAndLater && !blamesOtherRelease && !blamesLaterChange) return false;
+  return seen
+    .changesOf(party.workload, fix.atMs)
+    .some(
       (each) => each.atMs > fix.atMs + LOGGED_MS && each.kind !== 'Replicas' && !isOwnChange(each),
-    )
-  );
+    );
 };
 
 /** A pipeline has deployed the release again while its undo was rolling out, so the alarm never ended. */
-const wasOverwritten: Test = ({ disturbance }, { incident, fix }, { changesOf, actionsOf }) => {
+const wasOverwritten: SuccessionTest = ({ disturbance }, { incident, fix }, seen) => {
   const { party, kind } = disturbance?.suspects[0] ?? {};
-  if (
-    !fix?.removesCause ||
-    kind !== 'Rollout' ||
-    party?.workload?.namespace !== incident.metadata.namespace
-  )
-    return false;
-  const fromMs =
-    Math.max(
-      0,
-      ...actionsOf(incident).map(({ status }) => Date.parse(status?.actedAt ?? '') || 0),
-    ) - LOGGED_MS;
-  const [undo, last, next] = changesOf(party.workload, fromMs).filter(
-    (each) => each.kind === 'Template' && each.atMs >= fromMs,
-  );
-  if (!undo || !last || next || last.atMs > fix.atMs + LOGGED_MS) return false;
-  return fromMs > 0 && !isOwnChange(last) && isInverse(undo, last);
+  if (!fix?.removesCause || kind !== 'Rollout') return false;
+  if (party?.workload?.namespace !== incident.metadata.namespace) return false;
+
+  const actedTimesMs = seen
+    .actionsOf(incident)
+    .map(({ status }) => Date.parse(status?.actedAt ?? '') || 0);
+  const fromMs = Math.max(0, ...actedTimesMs) - LOGGED_MS;
+  // Expects exactly two changes since the last action: the undo, and the deploy that reversed it.
+  const [undo, redeploy, furtherChange] = seen
+    .changesOf(party.workload, fromMs)
+    .filter((each) => each.kind === 'Template' && each.atMs >= fromMs);
+  if (!undo || !redeploy || furtherChange || redeploy.atMs > fix.atMs + LOGGED_MS) return false;
+  return fromMs > 0 && !isOwnChange(redeploy) && isInverse(undo, redeploy);
 };
 
-/** The cause was real and its failures have ended, so those that go on belong to a fault that overlapped it. */
-const hasOverlapped: Test = (fault, cause) => {
+/** The cause was real and its failures have ended, so the failures that go on belong to a fault that overlapped it. */
+const hasOverlapped: SuccessionTest = (fault, cause) => {
   const { atRoot, fix, endedMs } = cause;
-  // A regression ends with its template, whatever caused it.
-  const ended = atRoot.filter(
+  if (!fix?.removesCause && !isConfirmed(cause)) return false;
+
+  const rootUid = atRoot[0]?.workloadUid;
+  const blamesSameRoot = fault.disturbance?.suspects[0].party.workload?.uid === rootUid;
+  const failsDespiteFix =
+    fix?.removesCause && fault.symptoms.some((each) => subjectKey(each) === rootUid);
+  if (blamesSameRoot && !failsDespiteFix) return false;
+
+  // A RolloutRegression ends with its template, whatever caused it, so its end proves nothing.
+  const endedFailures = atRoot.filter(
     (each) =>
       each.state === 'Clear' && each.detector !== 'RolloutRegression' && !detectsDelay(each),
   );
-  const uid = atRoot[0]?.workloadUid;
-  const isStillBlamed =
-    fault.disturbance?.suspects[0].party.workload?.uid === uid &&
-    (!fix?.removesCause || fault.symptoms.every((each) => subjectKey(each) !== uid));
-  return (
-    (fix?.removesCause || isConfirmed(cause)) &&
-    !isStillBlamed &&
-    failsAfter(fault, Math.max(endedMs, lastHarmMs(ended)))
-  );
+  return failsAfter(fault, Math.max(endedMs, lastHarmMs(endedFailures)));
 };
 
-/** Returns whether a fault is the next one after a cause. It then starts afresh, even in the same workload. */
-export const succeeds: Test = (fault, cause, seen) => {
+const SUCCESSION_TESTS = [
+  beganAfterGap,
+  hasNewerOutage,
+  hasNewerRoot,
+  hasNewerChange,
+  wasOverwritten,
+  hasOverlapped,
+];
+
+/** Returns whether a fault is a new one that came after a cause. It then gets a new Incident, even in the same workload. */
+export const succeeds: SuccessionTest = (fault, cause, seen) => {
   const { incident } = cause;
   if (cause.supersededBy !== undefined) return true;
   if (isLeak(incident)) return false;
@@ -214,15 +220,5 @@ export const succeeds: Test = (fault, cause, seen) => {
     template !== undefined &&
     template === cause.diagnosis?.release?.template &&
     seen.actionsOf(incident).some(isSuspending);
-  return (
-    !isRedeployed &&
-    [
-      beganAfterGap,
-      hasNewerOutage,
-      hasNewerRoot,
-      hasNewerChange,
-      wasOverwritten,
-      hasOverlapped,
-    ].some((test) => test(fault, cause, seen))
-  );
+  return !isRedeployed && SUCCESSION_TESTS.some((test) => test(fault, cause, seen));
 };

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Explains a fault by the first rule that links it to a live cause. No explanation is kept for the next pass. Pure. */
+/**
+ * Finds the Incident that explains a fault. reconcile.ts calls `explain` for each fault in each pass, and keeps no
+ * explanation for the next pass. The candidates are, in this order: a failing quorum group, a deadlock, another Incident
+ * that a rule of rules.ts links to the fault, and the Incident that the fault's workload already has.
+ */
+
 import type { Incident, Violation } from '../../../../api/incident.ts';
 import { GROUP_TRIGGERS } from '../../../../api/quorum.ts';
 import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
@@ -17,7 +22,8 @@ import type { Fault, IncidentCase } from '../model.ts';
 import type { CauseLifetime } from './cause-lifetime.ts';
 import { outlasts, succeeds } from './expiry.ts';
 import type { Observations } from './observations.ts';
-import { type GroupingRule, isSameFault, RULES } from './rules.ts';
+import { isSameFault } from './pair.ts';
+import { type GroupingRule, RULES } from './rules.ts';
 
 /** Without a rule, the fault is unexplained and gets an Incident. */
 export interface Explanation extends Pick<IncidentCase, 'incident' | 'causedBy'> {
@@ -30,7 +36,7 @@ export interface RecentFinding extends Fault {
   readonly seenMs: UnixMs;
 }
 
-/** The causes that are live, or have only just ended. The first that fits is taken. */
+/** The causes that are live, or have only just ended. In each list, the first cause that fits is taken. */
 export interface Causes {
   readonly groups: readonly Violation[];
   readonly findings: readonly RecentFinding[];
@@ -38,97 +44,111 @@ export interface Causes {
 }
 
 /** A group's fault is detected within this time, so a symptom that began earlier has another cause. */
-const VERDICT_MS = 120_000;
+const GROUP_DETECTION_MS = 120_000;
 /** With these verdicts every request succeeds as fast as ever, and they can last for weeks. */
-const HARMLESS: readonly unknown[] = ['CannotFailOver', 'Lagging'];
+const HARMLESS_VERDICTS: readonly unknown[] = ['CannotFailOver', 'Lagging'];
 
-/** Database spans identify no workload, only a host such as `etcd`, `etcd-client.shop.svc` or `etcd-0.etcd`. */
-const isGroup = (
-  { name, workload, namespace: ofCallers }: Party,
-  ofSymptom: string,
+/**
+ * Returns whether a suspect is the quorum group of an Incident. Database spans identify no workload, only a host such as
+ * `etcd`, `etcd-client.shop.svc` or `etcd-0.etcd`.
+ */
+const namesGroup = (
+  suspect: Party,
+  symptomNamespace: string,
   { metadata, spec, status }: Violation,
 ): boolean => {
   const group = spec.subject.workload;
-  if (workload !== null) return workload.uid === group.uid;
-  const [service = '', namespace = ofCallers ?? ofSymptom] = name
-    .replace(/^[^.]+-\d+\./, '')
-    .split('.');
+  if (suspect.workload !== null) return suspect.workload.uid === group.uid;
+  const hostWithoutPod = suspect.name.replace(/^[^.]+-\d+\./, '');
+  const [service = '', namespace = suspect.namespace ?? symptomNamespace] =
+    hostWithoutPod.split('.');
+  if (namespace !== metadata.namespace) return false;
   // Charts for Redis and Valkey name the StatefulSet `cache-node` or `cache-server`, and its Service `cache`.
   const matchesChartNaming =
     isReplicated(status?.quorum) &&
     service.replace(/-(headless|haproxy)$/, '') === group.name.replace(/-(node|server)$/, '');
-  return (
-    namespace === metadata.namespace &&
-    (matchesChartNaming || `${service}-`.startsWith(`${group.name}-`))
-  );
+  return matchesChartNaming || `${service}-`.startsWith(`${group.name}-`);
 };
 
 const isExplainedByGroup = (fault: Fault, incident: Violation): boolean => {
   const { spec, status } = incident;
-  const isFault = 'groupRef' in spec && GROUP_TRIGGERS.some(({ id }) => id === spec.detector);
-  if (!isFault || status === undefined || HARMLESS.includes(status.quorum?.verdict)) return false;
+  const isGroupFault = 'groupRef' in spec && GROUP_TRIGGERS.some(({ id }) => id === spec.detector);
+  if (!isGroupFault || status === undefined || HARMLESS_VERDICTS.includes(status.quorum?.verdict))
+    return false;
   const { disturbance, symptoms } = fault;
   const sinceMs = beganAtMs(symptoms[0]);
-  if (sinceMs < Date.parse(status.openedAt) - VERDICT_MS) return false;
-  if (disturbance && isGroup(disturbance.suspects[0].party, namespaceOf(fault), incident))
+  if (sinceMs < Date.parse(status.openedAt) - GROUP_DETECTION_MS) return false;
+  if (disturbance && namesGroup(disturbance.suspects[0].party, namespaceOf(fault), incident))
     return true;
-  // The evidence of the fault fades before the symptoms end.
+  // The ranking stops naming the group before the symptoms end, so a known victim stays with the group.
   return !(disturbance && isSure(disturbance)) && isAffected(status, workloadUidOf(fault));
 };
 
-/** What the root cause analysis makes of a workload that waits for another. */
-const WAITING = ['Database', 'PoolExhausted', 'Silent', 'Slow', 'SlowQuery', 'Unavailable'];
-/** Fewer deadlocks that the database broke are too few for a symptom, and may be the effect of another fault. */
+/** How the analysis classifies a workload that waits for another. */
+const WAITING_FAULT_KINDS = [
+  'Database',
+  'PoolExhausted',
+  'Silent',
+  'Slow',
+  'SlowQuery',
+  'Unavailable',
+];
+/** A database that broke fewer deadlocks than this explains no symptom. They may be the effect of another fault. */
 const MANY_DEADLOCKS = 10;
 /** Repeated work explains only the symptoms that began within this time of it. */
 const SLACK_MS = 90_000;
 
-/** A fight between controllers can go on for weeks, and says nothing about the requests. */
+/** Leaves out a fight between controllers, which can go on for weeks and says nothing about the requests. */
 const repeatsWork = ({ concurrency: [first] = [], measures }: Evidence): boolean =>
   first?.kind === 'RetryStorm' ||
   first?.kind === 'RepeatedMessage' ||
   (measures['databaseDeadlocks'] ?? 0) >= MANY_DEADLOCKS;
 
-/** No other trigger must restart a pod that only waits, or one side of a call cycle. */
+/** The waiting workloads join the deadlock's Incident, so that no other trigger restarts a pod that only waits. */
 const isExplainedByDeadlock = (fault: Fault, { symptoms: findings }: Fault): boolean => {
   const { disturbance, symptoms } = fault;
-  const [{ deadlock, concurrency }] = findings;
-  const isRedelivered = concurrency?.[0]?.kind === 'RepeatedMessage';
-  const isTimely = Math.abs(beganAtMs(symptoms[0]) - beganAtMs(findings[0])) <= SLACK_MS;
-  if (!isLasting(deadlock) && !(repeatsWork(findings[0]) && isTimely)) return false;
+  const [finding] = findings;
+  const { deadlock, concurrency } = finding;
+  const beganTogether = Math.abs(beganAtMs(symptoms[0]) - beganAtMs(finding)) <= SLACK_MS;
+  const canCauseSymptoms = isLasting(deadlock) || (repeatsWork(finding) && beganTogether);
+  if (!canCauseSymptoms) return false;
   if (symptoms.every(isOutage) && hasOwnReason(fault)) return false;
-  const stuck = [...findings.map(subjectKey), ...blockersOf(findings[0])];
-  const waiting = isLasting(deadlock) ? deadlock.witnesses : [];
-  const isInvolved = [...stuck, ...waiting].includes(workloadUidOf(fault));
+
+  const stuckUids = [...findings.map(subjectKey), ...blockersOf(finding)];
+  const waitingUids = isLasting(deadlock) ? deadlock.witnesses : [];
+  const isInvolved = [...stuckUids, ...waitingUids].includes(workloadUidOf(fault));
   if (disturbance === null) return isInvolved;
+
   const [{ kind, party }] = disturbance.suspects;
   // A release that deadlocks is still rolled back for its errors.
   if (isSure(disturbance) && kind === 'Rollout') return false;
-  if (stuck.includes(party.workload?.uid ?? '')) return true;
+  if (stuckUids.includes(party.workload?.uid ?? '')) return true;
+  if (!isInvolved) return false;
+  if (!isSure(disturbance)) return true;
   // A consumer also repeats a message while its database or a callee is down, which must stay the root cause.
-  return isInvolved && (!isSure(disturbance) || (WAITING.includes(kind) && !isRedelivered));
+  const isRedelivered = concurrency?.[0]?.kind === 'RepeatedMessage';
+  return WAITING_FAULT_KINDS.includes(kind) && !isRedelivered;
 };
 
-/** A leak or a concurrency finding is its own diagnosis. The Incident of a finding is at a blocker, if one has a trigger. */
+/**
+ * Finds the Incident of a leak or a concurrency finding, which no other Incident can explain. The Incident of a finding
+ * is at a blocking workload, if a trigger fires there.
+ */
 export const explainByItself = (fault: Fault, seen: Observations): Explanation => {
   const [first] = fault.symptoms;
-  const openAt = (key: string) =>
-    ongoingOf(
-      openedFor(seen.incidents, namespaceOf(fault), key).filter(
-        (each) => !seen.trackedOf(each).supersededBy,
-      ),
-      seen.actionsOf,
-    );
-  const blockers = isLeaking(fault)
+  const atBlockers = isLeaking(fault)
     ? [first]
     : fault.symptoms.filter((each) => blockersOf(first).includes(subjectKey(each)));
-  const incident = (blockers.length > 0 ? blockers : fault.symptoms)
-    .map(problemKey)
-    .map(openAt)
-    .find(Boolean);
-  return incident ? { rule: 'Own', incident } : { incident: null };
+  for (const symptom of atBlockers.length > 0 ? atBlockers : fault.symptoms) {
+    const opened = openedFor(seen.incidents, namespaceOf(fault), problemKey(symptom));
+    const notSuperseded = opened.filter((each) => !seen.trackedOf(each).supersededBy);
+    const incident = ongoingOf(notSuperseded, seen.actionsOf);
+    if (incident) return { rule: 'Own', incident };
+  }
+  return { incident: null };
 };
 
+/** Lists the causes that may explain a fault, for each scope that a rule can have. */
 const candidatesFor = (
   fault: Fault,
   causes: readonly CauseLifetime[],
@@ -138,7 +158,7 @@ const candidatesFor = (
   const isLocal = ({ incident }: CauseLifetime): boolean =>
     incident.metadata.namespace === namespaceOf(fault);
   const rootNamespace = fault.disturbance?.suspects[0].party.workload?.namespace;
-  const all = causes
+  const candidates = causes
     .filter(
       (each) =>
         isLocal(each) ||
@@ -148,8 +168,8 @@ const candidatesFor = (
     .filter(
       (each) => !isConcurrencyDetector(each.incident.spec.detector) && !succeeds(fault, each, seen),
     );
-  const open = all.filter(({ incident }) => isUnresolved(incident));
-  const live = all.filter(({ endedMs }) => !outlasts(fault, endedMs));
+  const open = candidates.filter(({ incident }) => isUnresolved(incident));
+  const live = candidates.filter(({ endedMs }) => !outlasts(fault, endedMs));
   return {
     Open: open.filter((each) => isLocal(each) && !isLeak(each.incident)),
     Leak: open.filter(
@@ -162,7 +182,7 @@ const candidatesFor = (
   };
 };
 
-/** Quorum groups and deadlocks come first: they are observed directly, and have cures of their own. */
+/** Quorum groups and deadlocks come first, because they are observed directly and have fixes of their own. */
 export const explain = (fault: Fault, causes: Causes, seen: Observations): Explanation => {
   const isLive = (endedMs: UnixMs): boolean =>
     beganAtMs(fault.symptoms[0]) <= endedMs && !outlasts(fault, endedMs);
@@ -174,6 +194,7 @@ export const explain = (fault: Fault, causes: Causes, seen: Observations): Expla
     (each) => isExplainedByDeadlock(fault, each) && isLive(each.seenMs),
   );
   if (finding) return { rule: 'Deadlock', incident: null, causedBy: finding.incident };
+
   const candidates = candidatesFor(fault, causes.ofIncidents, seen);
   const own = candidates.Open.find(
     (each) =>
@@ -183,7 +204,8 @@ export const explain = (fault: Fault, causes: Causes, seen: Observations): Expla
     const { among, holds, merges }: GroupingRule = RULES[rule];
     const cause = candidates[among].find((each) => {
       const pair = { ...each, fault, own, seen };
-      return each !== own && (own === undefined || merges?.(own, pair)) && holds(pair);
+      const mayTakeFault = own === undefined || (each !== own && merges?.(own, pair));
+      return mayTakeFault && holds(pair);
     });
     if (cause) return { rule, incident: cause.incident };
   }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/** The input of the grouping. observe.ts gathers it once in each pass, so that the decisions in this folder stay pure. */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident, Violation } from '../../../../api/incident.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
@@ -17,6 +19,7 @@ import type { Surroundings } from '../model.ts';
 export interface Observations extends Workloads {
   readonly incidents: readonly Incident[];
   readonly trackedOf: (incident: Incident) => Tracked;
+  /** The Incidents that are not about a workload's symptoms, such as those of quorum groups. */
   readonly groups: readonly Violation[];
   readonly firing: readonly Evidence[];
   readonly disturbances: readonly Disturbance[];
@@ -30,6 +33,7 @@ export interface Observations extends Workloads {
   /** The HealingActions of the newest occurrence, oldest first. */
   readonly actionsOf: (incident: Incident) => readonly HealingAction[];
   readonly changesOf: (workload: WorkloadRef, fromMs: UnixMs) => readonly WorkloadChange[];
+  /** Returns whether the policy that found a symptom may roll a release back. */
   readonly hasRollbackStep: (symptom: Evidence) => boolean;
   readonly nowMs: UnixMs;
   readonly monoMs: MonoMs;
@@ -44,9 +48,9 @@ export const evidenceFor = (
   seen: Observations,
 ): readonly Evidence[] => {
   const { metadata, spec } = incident;
-  return (byProblem(seen.evidenceIn(metadata.namespace)).get(key) ?? []).filter(
-    ({ trigger }) =>
-      key !== firstKeyOf(incident) ||
-      (trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name),
+  const evidence = byProblem(seen.evidenceIn(metadata.namespace)).get(key) ?? [];
+  if (key !== firstKeyOf(incident)) return evidence;
+  return evidence.filter(
+    ({ trigger }) => trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name,
   );
 };

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Creates the Incident of a fault, or reopens the Incident of the fault's last occurrence. The root cause controller
+ * calls it for each `Opening` of a pass. The controller for leaks calls it too, when a restart cannot wait for a pass.
+ */
+
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { diagnosisOf } from '../../../../base/domain/actions/healing.ts';
@@ -14,16 +19,16 @@ import { firstKeyOf, problemKey, subjectOf } from '../faults/problems.ts';
 import type { Fault, Opening } from '../model.ts';
 import { recurringOf, reopened } from './recurrence.ts';
 
-/** The name follows from what was found and from the earlier Incidents, so a retry or a new leader cannot open a second. */
+/** The name follows from the fault and the earlier Incidents, so a retry or a new leader cannot open a duplicate. */
 const nameOf = (opening: Opening, earlier: readonly Incident[]): string => {
   const [first] = opening.symptoms;
   const { detector, subject } = first;
   // A leak has no onset.
   if (isLeaking(opening)) {
-    const same = earlier.filter((each) => firstKeyOf(each) === problemKey(first));
+    const sameLeak = earlier.filter((each) => firstKeyOf(each) === problemKey(first));
     return hashName(detector, [
       problemKey(first),
-      ...same.map(({ metadata }) => metadata.uid).sort(),
+      ...sameLeak.map(({ metadata }) => metadata.uid).sort(),
     ]);
   }
   return hashName((opening.cause ?? subject.workload ?? subject.pod).name, [
@@ -35,11 +40,10 @@ const nameOf = (opening: Opening, earlier: readonly Incident[]): string => {
   ]);
 };
 
-/** Gives a fault its Incident: a new one, or that of its last occurrence. */
 export class Opener {
   readonly #ports: ControllerPorts;
   readonly #writer: IncidentWriter;
-  /** By problem. The restart for a leak cannot wait for the next pass, so two callers may ask at once. */
+  /** The openings in progress, by problem key. Both controllers may open the Incident of one leak at the same time. */
   readonly #inFlight = new Map<string, Promise<string | null>>();
 
   constructor(ports: ControllerPorts & IncidentPorts) {
@@ -71,21 +75,21 @@ export class Opener {
 
   async #open(opening: Opening, policy: HealingPolicy): Promise<string | null> {
     const { state, clock } = this.#ports;
-    const {
-      cause,
-      follows = [],
-      symptoms: [first],
-    } = opening;
+    const { cause, follows = [] } = opening;
+    const [first] = opening.symptoms;
     const { pod, workload, container } = first.subject;
-    const all = state
+    const workloadIncidents = state
       .incidents(namespaceOf(opening))
       .filter((each) => subjectOf(each) === (cause ?? workload)?.uid);
-    // The other caller may have opened it since this one looked.
-    const opened =
-      isLeaking(opening) &&
-      all.find((each) => isUnresolved(each) && firstKeyOf(each) === problemKey(first));
-    if (opened) return opened.metadata.name;
-    const earlier = all.filter(
+    if (isLeaking(opening)) {
+      // The other controller may have opened the Incident in the meantime.
+      const opened = workloadIncidents.find(
+        (each) => isUnresolved(each) && firstKeyOf(each) === problemKey(first),
+      );
+      if (opened) return opened.metadata.name;
+    }
+
+    const earlier = workloadIncidents.filter(
       (each) =>
         !isUnresolved(each) || follows.some(({ metadata }) => metadata.uid === each.metadata.uid),
     );
@@ -94,6 +98,7 @@ export class Opener {
       await this.reopen(recurring, opening);
       return recurring.metadata.name;
     }
+
     const diagnosis = diagnosisOf(nameOf(opening, earlier), first);
     const { restartCount = 0 } =
       state.pod(pod.uid)?.facts.containers.find(({ name }) => name === container) ?? {};

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides whether symptoms are another occurrence of a fault that has an Incident, and reopens it. Pure. */
+/**
+ * A fault that returns soon reopens its Incident, and gets no new one. Each return is an *occurrence*. This file decides
+ * whether a fault is such a return, and builds the status with which the next occurrence begins.
+ */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
@@ -19,44 +22,52 @@ import { firstKeyOf, isLeak, problemKey } from '../faults/problems.ts';
 import { fillingMs } from '../leaks/growth.ts';
 import type { Fault } from '../model.ts';
 
-const hasSameCause = ({ status }: Incident, { disturbance }: Fault): boolean => {
+const MAX_EVIDENCE_ROWS = 4;
+
+/** A cause that is not confirmed, in the Incident or in the fault, counts as the same. */
+const mayHaveSameCause = ({ status }: Incident, { disturbance }: Fault): boolean => {
   const { cause, doubt } = status?.diagnosis ?? {};
-  // A change that was taken back and is made again is a new event, with a revert of its own.
   const wasCausedByChange = cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
-  if (wasCausedByChange && (status?.outcome === 'Healed' || status?.outcome === 'FixedBySomeone'))
-    return false;
-  if (cause === undefined || doubt !== undefined || disturbance === null || !isSure(disturbance))
-    return true;
+  const wasFixed = status?.outcome === 'Healed' || status?.outcome === 'FixedBySomeone';
+  // A change that was reverted and is made again is a new event, with a revert of its own.
+  if (wasCausedByChange && wasFixed) return false;
+  if (cause === undefined || doubt !== undefined) return true;
+  if (disturbance === null || !isSure(disturbance)) return true;
   const [{ party, kind }] = disturbance.suspects;
   return party.name === cause.name && (wasCausedByChange || kind !== 'Rollout');
 };
 
-/** The template of a symptom says nothing about an Incident that was opened at its cause. */
-const ownTemplate = (incident: Incident, template: string): string =>
+/**
+ * Returns the pod template hash to store in an Incident. If the Incident was opened at the cause and the symptom is in
+ * another workload, the symptom's template says nothing, and the stored hash stays.
+ */
+const templateFor = (incident: Incident, symptomTemplate: string): string =>
   symptomUidOf(incident) === incident.spec.subject.workload.uid
-    ? template
+    ? symptomTemplate
     : (incident.status?.occurrences?.template ?? '');
 
-/** Earlier releases stored no template, and resolved a leak whenever its evidence paused: that must be in the same pod. */
+/** Returns whether a symptom is the problem that opened an Incident, in the same pod template. */
 const isBack = (incident: Incident, symptom: Evidence, template: string): boolean => {
   const { spec, status } = incident;
   const { trigger, subject } = symptom;
   if (problemKey(symptom) !== firstKeyOf(incident)) return false;
+  // Earlier releases of Homeostat stored no template, and resolved a leak whenever its evidence paused.
   if (status?.occurrences === undefined)
     return isLeak(incident) && spec.subject.pod?.uid === subject.pod.uid;
-  // The end of a symptom is read from the trigger that opened its Incident, and that of a leak from any.
+  // The end of a symptom is read from the trigger that opened its Incident, so that trigger must fire again.
+  // The end of a leak is read from any trigger.
   const isReadable =
     isLeak(incident) ||
     (trigger.policyName === spec.policyRef.name && trigger.trigger === spec.trigger);
-  return isReadable && status.occurrences.template === ownTemplate(incident, template);
+  return isReadable && status.occurrences.template === templateFor(incident, template);
 };
 
-/** Another Incident has taken the place of this one. */
+/** Returns whether another Incident has taken the place of this Incident. */
 const isReplaced = (incident: Incident): boolean =>
   incident.status?.supersededBy !== undefined ||
   (isLeak(incident) && incident.status?.outcome === 'Merged');
 
-/** Returns the Resolved Incident of a workload that a case reopens. */
+/** Returns the resolved Incident that a fault reopens, if there is one. */
 export const recurringOf = (
   incidents: readonly Incident[],
   fault: Fault,
@@ -70,19 +81,20 @@ export const recurringOf = (
         !isReplaced(each) &&
         fault.symptoms.some((symptom) => isBack(each, symptom, templateOf(symptom))) &&
         isRecent(each, nowMs, isLeak(each) ? fillingMs(each.status.evidence?.[0]) : 0) &&
-        hasSameCause(each, fault),
+        mayHaveSameCause(each, fault),
     )
     .sort((a, b) => closedAtMs(b) - closedAtMs(a))[0];
 
 /**
- * Returns whether the steps are tried anew for an Escalated Incident: the symptoms began after it was given up, or its
- * deadlock turns out to be a call cycle, for which there is another step.
+ * Returns whether the policy's steps are tried again for an escalated Incident. They are if the symptoms began after the
+ * escalation, or if the deadlock turns out to be a call cycle, for which there is another step.
  */
-export const supersedesEscalation = (incident: Incident, { symptoms: [first] }: Fault): boolean =>
-  isHandedOver(incident.status) &&
-  !isLeftToUser(incident.status?.reason) &&
-  (beganAtMs(first) > closedAtMs(incident) ||
-    (first.deadlock?.kind === 'Cycle' && incident.status?.cause?.type !== 'CallCycle'));
+export const supersedesEscalation = (incident: Incident, { symptoms: [first] }: Fault): boolean => {
+  const { status } = incident;
+  if (!isHandedOver(status) || isLeftToUser(status?.reason)) return false;
+  const isNewCallCycle = first.deadlock?.kind === 'Cycle' && status?.cause?.type !== 'CallCycle';
+  return beganAtMs(first) > closedAtMs(incident) || isNewCallCycle;
+};
 
 /** Builds the report that begins another occurrence, which gets its own evidence and diagnosis. */
 export const reopened = (
@@ -94,7 +106,8 @@ export const reopened = (
   const { spec, status } = incident;
   const now = timeText(nowMs);
   const { occurrences, outcome, needsCodeFixSince } = status ?? {};
-  const isInCode = outcome === 'Healed' && isConcurrencyDetector(spec.detector);
+  // A concurrency bug that returns after a successful fix is in the code.
+  const needsCodeFix = outcome === 'Healed' && isConcurrencyDetector(spec.detector);
   const again = { state: 'Flapping', reason: 'Detected', message: symptoms[0]?.summary } as const;
   // The occurrences of a leak are its container runs, which the next report counts.
   if (isLeak(incident)) return { ...again, evidence: symptoms.slice(0, 1).map(evidenceRow) };
@@ -106,11 +119,11 @@ export const reopened = (
     concurrency: undefined,
     outage: undefined,
     foldedInto: undefined,
-    evidence: symptoms.slice(0, 4).map(evidenceRow),
-    needsCodeFixSince: needsCodeFixSince ?? (isInCode ? now : undefined),
+    evidence: symptoms.slice(0, MAX_EVIDENCE_ROWS).map(evidenceRow),
+    needsCodeFixSince: needsCodeFixSince ?? (needsCodeFix ? now : undefined),
     occurrences: occurrences && {
       ...occurrences,
-      template: ownTemplate(incident, template),
+      template: templateFor(incident, template),
       count: occurrences.count + 1,
       lastOccurredAt: now,
       lastSeenAt: now,
@@ -118,16 +131,13 @@ export const reopened = (
   };
 };
 
-/** Keeps the HealingActions of the newest occurrence: each begins with the first step. */
+/** Keeps the HealingActions of the newest occurrence, because each occurrence starts at the policy's first step. */
 export const ofOccurrence = (
   incident: Incident,
   actions: readonly HealingAction[],
-): readonly HealingAction[] =>
-  (incident.status?.occurrences?.count ?? 1) === 1
-    ? actions
-    : actions.filter(
-        (each) =>
-          isOpen(each) ||
-          isSuspending(each) ||
-          !(Date.parse(each.status?.finishedAt ?? '') < occurredAtMs(incident)),
-      );
+): readonly HealingAction[] => {
+  if ((incident.status?.occurrences?.count ?? 1) === 1) return actions;
+  const finishedEarlier = ({ status }: HealingAction): boolean =>
+    Date.parse(status?.finishedAt ?? '') < occurredAtMs(incident);
+  return actions.filter((each) => isOpen(each) || isSuspending(each) || !finishedEarlier(each));
+};

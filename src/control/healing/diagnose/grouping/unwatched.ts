@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Says why the workload of an Incident is out of its policy's sight. Pure. */
+/** Words why an Incident ends without a recovery: its policy no longer watches its workload. */
+
 import type { Incident } from '../../../../api/incident.ts';
 import { policyUidOf } from '../../../../api/policy-ref.ts';
 import { ownPolicyOf } from '../../../../api/policy-target.ts';
@@ -7,7 +8,7 @@ import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 
-/** @param policies those of the Incident's namespace */
+/** @param policies the policies of the Incident's namespace */
 export const whyUnwatched = (
   state: Pick<ClusterState, 'allWorkloads'>,
   policies: readonly WatchedPolicy[],
@@ -20,8 +21,10 @@ export const whyUnwatched = (
   if (workload.desiredReplicas === 0) return 'the workload was scaled to zero';
   const { kind, name } = workload.ref;
   const { policyRef } = incident.spec;
-  const before = policies.find(({ policy }) => policy.metadata.uid === policyUidOf(incident));
-  const successor = before && ownPolicyOf(before.policy, workload);
+  const originalPolicy = policies.find(
+    ({ policy }) => policy.metadata.uid === policyUidOf(incident),
+  );
+  const successor = originalPolicy && ownPolicyOf(originalPolicy.policy, workload);
   return successor
     ? `HealingPolicy ${successor.metadata.name} now watches ${kind} ${name} instead of policy ${policyRef.name}, and opens its own Incident if one of its triggers fires`
     : `policy ${policyRef.name} no longer watches ${kind} ${name} for this problem`;

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides which problems one unresolved Incident has now, and whether it ends. Pure. */
+/**
+ * Works out the state of one unresolved Incident in this pass: which fault keeps it open, which problems it lists, and
+ * whether it has recovered or a later fault has taken over. reconcile.ts calls `update`, and the stages `diagnose` and
+ * `report` start from the result.
+ */
+
 import type { Incident } from '../../../../api/incident.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import { isRootOf } from '../../../../base/domain/diagnosis/disturbance.ts';
@@ -43,33 +48,41 @@ import type { Fault, IncidentCase } from '../model.ts';
 import type { CauseLifetime } from './cause-lifetime.ts';
 import { outlastsDiagnosis, succeeds } from './expiry.ts';
 import { evidenceFor, type Observations } from './observations.ts';
+import { beganWithLoss } from './pair.ts';
 import { supersedesEscalation } from './recurrence.ts';
-import { beganWithLoss } from './rules.ts';
 
-/** How an unresolved Incident stands. */
+/** The state of an unresolved Incident in this pass. */
 export interface Update {
   readonly incident: Incident;
+  /** What was known about the Incident after the last pass. */
   readonly before: Tracked;
-  /** The fault that keeps it open, which may belong to another Incident. */
+  /** The fault that keeps the Incident open. That fault may belong to another Incident. */
   readonly incidentCase: IncidentCase | null;
-  /** Unexplained faults of other workloads that it lists. */
+  /** The unexplained faults of other workloads that the Incident lists. */
   readonly coinciding: readonly IncidentCase[];
   readonly problems: IncidentProblem[];
-  /** The newest evidence about the availability of its workloads, firing or not. */
+  /** The newest evidence about the availability of the Incident's workloads, firing or not. */
   readonly availability?: readonly Evidence[];
-  /** When the problems of its workload ceased to fire. */
+  /** When the problems of the Incident's workload stopped firing. */
   readonly clearedMs: UnixMs;
-  /** The Incident of a later fault, as `namespace/name`. Without a recovery before that, this one is merged into it. */
+  /** The Incident of a later fault, as `namespace/name`. An Incident that had not recovered by then is merged into it. */
   readonly supersededBy?: string;
   /** The fault has outlasted the cause that the Incident names. */
   readonly isCauseOutdated?: boolean;
-  /** Counts while there is no fault. */
+  /** Decides whether the Incident ends, once `incidentCase` is `null`. */
   readonly recovery: Recovery;
-  /** Of a leak, which has container runs in place of a fault. */
+  /** Set for a leak, which has container runs in place of a fault. */
   readonly leak?: LeakState;
-  /** The Incident that carries on the same problem. */
+  /** Another unresolved Incident for the same leak, which carries on in place of this one. */
   readonly duplicateOf?: Incident | undefined;
 }
+
+/** Returns whether a problem is in the workload whose symptom opened the Incident. */
+const isOwnProblem = (incident: Incident, { workloadUid }: IncidentProblem): boolean =>
+  workloadUid === symptomUidOf(incident);
+
+const readProblem = (incident: Incident, key: string, seen: Observations): Reading =>
+  readingOf(incident, evidenceFor(incident, key, seen), seen.nowMs);
 
 /** Returns whether a fault is still that of its Incident, and not just a victim that is recovering. */
 const continues = ({ incident, diagnosis }: Tracked, fault: Fault): boolean => {
@@ -77,64 +90,64 @@ const continues = ({ incident, diagnosis }: Tracked, fault: Fault): boolean => {
   if (namespaceOf(fault) !== incident.metadata.namespace) return false;
   if (symptoms.some((each) => subjectKey(each) === symptomUidOf(incident) || isNodeLoss(each)))
     return true;
-  const cause = diagnosis?.cause?.name;
-  return (
-    disturbance !== null &&
-    (isRootOf(disturbance, subjectOf(incident)) || disturbance.suspects[0].party.name === cause)
-  );
+  if (disturbance === null) return false;
+  const hasSameCause = disturbance.suspects[0].party.name === diagnosis?.cause?.name;
+  return isRootOf(disturbance, subjectOf(incident)) || hasSameCause;
 };
 
 /** Finds a node that was lost as an Incident began, while the trigger `unavailable` has yet to report it. */
-const lostNodeOf = (cause: CauseLifetime, seen: Observations): string | null | undefined =>
-  seen
+const lostNodeOf = (cause: CauseLifetime, seen: Observations): string | null | undefined => {
+  const lostPodsOf = (uid: string) =>
+    seen
+      .podsOf(uid)
+      .filter(
+        ({ facts, trouble }) =>
+          trouble?.state === 'NodeLost' &&
+          !facts.deleting &&
+          beganWithLoss(cause, uid, trouble.sinceMs),
+      );
+  const [lostPod] = seen
     .evidenceIn(cause.incident.metadata.namespace)
     .filter((each) => each.detector === UNAVAILABLE && isBeingConfirmed(each))
-    .map(subjectKey)
-    .flatMap((uid) =>
-      seen
-        .podsOf(uid)
-        .filter(
-          ({ facts, trouble }) =>
-            trouble?.state === 'NodeLost' &&
-            !facts.deleting &&
-            beganWithLoss(cause, uid, trouble.sinceMs),
-        ),
-    )[0]?.facts.nodeName;
+    .flatMap((each) => lostPodsOf(subjectKey(each)));
+  return lostPod?.facts.nodeName;
+};
 
 /** Finds failures that have begun where requests were slow, and are too new for an Incident. */
-const maskingFailureOf = (cause: CauseLifetime, seen: Observations): Evidence | undefined =>
-  isOnlySlow(cause) && seen.nowMs - recoveredAtMs(cause) < RECOVERY_LAG_MS
-    ? seen
-        .evidenceIn(cause.incident.metadata.namespace)
-        .filter((each) => each.detector === 'ErrorRate' && (each.firing || isBeingConfirmed(each)))
-        .find(
-          (each) =>
-            subjectKey(each) === symptomUidOf(cause.incident) ||
-            isAffected(cause, subjectKey(each)),
-        )
-    : undefined;
+const maskingFailureOf = (cause: CauseLifetime, seen: Observations): Evidence | undefined => {
+  const hasJustRecovered = seen.nowMs - recoveredAtMs(cause) < RECOVERY_LAG_MS;
+  if (!isOnlySlow(cause) || !hasJustRecovered) return undefined;
+  const isInvolved = (uid: string): boolean =>
+    uid === symptomUidOf(cause.incident) || isAffected(cause, uid);
+  return seen
+    .evidenceIn(cause.incident.metadata.namespace)
+    .filter((each) => each.detector === 'ErrorRate' && (each.firing || isBeingConfirmed(each)))
+    .find((each) => isInvolved(subjectKey(each)));
+};
 
+/** Returns whether the Incident's own workload has recovered, or else what it still waits for. */
 const recoveryOf = (
   cause: CauseLifetime,
   problems: readonly IncidentProblem[],
-  read: (key: string) => Reading,
   seen: Observations,
 ): Recovery => {
   const { incident } = cause;
   const replicas = seen.replicasOf(incident);
   if (replicas === undefined) return { state: 'Gone', message: seen.whyUnwatched(incident) };
   const lasting = problems.filter((each) => each.state !== 'Clear' && !hasEnded(each, seen.nowMs));
-  if (replicas === 0)
-    return lasting.length === 0
-      ? { state: 'Gone', message: 'the workload was scaled to zero' }
-      : {
-          state: 'Firing',
-          message: 'the workload was scaled to zero, but its callers may still fail',
-        };
-  const first = read(firstKeyOf(incident));
-  if (first.state !== 'Clear') return first;
-  const own = lasting.find(({ workloadUid }) => workloadUid === symptomUidOf(incident));
-  if (own !== undefined) return read(problemKey(own));
+  if (replicas === 0) {
+    if (lasting.length === 0) return { state: 'Gone', message: 'the workload was scaled to zero' };
+    return {
+      state: 'Firing',
+      message: 'the workload was scaled to zero, but its callers may still fail',
+    };
+  }
+
+  const firstReading = readProblem(incident, firstKeyOf(incident), seen);
+  if (firstReading.state !== 'Clear') return firstReading;
+  const otherProblem = lasting.find((each) => isOwnProblem(incident, each));
+  if (otherProblem !== undefined) return readProblem(incident, problemKey(otherProblem), seen);
+
   const failure = maskingFailureOf(cause, seen);
   if (failure !== undefined)
     return {
@@ -142,31 +155,36 @@ const recoveryOf = (
       message: `requests may be faster only because they fail: ${failure.summary}`,
     };
   const node = lostNodeOf(cause, seen);
-  const message = `the symptoms have ended, but node ${node} is still not Ready`;
-  return node ? { state: 'Firing', message } : first;
+  if (node)
+    return {
+      state: 'Firing',
+      message: `the symptoms have ended, but node ${node} is still not Ready`,
+    };
+  return firstReading;
 };
 
-/** No Incident ends while a problem that it explains does harm. That either stops, or gets an Incident of its own. */
+/** An Incident does not end while one of its symptoms does harm. That harm either stops, or gets an Incident of its own. */
 const unlessActive = (recovery: Recovery, symptoms: readonly Evidence[]): Recovery => {
   const active = symptoms.find((each) => !isFading([each]));
-  return active && recovery.state === 'Clear'
-    ? {
-        state: 'Firing',
-        message: `waiting for the affected workloads to recover: ${active.summary}`,
-      }
-    : recovery;
+  if (active === undefined || recovery.state !== 'Clear') return recovery;
+  return {
+    state: 'Firing',
+    message: `waiting for the affected workloads to recover: ${active.summary}`,
+  };
 };
 
-/** The case of each firing symptom, and the cases with a symptom in one workload. */
-interface Cases {
+/** Looks up the cases of this pass, whichever Incident they belong to. */
+interface CaseIndex {
+  /** By {@link symptomKey}. */
   readonly cases: ReadonlyMap<string, IncidentCase>;
+  /** Returns the cases that have a symptom in a workload. */
   readonly casesAt: (workloadUid: string) => readonly IncidentCase[];
 }
 
-/** Harm that a cause no longer explains stays listed until it has an Incident of its own, so that it is never out of sight. */
+/** Lists the symptoms that the cause no longer explains. They stay listed until they have an Incident of their own. */
 const awaitingIncident = (
   { incident: { metadata }, listed }: CauseLifetime,
-  { casesAt }: Cases,
+  { casesAt }: CaseIndex,
 ): readonly Evidence[] =>
   listed
     .filter(({ state }) => state === 'Firing')
@@ -177,11 +195,12 @@ const awaitingIncident = (
         .filter((each) => problemKey(each) === problemKey(row) && !isFading([each])),
     );
 
-/** Lists the later faults that hide whether the problem of an Incident stays away. */
-const laterFaultsAt = (cause: CauseLifetime, { casesAt }: Cases, seen: Observations) => {
+/** Lists the new faults in the Incident's workloads. Their symptoms hide whether the Incident's own problem stays away. */
+const laterFaultsAt = (cause: CauseLifetime, { casesAt }: CaseIndex, seen: Observations) => {
   const { incident, fix } = cause;
-  const isMaskable = isOnlySlow(cause) && fix === undefined;
-  const victims = isMaskable ? (cause.diagnosis?.chain ?? []) : [];
+  // Victims that now fail at once would make slowness look cured.
+  const mayBeMasked = isOnlySlow(cause) && fix === undefined;
+  const victims = mayBeMasked ? (cause.diagnosis?.chain ?? []) : [];
   return [symptomUidOf(incident), ...victims.flatMap((each) => each.workloadUid ?? [])]
     .flatMap(casesAt)
     .filter((each) => symptomsIn(incident.metadata.namespace, each).length > 0)
@@ -211,39 +230,42 @@ const superseded = (
   };
 };
 
-/** The worst harm names an Incident. Then a confirmed cause in the workload says most, and an outage more than a doubt. */
+/** Ranks the faults of one Incident, to pick the one that it reports. Each criterion outweighs all later ones together. */
 const weightIn = (incident: Incident, fault: Fault): number => {
-  const isOwn = workloadUidOf(fault) === subjectOf(incident);
+  const isFailing = !isFading(fault.symptoms.filter(detectsFailures));
+  const isInOwnWorkload = workloadUidOf(fault) === subjectOf(incident);
+  const hasConfirmedCause = isInOwnWorkload && isAtCause(fault) && !fault.symptoms.every(isOutage);
+  const hasOutage = fault.symptoms.some(isOutage);
   return (
-    8 * Number(!isFading(fault.symptoms.filter(detectsFailures))) +
-    4 * Number(isOwn && isAtCause(fault) && !fault.symptoms.every(isOutage)) +
-    2 * Number(fault.symptoms.some(isOutage)) +
-    Number(isOwn)
+    8 * Number(isFailing) +
+    4 * Number(hasConfirmedCause) +
+    2 * Number(hasOutage) +
+    Number(isInOwnWorkload)
   );
 };
 
-/** A kill silences the detector too, so the end of a leak needs a proof of its own. */
-const ofLeak = (
+/** An OOM kill also silences the leak detector, so the end of a leak needs a proof of its own. */
+const updateOfLeak = (
   cause: CauseLifetime,
   symptoms: readonly Evidence[],
   seen: Observations,
 ): Update => {
   const { incident } = cause;
   const leak = leakOf(incident, seen.leakFactsOf(incident), seen.nowMs);
-  const same = openedFor(seen.incidents, incident.metadata.namespace, firstKeyOf(incident));
-  const ongoing = ongoingOf(same, seen.actionsOf);
+  const incidentsOfLeak = openedFor(
+    seen.incidents,
+    incident.metadata.namespace,
+    firstKeyOf(incident),
+  );
+  const ongoing = ongoingOf(incidentsOfLeak, seen.actionsOf);
   const recovery: Recovery =
     leak.desiredReplicas === 0
       ? { state: 'Gone', message: seen.whyUnwatched(incident) }
       : recoveryOfLeak(leak);
-  const keys = symptoms.map(problemKey);
-  const problems = nextProblems(
-    // A leak lasts for days, so it lists only what it explains now.
-    cause.listed.filter((each) => keys.includes(problemKey(each))),
-    symptoms,
-    () => ({ state: 'Firing' }),
-    seen.nowMs,
-  );
+  // A leak lasts for days, so its Incident lists only the problems that it explains now.
+  const firingKeys = symptoms.map(problemKey);
+  const stillFiring = cause.listed.filter((each) => firingKeys.includes(problemKey(each)));
+  const problems = nextProblems(stillFiring, symptoms, () => ({ state: 'Firing' }), seen.nowMs);
   return {
     incident,
     before: cause,
@@ -257,82 +279,135 @@ const ofLeak = (
   };
 };
 
+/** What this pass shows about the problems of one Incident. Both functions take a {@link problemKey}. */
+interface ProblemLookup {
+  /** Returns the case in which the problem fires. */
+  readonly caseOf: (key: string) => IncidentCase | undefined;
+  /** Returns whether that case is a new fault, which came after the Incident's cause. */
+  readonly isInLaterFault: (key: string) => boolean;
+}
+
+const lookupFor = (
+  incident: Incident,
+  laterFaults: readonly IncidentCase[],
+  { cases }: CaseIndex,
+  seen: Observations,
+): ProblemLookup => {
+  const caseOf = (key: string) =>
+    evidenceFor(incident, key, seen).flatMap((each) => cases.get(symptomKey(each)) ?? [])[0];
+  return { caseOf, isInLaterFault: (key) => laterFaults.some((each) => each === caseOf(key)) };
+};
+
+const nextStateOf = (
+  problem: IncidentProblem,
+  { incident, fix }: CauseLifetime,
+  lookup: ProblemLookup,
+  seen: Observations,
+): IncidentProblem['state'] => {
+  const key = problemKey(problem);
+  const fixedMs = fix?.atMs ?? Infinity;
+  if (lookup.isInLaterFault(key)) {
+    // A symptom that began again after the fix must have ended in between, even if no pass saw that.
+    const beganAgain = evidenceFor(incident, key, seen).some((each) => beganAtMs(each) > fixedMs);
+    return beganAgain ? 'Clear' : problem.state;
+  }
+  // The first signs of the next fault must not erase the recovery from this fault.
+  const staysClear = fixedMs < Infinity && problem.state === 'Clear' && !lookup.caseOf(key);
+  return staysClear ? 'Clear' : readProblem(incident, key, seen).state;
+};
+
+/** Drops the listed problems that have moved to another Incident. */
+const problemsThatStay = (
+  { incident, listed }: CauseLifetime,
+  leaving: readonly Evidence[],
+  lookup: ProblemLookup,
+): readonly IncidentProblem[] => {
+  const leavingKeys = leaving.map(problemKey);
+  return listed.filter((problem) => {
+    const key = problemKey(problem);
+    if (leavingKeys.includes(key)) return true;
+    if (isOwnProblem(incident, problem) && lookup.isInLaterFault(key)) return true;
+    const firesIn = lookup.caseOf(key);
+    return firesIn === undefined || firesIn.incident === incident;
+  });
+};
+
+/** @param members the cases that the Incident explains */
 export const update = (
   cause: CauseLifetime,
   members: readonly IncidentCase[],
-  all: Cases,
+  index: CaseIndex,
   seen: Observations,
 ): Update => {
-  const { incident, fix, supersededBy } = cause;
+  const { incident, supersededBy } = cause;
   const { namespace } = incident.metadata;
+  // The evidence of a leak has no `symptom`, and is not listed as a problem.
   const symptoms = members
     .flatMap((fault) => symptomsIn(namespace, fault))
     .filter(({ symptom }) => symptom);
-  if (isLeak(incident)) return ofLeak(cause, symptoms, seen);
+  if (isLeak(incident)) return updateOfLeak(cause, symptoms, seen);
   if (supersededBy !== undefined) return superseded(cause, supersededBy, cause.listed, seen);
-  const later = laterFaultsAt(cause, all, seen);
-  const evidenceOf = (key: string) => evidenceFor(incident, key, seen);
-  const caseOf = (key: string) =>
-    evidenceOf(key).flatMap((each) => all.cases.get(symptomKey(each)) ?? [])[0];
-  const read = (key: string): Reading => readingOf(incident, evidenceOf(key), seen.nowMs);
-  const isLater = (key: string): boolean => later.some((each) => each === caseOf(key));
-  const isOwn = ({ workloadUid }: IncidentProblem): boolean =>
-    workloadUid === symptomUidOf(incident);
-  const fixedMs = fix?.atMs ?? Infinity;
-  const stateOf = (problem: IncidentProblem): IncidentProblem['state'] => {
-    const key = problemKey(problem);
-    // A symptom that has begun again had ended, even if no pass saw that.
-    if (isLater(key))
-      return evidenceOf(key).some((each) => beganAtMs(each) > fixedMs) ? 'Clear' : problem.state;
-    // The first signs of the next fault must not erase the recovery from this one.
-    const staysClear = fixedMs < Infinity && problem.state === 'Clear' && !caseOf(key);
-    return staysClear ? 'Clear' : read(key).state;
-  };
-  const leaving = awaitingIncident(cause, all).filter((each) => !isLater(problemKey(each)));
+
+  // Bring the list of problems up to date.
+  const laterFaults = laterFaultsAt(cause, index, seen);
+  const lookup = lookupFor(incident, laterFaults, index, seen);
+  const leaving = awaitingIncident(cause, index).filter(
+    (each) => !lookup.isInLaterFault(problemKey(each)),
+  );
+  const read = (problem: IncidentProblem) => ({
+    state: nextStateOf(problem, cause, lookup, seen),
+    evidence: evidenceFor(incident, problemKey(problem), seen),
+  });
   const problems = nextProblems(
-    cause.listed.filter(
-      (each) =>
-        leaving.map(problemKey).includes(problemKey(each)) ||
-        (isOwn(each) && isLater(problemKey(each))) ||
-        (caseOf(problemKey(each)) ?? { incident }).incident === incident,
-    ),
+    problemsThatStay(cause, leaving, lookup),
     symptoms,
-    (each) => ({ state: stateOf(each), evidence: evidenceOf(problemKey(each)) }),
+    read,
     seen.nowMs,
   );
-  const next = later.flatMap((each) => each.causedBy ?? each.incident ?? []).find(isUnresolved);
-  const lasts = problems.some(
-    (each) => isOwn(each) && each.state === 'Firing' && !isLater(problemKey(each)),
+  const ownProblems = problems.filter((each) => isOwnProblem(incident, each));
+
+  // Hand over to the Incident of a later fault, unless the original fault goes on beside it.
+  const successor = laterFaults
+    .flatMap((each) => each.causedBy ?? each.incident ?? [])
+    .find(isUnresolved);
+  const goesOn = ownProblems.some(
+    (each) => each.state === 'Firing' && !lookup.isInLaterFault(problemKey(each)),
   );
-  if (next !== undefined && !lasts)
-    return superseded(cause, `${next.metadata.namespace}/${next.metadata.name}`, problems, seen);
-  const [own] = members
+  if (successor !== undefined && !goesOn)
+    return superseded(
+      cause,
+      `${successor.metadata.namespace}/${successor.metadata.name}`,
+      problems,
+      seen,
+    );
+
+  // Pick the fault to report. Failing that, the problem that opened the Incident may fire in the case of another one.
+  const [mainCase] = members
     .filter((each) => continues(cause, each))
     .sort((a, b) => weightIn(incident, b) - weightIn(incident, a));
-  const times = problems.filter(isOwn).map((each) => Date.parse(each.lastTransitionTime));
+  const firstKey = firstKeyOf(incident);
+  const caseOfFirstProblem = lookup.isInLaterFault(firstKey) ? undefined : lookup.caseOf(firstKey);
+
+  const localCases = members.filter((each) => namespaceOf(each) === namespace);
+  const transitionsMs = ownProblems.map((each) => Date.parse(each.lastTransitionTime));
   return {
     incident,
     before: cause,
-    incidentCase:
-      own ?? (isLater(firstKeyOf(incident)) ? null : caseOf(firstKeyOf(incident))) ?? null,
+    incidentCase: mainCase ?? caseOfFirstProblem ?? null,
     isCauseOutdated:
-      own !== undefined &&
-      members.some(
-        (each) => namespaceOf(each) === namespace && outlastsDiagnosis(each, cause, seen.nowMs),
-      ),
-    coinciding: members.filter(
-      (each) => !continues(cause, each) && namespaceOf(each) === namespace && isUnexplained(each),
-    ),
+      mainCase !== undefined &&
+      localCases.some((each) => outlastsDiagnosis(each, cause, seen.nowMs)),
+    coinciding: localCases.filter((each) => !continues(cause, each) && isUnexplained(each)),
     problems,
     availability: problems.flatMap((each) =>
-      evidenceOf(problemKey({ ...each, detector: UNAVAILABLE })),
+      evidenceFor(incident, problemKey({ ...each, detector: UNAVAILABLE }), seen),
     ),
-    clearedMs: Math.max(0, ...times) || seen.nowMs,
-    recovery: unlessActive(recoveryOf(cause, problems, read, seen), [...symptoms, ...leaving]),
+    clearedMs: Math.max(0, ...transitionsMs) || seen.nowMs,
+    recovery: unlessActive(recoveryOf(cause, problems, seen), [...symptoms, ...leaving]),
   };
 };
 
-/** Returns the fault of an Incident, unless that belongs to another one. Only its own fault gets a fix. */
+/** Returns the fault of an Incident, unless that belongs to another Incident. Only an Incident's own fault gets a fix. */
 export const ownCaseOf = ({ incident, incidentCase }: Update): IncidentCase | undefined =>
   incidentCase?.incident === incident ? incidentCase : undefined;
 

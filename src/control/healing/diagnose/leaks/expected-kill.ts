@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides whether a leak is about to end in an OOM kill unless a person acts. That pages. Pure. */
+/**
+ * Builds `status.expectedKill`, which pages the on-call. It is set when a leak is about to end in an OOM kill, and
+ * something keeps Homeostat from replacing the pod in time.
+ */
+
 import type { Refusal } from '../../../../api/container-decision.ts';
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../../api/incident.ts';
@@ -17,7 +21,7 @@ import { type FiringRun, isLiveFix, type LeakState } from './recovery.ts';
 
 type ExpectedKill = IncidentStatus['expectedKill'];
 
-/** What keeps a pod from being replaced, and for how long it has. */
+/** What keeps a pod from being replaced. `forMs` is how long it has done so. */
 type Delay = Pick<Refusal, 'message' | 'until'> & {
   readonly reason?: string;
   readonly forMs: number;
@@ -26,15 +30,20 @@ type Delay = Pick<Refusal, 'message' | 'until'> & {
 /** Returns the refusal that the restart of a run has got, or would get now. */
 export type ExpectedRefusal = (evidence: Evidence) => Delay | null;
 
-/** A slow leak spends hours so close to its limit that any peak kills it. */
+/**
+ * The warning comes when `shareOfLimit` of the limit is left, within these bounds of time. A slow leak spends hours so
+ * close to its limit that any peak kills the container.
+ */
 const WARNING = { leastMs: 30 * 60_000, mostMs: 6 * 3_600_000, shareOfLimit: 0.03 } as const;
-/** Most refusals end by themselves, and most requests are answered, so they get this share of the time left. */
+/** Most refusals end by themselves, and most approval requests are answered, so the page waits this share of the time left. */
 const PATIENCE_SHARE = 0.2;
 const MAX_PATIENCE_MS = 20 * 60_000;
 /** A container that has grown by less than this share of the forecast is leveling off. */
-const ON_COURSE = 0.75;
+const MIN_SHARE_OF_FORECAST = 0.75;
 
-/** Returns how long before an OOM kill a person is paged. */
+const MAX_MESSAGE_LENGTH = 1024;
+
+/** Returns how long before an OOM kill the on-call is paged. */
 export const warningMs = ({
   limitBytes = 0,
   slopeBytesPerSecond = 0,
@@ -44,14 +53,19 @@ export const warningMs = ({
   return Math.min(WARNING.mostMs, Math.max(WARNING.leastMs, ms));
 };
 
-const isOpenFix = (record: HealingAction): boolean => isLiveFix(record) && isOpen(record);
+const isOpenFix = (action: HealingAction): boolean => isLiveFix(action) && isOpen(action);
 
-/** Its replacement is Ready, and the pod is kept on purpose. */
-const isBesideSpare = ({ spec, status }: HealingAction, runs: LeakState['runs']): boolean =>
-  spec.cause.measures['untested'] !== undefined &&
-  !status?.steps?.some(({ seq, httpStatus = 0 }) => seq > 0 && httpStatus >= 400) &&
-  runs.filter(({ pod }) => pod.ready).length > spec.predicted.desiredReplicas;
+/** Returns whether the leaking pod is kept on purpose beside its Ready replacement, to test whether its growth levels off. */
+const isBesideSpare = ({ spec, status }: HealingAction, runs: LeakState['runs']): boolean => {
+  if (spec.cause.measures['untested'] === undefined) return false;
+  const hasFailedStep = status?.steps?.some(
+    ({ seq, httpStatus = 0 }) => seq > 0 && httpStatus >= 400,
+  );
+  const readyPods = runs.filter(({ pod }) => pod.ready).length;
+  return !hasFailedStep && readyPods > spec.predicted.desiredReplicas;
+};
 
+/** Returns what keeps the pod of a run from being replaced, or `null` if nothing does. */
 const delayOf = (
   { pod, evidence }: FiringRun,
   { actions, runs, nowMs }: LeakState,
@@ -79,12 +93,17 @@ const delayOf = (
   return { message, until, forMs: ageOf(request) };
 };
 
-const ofFiring = (run: FiringRun, leak: LeakState, refusalOf: ExpectedRefusal): ExpectedKill => {
+const killOfFiringRun = (
+  run: FiringRun,
+  leak: LeakState,
+  refusalOf: ExpectedRefusal,
+): ExpectedKill => {
   const { measures } = run.evidence;
   const { lower80TimeToOomMs: leftMs = Infinity, replacementMs = 0 } = measures;
-  // An estimate wavers, which must not end and repeat the alert.
+  // The estimate wavers, so an alert that has begun lasts until twice the warning time is left.
   const isPaged = leak.status.expectedKill !== undefined;
-  if (!(leftMs < (isPaged ? 2 : 1) * warningMs(measures))) return undefined;
+  const isImminent = leftMs < (isPaged ? 2 : 1) * warningMs(measures);
+  if (!isImminent) return undefined;
   const delay = delayOf(run, leak, refusalOf);
   // Whoever has rejected the restart knows of the kill.
   if (delay === null || delay.reason === 'Rejected') return undefined;
@@ -94,47 +113,63 @@ const ofFiring = (run: FiringRun, leak: LeakState, refusalOf: ExpectedRefusal): 
   return {
     pod: run.pod.name,
     time: timeText(leak.nowMs + leftMs),
-    message: delay.message.slice(0, 1024),
+    message: delay.message.slice(0, MAX_MESSAGE_LENGTH),
   };
 };
 
-/** Without its history or its samples nothing fires, but the Incident still has the last forecast. */
-const ofLastForecast = ({ status, runs, nowMs }: LeakState): ExpectedKill => {
-  const [row] = status.evidence ?? [];
-  const then = measuresOf(row?.measures ?? {});
+/** Returns whether recent evidence shows much less memory than a forecast from `passedMs` ago expects by now. */
+const hasLeveledOff = (
+  evidence: Evidence | null,
+  forecast: Evidence['measures'],
+  passedMs: number,
+  nowMs: number,
+): boolean => {
+  if (evidence === null) return false;
   const {
-    ttoMedianTimeToOomMs: hadMs = Number.NaN,
     floorBytes = 0,
     slopeBytesPerSecond = 0,
-  } = then;
-  const passedMs = nowMs - Date.parse(row?.observedAt ?? '');
-  const { lower80TimeToOomMs: soonestMs = hadMs, limitBytes = 0, headroomBytes = Infinity } = then;
-  // The detector gets half of the time to find the leak again.
-  const searchMs = Math.max(soonestMs / 2, Math.min(hadMs / 2, WARNING.leastMs));
-  const isDue = passedMs > Math.max(searchMs, soonestMs - warningMs(then));
-  if (!(passedMs < 2 * hadMs) || !(isDue || status.expectedKill)) return undefined;
+    limitBytes = 0,
+    headroomBytes = Infinity,
+  } = forecast;
   // Under garbage collection, the baselines of two windows differ by a part of the peaks.
   const peakBytes = Math.max(0, limitBytes - floorBytes - headroomBytes);
-  const leastBytes =
-    floorBytes - peakBytes / 2 + (ON_COURSE * slopeBytesPerSecond * passedMs) / 1_000;
-  const hasLeveledOff = (now: Evidence | null): boolean =>
-    now !== null &&
-    (now.measures['floorBytes'] ?? Infinity) < leastBytes &&
-    nowMs - now.newestSampleMs < Math.max(maxStalenessMs(now), passedMs / 4);
-  const run = runs.find(
-    ({ pod, container, evidence }) =>
-      !hasLeveledOff(evidence) &&
-      (evidence?.measures['plateauBytes'] ?? evidence?.measures['runsUntilMs']) === undefined &&
-      container.memoryLimitBytes === limitBytes &&
-      status.occurrences.containers?.some(
-        (each) => each.podUid === pod.uid && each.run === container.restartCount,
-      ),
-  );
+  const leastExpectedBytes =
+    floorBytes - peakBytes / 2 + (MIN_SHARE_OF_FORECAST * slopeBytesPerSecond * passedMs) / 1_000;
+  const isRecent =
+    nowMs - evidence.newestSampleMs < Math.max(maxStalenessMs(evidence), passedMs / 4);
+  return isRecent && (evidence.measures['floorBytes'] ?? Infinity) < leastExpectedBytes;
+};
+
+/** When samples are lost, as after a restart of the operator, no trigger fires. The Incident still has the last forecast. */
+const killByLastForecast = ({ status, runs, nowMs }: LeakState): ExpectedKill => {
+  const [row] = status.evidence ?? [];
+  const forecast = measuresOf(row?.measures ?? {});
+  const { ttoMedianTimeToOomMs: medianMs = Number.NaN, limitBytes = 0 } = forecast;
+  const { lower80TimeToOomMs: soonestMs = medianMs } = forecast;
+  const passedMs = nowMs - Date.parse(row?.observedAt ?? '');
+  const isForecastUsable = passedMs < 2 * medianMs;
+  if (!isForecastUsable) return undefined;
+
+  // The detector gets half of the time to find the leak again.
+  const searchMs = Math.max(soonestMs / 2, Math.min(medianMs / 2, WARNING.leastMs));
+  const isDue = passedMs > Math.max(searchMs, soonestMs - warningMs(forecast));
+  if (!isDue && !status.expectedKill) return undefined;
+
+  const run = runs.find(({ pod, container, evidence }) => {
+    if (hasLeveledOff(evidence, forecast, passedMs, nowMs)) return false;
+    const hasPlateau = evidence?.measures['plateauBytes'] !== undefined;
+    const isKeptBesideSpare = evidence?.measures['runsUntilMs'] !== undefined;
+    if (hasPlateau || isKeptBesideSpare || container.memoryLimitBytes !== limitBytes) return false;
+    const leakedRuns = status.occurrences.containers ?? [];
+    return leakedRuns.some(
+      (each) => each.podUid === pod.uid && each.run === container.restartCount,
+    );
+  });
   const message = 'too few memory samples are left to confirm the leak';
   return run && { pod: run.pod.name, time: timeText(nowMs - passedMs + soonestMs), message };
 };
 
 export const expectedKillOf = (leak: LeakState, refusalOf: ExpectedRefusal): ExpectedKill =>
   leak.firing.length === 0
-    ? ofLastForecast(leak)
-    : leak.firing.map((run) => ofFiring(run, leak, refusalOf)).find(Boolean);
+    ? killByLastForecast(leak)
+    : leak.firing.map((run) => killOfFiringRun(run, leak, refusalOf)).find(Boolean);

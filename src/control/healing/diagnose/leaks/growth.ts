@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides whether a container run shows that a leak is over. Pure.
+ * Decides whether a container run shows that a leak is over. A *run* lasts from a container's start to its end, and
+ * the *floor* is its memory baseline, without the peaks that garbage collection frees.
  *
  * The detector's verdict is not enough: after a kill memory is low, and for a while any growth passes for a warm-up or
  * for noise. So the run is compared with the rate at which the leak was last seen to grow.
@@ -17,19 +18,22 @@ type RecordedLeak =
   | Pick<NonNullable<IncidentStatus['evidence']>[number], 'measures' | 'observedAt'>
   | undefined;
 
-/** No two runs last equally long. */
+/** A leak does not take exactly the same time in each run, so waits are this much longer. */
 const MARGIN = 1.25;
 /** A flat trend counts once the leak would have taken this share of the free memory. */
 const VISIBLE_SHARE = 0.15;
-/** The longest that a problem's period keeps its Incident open. */
+/** A leak that recurs at longer intervals keeps its Incident open only for this long. */
 const MAX_PERIOD_MS = 12 * 3_600_000;
 
-const slopeOf = (row: RecordedLeak): number => Number(row?.measures['slopeBytesPerSecond']);
+const slopeOf = (recorded: RecordedLeak): number =>
+  Number(recorded?.measures['slopeBytesPerSecond']);
 
 /** Returns how long the leak takes to fill a new container; 0 if that is unknown. */
-export const fillingMs = (row: RecordedLeak): number => {
-  const { limitBytes = 0, lowestFloorBytes = 0 } = measuresOf(row?.measures ?? {});
-  return slopeOf(row) > 0 ? (1_000 * Math.max(0, limitBytes - lowestFloorBytes)) / slopeOf(row) : 0;
+export const fillingMs = (recorded: RecordedLeak): number => {
+  const { limitBytes = 0, lowestFloorBytes = 0 } = measuresOf(recorded?.measures ?? {});
+  return slopeOf(recorded) > 0
+    ? (1_000 * Math.max(0, limitBytes - lowestFloorBytes)) / slopeOf(recorded)
+    : 0;
 };
 
 /** Returns how long a container of the same program must run before the leak counts as not having returned. */
@@ -41,38 +45,55 @@ const isLeakClass = (evidence: Evidence | null): boolean =>
   (LEAK_CLASSES as ReadonlySet<string>).has(evidence?.classification ?? '');
 
 /** Returns whether a run surely grows about as fast as the recorded leak, or leaks at a comparable rate. */
-export const growsLike = (row: RecordedLeak, now: Evidence | null): boolean =>
-  now !== null &&
-  (now.measures['slopeLowBytesPerSecond'] ?? 0) >= slopeOf(row) / (isLeakClass(now) ? 8 : 2);
+export const growsLike = (recorded: RecordedLeak, now: Evidence | null): boolean => {
+  if (now === null) return false;
+  const shareOfRecordedSlope = isLeakClass(now) ? 1 / 8 : 1 / 2;
+  return (now.measures['slopeLowBytesPerSecond'] ?? 0) >= shareOfRecordedSlope * slopeOf(recorded);
+};
 
 /** Returns whether the best estimate of a run's growth is that of the recorded leak, however uncertain it is. */
-export const mayGrowLike = (row: RecordedLeak, now: Evidence | null): boolean =>
-  (now?.measures['slopeBytesPerSecond'] ?? 0) >= slopeOf(row) / 2;
+export const mayGrowLike = (recorded: RecordedLeak, now: Evidence | null): boolean =>
+  (now?.measures['slopeBytesPerSecond'] ?? 0) >= slopeOf(recorded) / 2;
 
-/** Returns whether a run, which started at `startedMs`, does not have the recorded leak. */
-export const isFreeOf = (
-  row: RecordedLeak,
-  now: Evidence | null,
-  { startedMs, nowMs }: { readonly startedMs: UnixMs; readonly nowMs: UnixMs },
+interface RunTimes {
+  readonly startedMs: UnixMs;
+  readonly nowMs: UnixMs;
+}
+
+/** Returns whether the memory of a run is flat, and has been watched for long enough to say so. */
+const isFlat = (
+  recorded: NonNullable<RecordedLeak>,
+  now: Evidence,
+  { startedMs, nowMs }: RunTimes,
 ): boolean => {
-  if (now === null || !hasCleared(now) || growsLike(row, now)) return false;
-  if (row === undefined) return true;
   const { ageMs = 0, slopeHighBytesPerSecond = Infinity, floorBytes = Infinity } = now.measures;
-  const then = measuresOf(row.measures);
-  const { trendAgeMs = Infinity, floorBytes: highBytes = 0, lowestFloorBytes = 0 } = then;
-  const hasGivenBack =
-    now.measures['restartCount'] === then['restartCount'] &&
-    startedMs < Date.parse(row.observedAt) &&
-    floorBytes < (lowestFloorBytes + highBytes) / 2;
+  const then = measuresOf(recorded.measures);
+  const { trendAgeMs = Infinity, floorBytes: highestFloorBytes = 0, lowestFloorBytes = 0 } = then;
+  const recordedMs = Date.parse(recorded.observedAt);
+
   // Samples that beat with the garbage collector can hide a trend for minutes, but not the level that it has reached.
-  const ofLeak = (1_000 * (floorBytes - lowestFloorBytes)) / (slopeOf(row) * (nowMs - startedMs));
-  const isAsHigh = startedMs > Date.parse(row.observedAt) && ofLeak > 0.5 && ofLeak < 1.5;
-  const isFlat =
-    !isAsHigh &&
-    slopeHighBytesPerSecond < slopeOf(row) / 2 &&
-    (hasGivenBack || ageMs >= Math.min(trendAgeMs, VISIBLE_SHARE * fillingMs(row)));
-  const hasOutlived =
-    !isLeakClass(now) &&
-    nowMs - Math.max(startedMs, Date.parse(row.observedAt)) >= MARGIN * fillingMs(row);
-  return isFlat || hasOutlived;
+  const shareOfExpectedGrowth =
+    (1_000 * (floorBytes - lowestFloorBytes)) / (slopeOf(recorded) * (nowMs - startedMs));
+  const isNewRun = startedMs > recordedMs;
+  if (isNewRun && shareOfExpectedGrowth > 0.5 && shareOfExpectedGrowth < 1.5) return false;
+
+  const growsSlowly = slopeHighBytesPerSecond < slopeOf(recorded) / 2;
+  const isRecordedRun =
+    now.measures['restartCount'] === then['restartCount'] && startedMs < recordedMs;
+  const hasGivenMemoryBack =
+    isRecordedRun && floorBytes < (lowestFloorBytes + highestFloorBytes) / 2;
+  const isWatchedLongEnough = ageMs >= Math.min(trendAgeMs, VISIBLE_SHARE * fillingMs(recorded));
+  return growsSlowly && (hasGivenMemoryBack || isWatchedLongEnough);
+};
+
+/** Returns whether a run does not have the recorded leak: it is flat, or has lasted longer than the leak would allow. */
+export const isFreeOf = (
+  recorded: RecordedLeak,
+  now: Evidence | null,
+  times: RunTimes,
+): boolean => {
+  if (now === null || !hasCleared(now) || growsLike(recorded, now)) return false;
+  if (recorded === undefined || isFlat(recorded, now, times)) return true;
+  const survivedMs = times.nowMs - Math.max(times.startedMs, Date.parse(recorded.observedAt));
+  return !isLeakClass(now) && survivedMs >= MARGIN * fillingMs(recorded);
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides from the runs of its container whether a leak is over. Pure. */
+/**
+ * Decides whether a leak is over. A detector that falls silent proves nothing, because an OOM kill or a restart frees the
+ * memory while the bug stays. So a *witness* must prove it: a container run that has leaked, or else the run that replaced
+ * it. grouping/update.ts calls `leakOf` to sort the facts, and then `recoveryOfLeak`.
+ */
 
 import { LEAK_CLASSES } from '../../../../analysis/leaks/assess.ts';
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -25,11 +29,11 @@ interface Run extends PodContainer {
   readonly evidence: Evidence | null;
 }
 
-/** The facts, sorted and counted. */
+/** The state of one leak in this pass. */
 export interface LeakState {
-  /** With the newest counts. */
+  /** The Incident's status, with the newest counts of occurrences. */
   readonly status: IncidentStatus & { readonly occurrences: Occurrences };
-  /** Those of pods that are not being deleted. */
+  /** The runs in pods that are not being deleted. */
   readonly runs: readonly Run[];
   /** The HealingAction that replaced the last leaking pod, if it was verified. */
   readonly cure: HealingAction | undefined;
@@ -54,11 +58,19 @@ export interface FiringRun extends Run {
   readonly evidence: Evidence;
 }
 
-const TRIED: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Inconclusive', 'Undone']);
+const FINISHED_PHASES: ReadonlySet<string> = new Set([
+  'Succeeded',
+  'Failed',
+  'Inconclusive',
+  'Undone',
+]);
 
-/** A rule is none: it neither holds back a page nor escalates, and the leak's end needs its own proof. */
-export const isLiveFix = (record: HealingAction): boolean =>
-  !isStopgapRecord(record) && !isLeakRule(record) && record.spec.mode !== 'DryRun';
+/** Returns whether an action really replaces a leaking pod. Stopgaps, dry runs and the actions of rules do not count. */
+export const isLiveFix = (action: HealingAction): boolean =>
+  !isStopgapRecord(action) && !isLeakRule(action) && action.spec.mode !== 'DryRun';
+
+/** The creation time of a pod is rounded down to seconds. */
+const TIMESTAMP_SLACK_MS = 1_000;
 
 const timeLeftMs = ({ evidence }: FiringRun): number =>
   evidence.measures['lower80TimeToOomMs'] ?? Number.MAX_VALUE;
@@ -68,77 +80,83 @@ export const lastTried = ({
   actions,
   status,
 }: Pick<LeakState, 'actions' | 'status'>): HealingAction | undefined =>
-  actions.findLast(
-    (record) =>
-      isLiveFix(record) &&
-      TRIED.has(phaseOf(record)) &&
-      // A rollout, or the next restart, took the replacement away: its successor will show how the leak goes on.
-      record.status?.reason !== 'ReplacementLost' &&
-      !(phaseOf(record) === 'Undone' && record.status?.reason === 'SignalCleared') &&
-      (record.status?.finishedAt ?? '') >= (status.occurrences.lastOccurredAt ?? ''),
-  );
+  actions.findLast((action) => {
+    const { reason, finishedAt = '' } = action.status ?? {};
+    if (!isLiveFix(action) || !FINISHED_PHASES.has(phaseOf(action))) return false;
+    // A rollout, or the next restart, took the replacement away. Its successor will show how the leak goes on.
+    if (reason === 'ReplacementLost') return false;
+    if (phaseOf(action) === 'Undone' && reason === 'SignalCleared') return false;
+    return finishedAt >= (status.occurrences.lastOccurredAt ?? '');
+  });
 
+/** Returns the evidence that the growth of a run has leveled off, as that of a cache does. Then it was no leak. */
 const plateauIn = (runs: readonly Run[]): Evidence | null | undefined =>
   runs.find(({ evidence }) => evidence?.measures['plateauBytes'] !== undefined)?.evidence;
 
-export const leakOf = (
-  incident: Incident,
-  { runs, actions, desiredReplicas }: LeakFacts,
-  nowMs: UnixMs,
-): LeakState => {
+/** Returns whether the leak has come back in a pod that replaced a leaking one, which shows that it is in the code. */
+const hasReturned = (
+  { runs, actions, desiredReplicas }: Pick<LeakState, 'runs' | 'actions' | 'desiredReplicas'>,
+  { replacements, containers = [] }: Occurrences,
+  openedMs: UnixMs,
+): boolean => {
+  // Growth that may still level off is tested in the first replacements.
+  const mayLevelOff = runs.some(({ evidence }) => evidence?.measures['untested'] !== undefined);
+  if (mayLevelOff && replacements <= desiredReplicas) return false;
+
+  const replacementUids = new Set(actions.map(({ status }) => status?.replacement?.uid));
+  if (actions.some((each) => isOpen(each) && replacementUids.has(each.spec.target.uid)))
+    return true;
+
+  const hasLeaked = ({ pod }: Run): boolean =>
+    containers.some(({ podUid, run }) => podUid === pod.uid && run !== undefined);
+  const newRuns = runs.filter(({ pod }) => pod.createdAtMs >= openedMs - TIMESTAMP_SLACK_MS);
+  return replacements > 0 && newRuns.some(hasLeaked);
+};
+
+export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): LeakState => {
   const { detector, subject } = incident.spec;
+  const { desiredReplicas } = facts;
   const before = incident.status;
   const openedMs = openedAtMs(incident);
-  const staying = runs.filter(({ pod }) => !pod.deleting);
-  const firing = staying
+  const runs = facts.runs.filter(({ pod }) => !pod.deleting);
+  const firing = runs
     .filter((run): run is FiringRun => run.evidence?.firing === true)
     .sort((a, b) => timeLeftMs(a) - timeLeftMs(b));
-  const workloadActions = actions.filter(
-    ({ status }) => !(Date.parse(status?.finishedAt ?? '') < openedMs),
+
+  const finishedEarlier = ({ status }: HealingAction): boolean =>
+    Date.parse(status?.finishedAt ?? '') < openedMs;
+  const workloadActions = facts.actions.filter((each) => !finishedEarlier(each));
+  const actions = workloadActions.filter(
+    ({ spec }) => spec.cause.type === detector && spec.target.container === subject.container,
   );
   const counts = countOccurrences({
     incident,
     nowMs,
-    containers: runs,
+    containers: facts.runs,
     showing: firing,
     actions: workloadActions,
   });
-  const { replacements, containers } = counts.occurrences;
-  const own = workloadActions.filter(
-    ({ spec }) => spec.cause.type === detector && spec.target.container === subject.container,
+
+  const needsCodeFix = hasReturned(
+    { runs, actions, desiredReplicas },
+    counts.occurrences,
+    openedMs,
   );
-  const successors = new Set(own.map(({ status }) => status?.replacement?.uid));
-  const isTested =
-    staying.some(({ evidence }) => evidence?.measures['untested'] !== undefined) &&
-    replacements <= desiredReplicas;
-  const hasReturned =
-    !isTested &&
-    (own.some((each) => isOpen(each) && successors.has(each.spec.target.uid)) ||
-      (replacements > 0 &&
-        staying.some(
-          ({ pod }) =>
-            pod.createdAtMs >= openedMs - 1_000 &&
-            containers?.some(({ podUid, run }) => podUid === pod.uid && run !== undefined),
-        )));
-  const leak: Omit<LeakState, 'cure'> = {
-    firing,
-    desiredReplicas,
-    nowMs,
-    runs: staying,
-    status: {
-      state: 'Open',
-      openedAt: timeText(openedMs),
-      ...before,
-      ...counts,
-      ...(hasReturned && { needsCodeFixSince: before?.needsCodeFixSince ?? timeText(nowMs) }),
-      ...(plateauIn(staying) && { needsCodeFixSince: undefined }),
-    },
-    actions: own,
+  const hasPlateau = Boolean(plateauIn(runs));
+  const status: LeakState['status'] = {
+    state: 'Open',
+    openedAt: timeText(openedMs),
+    ...before,
+    ...counts,
+    ...(needsCodeFix && { needsCodeFixSince: before?.needsCodeFixSince ?? timeText(nowMs) }),
+    ...(hasPlateau && { needsCodeFixSince: undefined }),
   };
-  const last = lastTried(leak);
+
+  const last = lastTried({ actions, status });
   const isCured =
     last && phaseOf(last) === 'Succeeded' && counts.occurrences.removedBy === 'Homeostat';
-  return { ...leak, cure: isCured && !plateauIn(staying) ? last : undefined };
+  const cure = isCured && !hasPlateau ? last : undefined;
+  return { firing, desiredReplicas, nowMs, runs, status, actions, cure };
 };
 
 /** Without telemetry, containers that last this long and twice the probation end the Incident, but prove nothing. */
@@ -159,7 +177,7 @@ const isOldProgram = ({ pod }: Run, { status }: LeakState): boolean =>
 
 /** A smaller change of the memory baseline, as a share of the limit, may be noise. */
 const MEASURABLE_SHARE = 0.05;
-/** Windows move on by whole buckets, so even one process sees a trend become a little shorter. */
+/** Windows move on by whole buckets, so a trend can look a little shorter even without a restart of the operator. */
 const MIN_TREND_SHARE = 0.9;
 
 /** The evidence of an Incident, or the cause of a HealingAction. */
@@ -169,10 +187,9 @@ interface RecordedLeak {
 }
 
 /**
- * Returns whether evidence that does not fire rests on too little to end a recorded leak.
- * A slow leak takes hours of samples to show, so a process that has just started finds none. Its verdict counts once
- * it has watched the container for as long as the recorded trend was and sees no leak, or when memory contradicts
- * that trend.
+ * Returns whether evidence that does not fire rests on too few samples to end a recorded leak. A slow leak takes hours to
+ * show, so an operator that has just started finds none. Its verdict counts once it has watched the container for as long
+ * as the recorded trend was, or when the memory contradicts that trend.
  */
 const isLeakUnseen = (row: RecordedLeak | undefined, now: Evidence | null): boolean => {
   if (row === undefined || now === null || now.firing) return false;
@@ -181,15 +198,18 @@ const isLeakUnseen = (row: RecordedLeak | undefined, now: Evidence | null): bool
   const { ageMs = Infinity, floorBytes: nowBytes, restartCount } = now.measures;
   if (restartCount !== then['restartCount']) return false;
   const sinceMs = now.newestSampleMs - Date.parse(row.observedAt);
-  // It has missed the recorded trend and sees the growth go on, but is not sure of it yet.
+  // The detector has missed the recorded trend and sees the growth go on, but is not sure of it yet.
   const isRelearning =
     ageMs < sinceMs + (1 - MIN_TREND_SHARE) * trendAgeMs &&
     (LEAK_CLASSES as ReadonlySet<string>).has(now.classification);
   if (ageMs >= MIN_TREND_SHARE * trendAgeMs && !isRelearning) return false;
   if (nowBytes === undefined || now.classification === 'unknown') return true;
-  const [grown, measurable] = [nowBytes - floorBytes, MEASURABLE_SHARE * limitBytes];
-  const expected = (slopeBytesPerSecond * sinceMs) / 1e3;
-  return !(grown < expected / 2 && expected - grown > measurable);
+
+  const grownBytes = nowBytes - floorBytes;
+  const expectedBytes = (slopeBytesPerSecond * sinceMs) / 1_000;
+  const contradictsTrend =
+    grownBytes < expectedBytes / 2 && expectedBytes - grownBytes > MEASURABLE_SHARE * limitBytes;
+  return !contradictsTrend;
 };
 
 const provesRecovery = (run: Run, leak: LeakState): boolean => {
@@ -200,23 +220,24 @@ const provesRecovery = (run: Run, leak: LeakState): boolean => {
   if (startedAtMs === null) return false;
   if (status.current?.pod.uid === run.pod.uid && isLeakUnseen(row, run.evidence)) return false;
   // A leak that has recurred, or was ended by a kill, may begin at any time in the next run.
-  const isExpectedBack =
-    leaked !== restartCount &&
-    isOldProgram(run, leak) &&
-    (leaked !== undefined ||
-      status.occurrences.count > status.occurrences.pods ||
-      status.needsCodeFixSince !== undefined);
+  const hasRecurred =
+    status.occurrences.count > status.occurrences.pods || status.needsCodeFixSince !== undefined;
+  const isNextRunOfProgram = leaked !== restartCount && isOldProgram(run, leak);
+  const isExpectedBack = isNextRunOfProgram && (leaked !== undefined || hasRecurred);
   if (isExpectedBack && ageMs(run, nowMs) < probationMs(status)) return false;
   return isFreeOf(row, run.evidence, { startedMs: startedAtMs, nowMs });
 };
 
 /** A run that is too young for a verdict may have the leak, unless it is the replacement that was verified. */
-const mayLeak = (run: Run, { status, cure, nowMs }: LeakState): boolean =>
-  mayGrowLike(status.evidence?.[0], run.evidence) ||
-  (run.evidence?.classification === 'unknown' &&
-    run.pod.uid !== cure?.status?.replacement?.uid &&
-    ageMs(run, nowMs) < fillingMs(status.evidence?.[0]));
+const mayLeak = (run: Run, { status, cure, nowMs }: LeakState): boolean => {
+  const [row] = status.evidence ?? [];
+  if (mayGrowLike(row, run.evidence)) return true;
+  const isTooYoung =
+    run.evidence?.classification === 'unknown' && ageMs(run, nowMs) < fillingMs(row);
+  return isTooYoung && run.pod.uid !== cure?.status?.replacement?.uid;
+};
 
+/** Says why the end of a leak is not confirmed. `waiting` is the run that has yet to show it. */
 const unconfirmed = (waiting: Run | undefined, leak: LeakState): Recovery => {
   if (waiting === undefined) {
     const message = 'the leaking pod is gone, and its replacement has not started yet';
@@ -238,6 +259,7 @@ const unconfirmed = (waiting: Run | undefined, leak: LeakState): Recovery => {
   return { state: 'Firing', message };
 };
 
+/** Says what shows that a leak is over, once no run is in doubt. */
 const provenBy = (witness: Run | undefined, leak: LeakState): Recovery => {
   const { status, runs, desiredReplicas, nowMs } = leak;
   if (witness === undefined) {
@@ -255,7 +277,7 @@ const provenBy = (witness: Run | undefined, leak: LeakState): Recovery => {
   return { state: 'Clear', message };
 };
 
-/** Pods that never leaked prove nothing, unless they came after those that did. A rollout may start them earlier. */
+/** Picks the witness among the pods that never leaked: the oldest that was created after the leak, or has a new template. */
 const successorOf = (leak: LeakState): Run | undefined => {
   const { status, runs, nowMs } = leak;
   const { template, lastOccurredAt = status.openedAt } = status.occurrences;
@@ -263,7 +285,7 @@ const successorOf = (leak: LeakState): Run | undefined => {
     .filter((run) => leakedRunOf(run, leak) === undefined)
     .sort((a, b) => ageMs(b, nowMs) - ageMs(a, nowMs));
   return (
-    others.find(({ pod }) => pod.createdAtMs >= Date.parse(lastOccurredAt) - 1_000) ??
+    others.find(({ pod }) => pod.createdAtMs >= Date.parse(lastOccurredAt) - TIMESTAMP_SLACK_MS) ??
     others.find((run) => template && run.pod.templateHash && !isOldProgram(run, leak))
   );
 };
@@ -278,14 +300,15 @@ export const recoveryOfLeak = (leak: LeakState): Recovery => {
   const leaked = runs.filter((run) => leakedRunOf(run, leak) !== undefined);
   const growing = runs.filter(({ evidence }) => growsLike(row, evidence));
   const suspected = runs.filter((run) => !leaked.includes(run) && mayLeak(run, leak));
-  // During a rollout the replacements leave before they have shown anything.
-  const isInDoubt =
-    growing.length > 0 ||
-    new Set(runs.flatMap(({ pod }) => pod.templateHash || [])).size > 1 ||
-    suspected.length > 0;
+
+  // The first verified restart ends the Incident at once, unless another run is in doubt. During a rollout the
+  // replacements leave before they have shown anything.
+  const isRollingOut = new Set(runs.flatMap(({ pod }) => pod.templateHash || [])).size > 1;
+  const isInDoubt = growing.length > 0 || suspected.length > 0 || isRollingOut;
   const isFirstCure = cure !== undefined && status.needsCodeFixSince === undefined;
   if (isFirstCure && leaked.length === 0 && !isInDoubt)
     return { state: 'Clear', message: cure.status?.message ?? '' };
+
   const next = successorOf(leak);
   const witnesses = leaked.length > 0 || next === undefined ? leaked : [next];
   const waiting = [
@@ -294,13 +317,14 @@ export const recoveryOfLeak = (leak: LeakState): Recovery => {
     ...suspected.filter((run) => isOldProgram(run, leak) && run !== next),
   ];
   if (waiting.length === 0) return provenBy(witnesses[0], leak);
+
   const silenceMs = Math.max(SILENCE_MS, 2 * probationMs(status));
-  const isLostSightOf =
+  const lacksTelemetry =
     nowMs - Date.parse(status.occurrences.lastSeenAt) >= silenceMs &&
     waiting.every(
       (run) => isSilent(run) && run.evidence !== null && ageMs(run, nowMs) >= silenceMs,
     );
-  if (!isLostSightOf) return unconfirmed(waiting[0], leak);
+  if (!lacksTelemetry) return unconfirmed(waiting[0], leak);
   const message = `no container was killed for ${humanDuration(silenceMs)}, but whether the leak has stopped is unknown: ${waiting[0]?.evidence?.summary}`;
   return { state: 'Gone', reason: 'NoData', message };
 };

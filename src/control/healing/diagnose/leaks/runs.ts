@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads the container runs of a leak from the watches and the newest evidence. */
+/**
+ * Reads the runs of a leaking container from the watches and the newest evidence. A *run* lasts from a container's start
+ * to its end. `leakingRuns` finds the leaks, and `leakFactsOf` gathers the input of recovery.ts for a leak's Incident.
+ */
+
 import { detectorOf, MODES } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { policyUidOf } from '../../../../api/policy-ref.ts';
@@ -38,16 +42,12 @@ const findRuns = (store: EvidenceStore, { policy, targets }: WatchedPolicy): Lea
     const { subject } = evidence;
     const pod = pods.get(subject.pod.uid);
     const container = pod?.containers.find(({ name }) => name === subject.container);
-    return pod &&
-      container &&
-      subject.workload &&
-      matchesContainerRun(evidence, container.restartCount)
-      ? { evidence, pod }
-      : [];
+    if (!pod || !container || !subject.workload) return [];
+    return matchesContainerRun(evidence, container.restartCount) ? { evidence, pod } : [];
   });
 };
 
-const lastFound = new WeakMap<
+const runCache = new WeakMap<
   WatchedPolicy,
   { store: EvidenceStore; version: number; runs: readonly LeakingRun[] }
 >();
@@ -57,10 +57,11 @@ export const leakingRuns = (
   store: EvidenceStore,
   watched: WatchedPolicy,
 ): readonly LeakingRun[] => {
-  const [version, before] = [store.versionOf(watched.policy.metadata.uid), lastFound.get(watched)];
-  if (before?.store === store && before.version === version) return before.runs;
+  const version = store.versionOf(watched.policy.metadata.uid);
+  const cached = runCache.get(watched);
+  if (cached?.store === store && cached.version === version) return cached.runs;
   const runs = findRuns(store, watched);
-  lastFound.set(watched, { store, version, runs });
+  runCache.set(watched, { store, version, runs });
   return runs;
 };
 
@@ -71,11 +72,11 @@ export const groupByLeak = (runs: readonly LeakingRun[]): readonly (readonly Lea
 
 const containerKeys = oncePer((keys: readonly string[]) => new Set(keys));
 
-/** Those that may act come first: their decisions are the ones to show. */
+/** The policies that may act come first, because their decisions are the ones to show. */
 const byMode = ({ policy: { spec: a } }: WatchedPolicy, { policy: { spec: b } }: WatchedPolicy) =>
   MODES.indexOf(b.mode) - MODES.indexOf(a.mode) || b.priority - a.priority;
 
-/** @param policies those of the Incident's namespace, any of which may look for the leak */
+/** @param policies the policies of the Incident's namespace, any of which may look for the leak */
 export const leakFactsOf = (
   state: ClusterState,
   store: EvidenceStore,
@@ -95,24 +96,28 @@ export const leakFactsOf = (
     .filter(({ container }) => container.name === spec.subject.container)
     .map(({ pod, container }) => {
       const key = containerKey(pod.uid, container.name);
-      const ofRun = triggers
+      const evidenceOfRun = triggers
         .flatMap(({ policy, name }) => store.get(policy.metadata.uid, name, key) ?? [])
         .filter((each) => matchesContainerRun(each, container.restartCount));
       return {
         pod,
         container,
         key,
-        evidence: ofRun.find((each) => each.firing) ?? ofRun[0] ?? null,
+        evidence: evidenceOfRun.find((each) => each.firing) ?? evidenceOfRun[0] ?? null,
       };
     });
-  const selects = ({ targets }: WatchedPolicy): boolean =>
-    targets.pods.some((each) => each.workload.ref.uid === uid)
-      ? runs.some(({ key }) => containerKeys(targets.containers).has(key))
-      : targets.workloads.some(({ ref }) => ref.uid === uid);
-  // An invalid policy may be fixed, and the Incidents of a deleted one are resolved after a live read.
-  const isWatched =
-    policies.every(({ policy }) => policy.metadata.uid !== policyUidOf(incident)) ||
-    triggers.some(selects);
+
+  const selectsContainer = ({ targets }: WatchedPolicy): boolean => {
+    const hasPods = targets.pods.some((each) => each.workload.ref.uid === uid);
+    if (!hasPods) return targets.workloads.some(({ ref }) => ref.uid === uid);
+    return runs.some(({ key }) => containerKeys(targets.containers).has(key));
+  };
+  // A missing policy does not end the Incident here. An invalid policy may be fixed, and the Incidents of a deleted
+  // policy are resolved after a live read.
+  const isPolicyMissing = policies.every(
+    ({ policy }) => policy.metadata.uid !== policyUidOf(incident),
+  );
+  const isWatched = isPolicyMissing || triggers.some(selectsContainer);
   const workload = state.allWorkloads(metadata.namespace).find(({ ref }) => ref.uid === uid);
   return {
     runs,

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The edit that raises a memory or CPU limit by hand. It passes the checks of `raiseLimit` on a template. Pure. */
+/**
+ * Builds the advice to raise a memory or CPU limit by hand, in the pod template. The advice passes the same checks as the
+ * action `raiseLimit`, and names the obstacle if one of them fails.
+ */
+
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -10,17 +14,17 @@ import { heapDoubt, heapFollows, mayNotBeScheduled, misleadsHpa, setByVpa } from
 import { amountText, limitOf, RESOURCES } from './resources.ts';
 import { inPod, type LimitFacts, presentLimit, resourceOf, templateFields } from './target.ts';
 
-const LISTS = {
+const KIND_BY_READ = {
   ranges: 'LimitRanges',
   quotas: 'ResourceQuotas',
   hpas: 'HorizontalPodAutoscalers',
   vpas: 'VerticalPodAutoscalers',
 } as const;
 
-const unchecked = ({ read, dependencies }: LimitFacts): string | null => {
-  const all = { ...read, ...dependencies };
-  const kinds = Object.entries(LISTS).flatMap(([key, kind]) =>
-    all[key] === undefined ? kind : [],
+const unreadObjectsWarning = ({ read, dependencies }: LimitFacts): string | null => {
+  const results = { ...read, ...dependencies };
+  const kinds = Object.entries(KIND_BY_READ).flatMap(([key, kind]) =>
+    results[key] === undefined ? kind : [],
   );
   return kinds.length === 0 ? null : `first check the ${kinds.join(', ')}, which could not be read`;
 };
@@ -36,28 +40,43 @@ const limitInForce = (facts: LimitFacts): number =>
     facts.target.containers.find(({ name }) => name === facts.container),
   );
 
-/** A limit that suits running pods may not suit a rollout, so the edit is checked as one in any case. */
-export const templateEdit = (
-  given: LimitFacts,
-  {
-    proposed,
-    observed,
-    obstacle: known,
-  }: { readonly proposed: string; readonly observed: string; readonly obstacle?: string | null },
-): ReachedLimit => {
-  const [facts, resource] = [asTemplate(given), resourceOf(given)];
-  const own = textAt(inPod(facts)?.spec, 'resources', 'limits', resource);
-  const current = own || amountText(resource, limitInForce(facts));
-  const [field = '', ...others] = templateFields(facts);
+/** Returns the first reason not to make the edit, as a clause. */
+const obstacleTo = (facts: LimitFacts, current: string, proposed: string): string | null => {
+  // VerticalPodAutoscalers that could not be read only lead to a warning here.
+  const vpaObjection = facts.dependencies?.['vpas'] === undefined ? null : setByVpa(facts);
+  return (
+    vpaObjection ??
+    heapFollows(facts, proposed) ??
+    misleadsHpa(facts) ??
+    lacksRoom(facts, { current, proposed }) ??
+    mayNotBeScheduled(facts)
+  );
+};
+
+interface Proposal {
+  readonly proposed: string;
+  /** What shows that the limit is reached, as a clause. */
+  readonly observed: string;
+  /** An obstacle that the caller knows of. It is shown if no check finds another. */
+  readonly obstacle?: string | null;
+}
+
+/** Builds the edit of the pod template. A limit that suits running pods may not suit a rollout, so it is checked as one. */
+export const templateEdit = (given: LimitFacts, proposal: Proposal): ReachedLimit => {
+  const { proposed, observed } = proposal;
+  const facts = asTemplate(given);
+  const resource = resourceOf(facts);
+  const workload = facts.read?.['workload'];
+  const ownLimit = textAt(inPod(facts)?.spec, 'resources', 'limits', resource);
+  const current = ownLimit || amountText(resource, limitInForce(facts));
+  const [field = '', ...otherFields] = templateFields(facts);
+
   const obstacle =
-    (own === '' && 'only the pod as a whole has a limit, in `spec.resources`') ||
-    (facts.dependencies?.['vpas'] !== undefined && setByVpa(facts)) ||
-    heapFollows(facts, proposed) ||
-    misleadsHpa(facts) ||
-    lacksRoom(facts, { current, proposed }) ||
-    mayNotBeScheduled(facts) ||
-    known;
-  const warnings = [heapDoubt(facts, proposed)?.text, unchecked(facts)];
+    ownLimit === ''
+      ? 'only the pod as a whole has a limit, in `spec.resources`'
+      : (obstacleTo(facts, current, proposed) ?? proposal.obstacle);
+  const warnings = [heapDoubt(facts, proposed)?.text, unreadObjectsWarning(facts)];
+  const rollout = rolloutWarning(workload, facts.peers);
   const edit = {
     type: RESOURCES[resource].type,
     container: facts.container,
@@ -67,19 +86,15 @@ export const templateEdit = (
     observed,
     obstacle,
     warning: warnings.filter(Boolean).join('; '),
-    note: [
-      others.length > 0 && 'raise the request with it',
-      rolloutWarning(facts.read?.['workload'], facts.peers),
-    ]
-      .filter(Boolean)
-      .join('; '),
+    note: otherFields.length > 0 ? `raise the request with it; ${rollout}` : rollout,
   };
-  return containerLimit(facts.workload.ref, facts.read?.['workload'], edit, others);
+  return containerLimit(facts.workload.ref, workload, edit, otherFields);
 };
 
 /** Proposes the usual increase, or as much of it as there is room for. */
 export const limitAdvice = (given: LimitFacts, observed: string, nowMs: UnixMs): ReachedLimit => {
-  const [facts, resource] = [asTemplate(given), resourceOf(given)];
+  const facts = asTemplate(given);
+  const resource = resourceOf(facts);
   const { percent } = RESOURCES[resource];
   const from = presentLimit(facts) || limitInForce(facts);
   const highest = highestLimit(facts, percent);

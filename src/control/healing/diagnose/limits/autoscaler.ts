@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Builds the advice to raise the maximum of a HorizontalPodAutoscaler, or of the KEDA ScaledObject that controls it. */
+
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -15,7 +17,7 @@ export const autoscalerOf = ({ kind, name }: WorkloadRef, hpas: readonly unknown
       textAt(each, 'spec', 'scaleTargetRef', 'name') === name,
   );
 
-/** Only the HPA knows whether it wants more: its maximum may also be just enough. */
+/** Returns `undefined` unless the autoscaler says that it wants more replicas. Its maximum may also be just enough. */
 export const autoscalerLimit = (
   hpa: unknown,
   scaledObjects: readonly unknown[],
@@ -28,14 +30,15 @@ export const autoscalerLimit = (
   );
   const current = countAt(hpa, 0, 'spec', HPA.max.field);
   if (!isLimited || countAt(hpa, 0, 'status', 'desiredReplicas') < current) return undefined;
-  const scaled = scaledObjects.find(
+
+  // KEDA would undo an edit of the HorizontalPodAutoscaler that it has created.
+  const scaledObject = scaledObjects.find(
     (each) => isKedasOwn(hpa) && textAt(each, 'metadata', 'uid') === controllerOf(hpa)?.uid,
   );
-  const [object, { apiKind: kind, max }] = scaled ? [scaled, KEDA] : [hpa, HPA];
-  const [name, namespace] = [
-    textAt(object, 'metadata', 'name'),
-    textAt(hpa, 'metadata', 'namespace'),
-  ];
+  const object = scaledObject ?? hpa;
+  const { apiKind: kind, max } = scaledObject ? KEDA : HPA;
+  const name = textAt(object, 'metadata', 'name');
+  const namespace = textAt(hpa, 'metadata', 'namespace');
   const proposed = 2 * current;
   return reachedLimit(
     { kind, name, namespace },

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How high a limit may be before the API server refuses the pods, or their node lacks room. Pure. */
+/**
+ * Works out how high a container's limit may be raised. Each ResourceQuota, each LimitRange, the limit of the whole pod
+ * and the node set a *bound*, and the tightest bound counts.
+ */
+
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
@@ -17,16 +21,17 @@ import {
 } from './target.ts';
 
 interface Bound {
+  /** Names what sets the bound, for messages. */
   readonly by: string;
-  /** The highest limit that it allows; `null`: it says nothing about this resource. */
+  /** The highest limit that is allowed. `null` if the object says nothing about this resource. */
   readonly most: number | null;
 }
 
-/** The kubelet evicts pods as its node fills up. */
+/** The share of a node's memory that may be used. The kubelet evicts pods as its node fills up. */
 export const NODE_SHARE = 0.9;
 
-/** The pods that still have to grow. */
-const waiting = (facts: LimitFacts) =>
+/** Lists the pods that still have the present limit, or a lower one. */
+const podsToRaise = (facts: LimitFacts) =>
   facts.peers.filter(({ deleting, phase, containers }) => {
     const limit = limitOf(
       resourceOf(facts),
@@ -35,7 +40,8 @@ const waiting = (facts: LimitFacts) =>
     return !deleting && ['Running', 'Pending'].includes(phase) && limit <= presentLimit(facts);
   });
 
-const ofWholePod = (facts: LimitFacts, amounts: 'limits' | 'requests'): number =>
+/** Sums the limits or requests of all containers and sidecars of the pod. */
+const podTotal = (facts: LimitFacts, amounts: 'limits' | 'requests'): number =>
   [
     ...listAt(facts.rawTarget, 'spec', 'containers'),
     ...listAt(facts.rawTarget, 'spec', 'initContainers').filter(isSidecar),
@@ -45,71 +51,81 @@ const ofWholePod = (facts: LimitFacts, amounts: 'limits' | 'requests'): number =
   );
 
 /** A scope that is not known here is taken to match. */
+const matchesScope = (expression: unknown, pod: unknown): boolean => {
+  const scope = textAt(expression, 'scopeName');
+  if (scope !== 'PriorityClass') return scope !== 'Terminating' && scope !== 'BestEffort';
+  const operator = textAt(expression, 'operator');
+  const priorityClass = textAt(pod, 'spec', 'priorityClassName');
+  const isListed = listAt(expression, 'values').includes(priorityClass);
+  if (operator === 'In') return isListed;
+  if (operator === 'NotIn') return !isListed;
+  return operator === 'Exists' ? priorityClass !== '' : priorityClass === '';
+};
+
 const isInScope = (quota: unknown, pod: unknown): boolean =>
   [
     ...listAt(quota, 'spec', 'scopes').map((scopeName) => ({ scopeName, operator: 'Exists' })),
     ...listAt(quota, 'spec', 'scopeSelector', 'matchExpressions'),
-  ].every((each) => {
-    const [scope, operator] = [textAt(each, 'scopeName'), textAt(each, 'operator')];
-    if (scope !== 'PriorityClass') return scope !== 'Terminating' && scope !== 'BestEffort';
-    const priority = textAt(pod, 'spec', 'priorityClassName');
-    const isMet = operator.endsWith('In')
-      ? listAt(each, 'values').includes(priority)
-      : priority !== '';
-    return isMet === (operator === 'In' || operator === 'Exists');
-  });
+  ].every((expression) => matchesScope(expression, pod));
 
-const ofQuota = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
+const quotaBounds = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
   const resource = resourceOf(facts);
-  const ofRequests = raisesRequest(facts) ? [`requests.${resource}`, resource] : [];
+  const requestKeys = raisesRequest(facts) ? [`requests.${resource}`, resource] : [];
   const surges =
     changesTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) === 0;
-  return [`limits.${resource}`, ...ofRequests].flatMap((key) => {
+  return [`limits.${resource}`, ...requestKeys].flatMap((key) => {
     const hard = amountAt(quota, 'spec', 'hard', key);
     if (hard === null || !isInScope(quota, facts.rawTarget)) return [];
-    // The last old pod runs beside all new ones.
-    const surge = surges ? ofWholePod(facts, ofRequests.includes(key) ? 'requests' : 'limits') : 0;
+    const amounts = requestKeys.includes(key) ? 'requests' : 'limits';
+    // In a rollout with a surge, the last old pod runs beside all new ones.
+    const surge = surges ? podTotal(facts, amounts) : 0;
     const free = hard - (amountAt(quota, 'status', 'used', key) ?? hard) - surge;
     return {
       by: `\`${key}\` of ResourceQuota ${textAt(quota, 'metadata', 'name')}`,
-      most: presentLimit(facts) + free / Math.max(1, waiting(facts).length),
+      most: presentLimit(facts) + free / Math.max(1, podsToRaise(facts).length),
     };
   });
 };
 
-const ofRange = (facts: LimitFacts, range: unknown): readonly Bound[] =>
-  listAt(range, 'spec', 'limits').flatMap((item) => {
-    const [resource, limitsWholePod] = [resourceOf(facts), textAt(item, 'type') === 'Pod'];
-    const others = limitsWholePod ? ofWholePod(facts, 'limits') - presentLimit(facts) : 0;
+/** Each item of a LimitRange has a maximum, and a highest ratio of limit to request, for a container or a whole pod. */
+const limitRangeBounds = (facts: LimitFacts, range: unknown): readonly Bound[] => {
+  const resource = resourceOf(facts);
+  const by = `LimitRange ${textAt(range, 'metadata', 'name')}`;
+  return listAt(range, 'spec', 'limits').flatMap((item) => {
+    const limitsWholePod = textAt(item, 'type') === 'Pod';
+    const otherContainers = limitsWholePod ? podTotal(facts, 'limits') - presentLimit(facts) : 0;
+    const boundAt = (total: number | null): Bound => ({
+      by,
+      most: total && total - otherContainers,
+    });
+
     const request = limitsWholePod
-      ? ofWholePod(facts, 'requests')
+      ? podTotal(facts, 'requests')
       : amountAt(inPod(facts)?.spec, 'resources', 'requests', resource);
+    // The ratio stays the same if the request rises with the limit.
     const ratio = raisesRequest(facts) ? null : amountAt(item, 'maxLimitRequestRatio', resource);
-    return [amountAt(item, 'max', resource), ratio && request && ratio * request].map((most) => ({
-      by: `LimitRange ${textAt(range, 'metadata', 'name')}`,
-      most: most && most - others,
-    }));
+    const maxByRatio = ratio && request && ratio * request;
+    return [boundAt(amountAt(item, 'max', resource)), boundAt(maxByRatio)];
   });
+};
 
 export const nodeUsage = ({ dependencies }: LimitFacts): number | null =>
   amountAt(dependencies?.['usage'], 'usage', 'memory');
 
 /** The kubelet and the scheduler check requests, but nothing stops limits from exceeding what a node has. */
-const ofNode = (facts: LimitFacts): readonly Bound[] => {
-  const [resource, node, { nodeName }] = [
-    resourceOf(facts),
-    facts.dependencies?.['node'],
-    facts.target,
-  ];
+const nodeBounds = (facts: LimitFacts): readonly Bound[] => {
+  const resource = resourceOf(facts);
+  const node = facts.dependencies?.['node'];
+  const { nodeName } = facts.target;
   const allocatable = amountAt(node, 'status', 'allocatable', resource);
   const size = { by: `the size of node ${nodeName}`, most: allocatable };
   if (resource === 'cpu' || allocatable === null) return [size];
-  const isPressed = listAt(node, 'status', 'conditions').some(
+  const hasMemoryPressure = listAt(node, 'status', 'conditions').some(
     (each) => textAt(each, 'type') === 'MemoryPressure' && textAt(each, 'status') !== 'False',
   );
-  const pods = Math.max(1, waiting(facts).filter((each) => each.nodeName === nodeName).length);
+  const pods = Math.max(1, podsToRaise(facts).filter((each) => each.nodeName === nodeName).length);
   const used = nodeUsage(facts) ?? pods * presentLimit(facts);
-  const free = isPressed ? 0 : NODE_SHARE * allocatable - used;
+  const free = hasMemoryPressure ? 0 : NODE_SHARE * allocatable - used;
   return [
     size,
     { by: `the free memory of node ${nodeName}`, most: presentLimit(facts) + free / pods },
@@ -117,43 +133,45 @@ const ofNode = (facts: LimitFacts): readonly Bound[] => {
 };
 
 /** A smaller increase is not worth a change. */
-const LEAST_FACTOR = 1.05;
+const MIN_INCREASE_FACTOR = 1.05;
 
-const tightestBound = (facts: LimitFacts, more: readonly Bound[]) => {
+const tightestBound = (facts: LimitFacts, extraBounds: readonly Bound[]) => {
   const resource = resourceOf(facts);
   return [
-    ...more,
+    ...extraBounds,
     {
       by: 'the limit of the whole pod',
       most: amountAt(facts.rawTarget, 'spec', 'resources', 'limits', resource),
     },
-    ...listAt(facts.read, 'quotas').flatMap((quota) => ofQuota(facts, quota)),
-    ...listAt(facts.read, 'ranges').flatMap((range) => ofRange(facts, range)),
-    ...ofNode(facts),
+    ...listAt(facts.read, 'quotas').flatMap((quota) => quotaBounds(facts, quota)),
+    ...listAt(facts.read, 'ranges').flatMap((range) => limitRangeBounds(facts, range)),
+    ...nodeBounds(facts),
   ]
     .map(({ by, most }) => ({ by, most: most ?? Infinity }))
     .reduce((least, each) => (each.most < least.most ? each : least));
 };
 
-/** Raises the limit by so many percent, or as far as it may be. */
+/** Returns the present limit raised by `percent`, or by as much as the bounds allow. */
 export const highestLimit = (
   facts: LimitFacts,
   percent: number,
-  ...more: readonly Bound[]
+  ...extraBounds: readonly Bound[]
 ): string => {
   const from = presentLimit(facts);
-  const to = Math.min(from * (1 + percent / 100), tightestBound(facts, more).most);
+  const to = Math.min(from * (1 + percent / 100), tightestBound(facts, extraBounds).most);
   return amountText(resourceOf(facts), Math.max(from, to));
 };
 
+/** Says which bound rules out the proposed limit, or returns `null` if it fits. */
 export const lacksRoom = (
   facts: LimitFacts,
   { current, proposed }: Pick<ReachedLimit, 'current' | 'proposed'>,
-  ...more: readonly Bound[]
+  ...extraBounds: readonly Bound[]
 ): string | null => {
-  const [resource, to] = [resourceOf(facts), parseQuantity(proposed) ?? 0];
-  const { by, most } = tightestBound(facts, more);
-  if (to < LEAST_FACTOR * presentLimit(facts))
+  const resource = resourceOf(facts);
+  const to = parseQuantity(proposed) ?? 0;
+  const { by, most } = tightestBound(facts, extraBounds);
+  if (to < MIN_INCREASE_FACTOR * presentLimit(facts))
     return `it is ${current}, and ${by} leaves no room for more`;
   return stepsIn(resource, most) < stepsIn(resource, to)
     ? `${by} does not allow ${proposed}`

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Describes the edit that raises a limit, for whoever owns the field. Pure. */
+/**
+ * Builds a `ReachedLimit`: the message, the patch and the kubectl command that raise a limit by hand. If a controller, a
+ * GitOps tool or Helm owns the field, the message names the place to edit instead, and there is no command.
+ */
+
 import { MAX_LIMIT_WARNING, type ReachedLimit } from '../../../../api/reached-limit.ts';
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
@@ -21,17 +25,24 @@ export interface LimitEdit extends Pick<ReachedLimit, 'type' | 'field' | 'contai
   readonly obstacle?: string | null | undefined;
 }
 
-/** Names who would undo a write to a field of `spec`. */
-export const ownerOf = (object: unknown, field: string) => {
-  const [controller, tool] = [controllerOf(object), gitToolOf(object, field)];
+interface FieldOwner {
+  readonly name: string;
+  /** Where to make the edit instead, as a phrase. */
+  readonly place: string;
+}
+
+/** Names the controller or GitOps tool that would undo a write to a field of `spec`. */
+export const ownerOf = (object: unknown, field: string): FieldOwner | undefined => {
+  const controller = controllerOf(object);
+  const tool = gitToolOf(object, field);
   if (controller === null)
     return tool === null ? undefined : { name: tool, place: `in Git, which ${tool} applies` };
   const name = `${controller.kind} ${controller.name}`;
   return { name, place: `through ${name}, which controls it` };
 };
 
-/** Names through whom a user changes a field. Homeostat itself may write Helm's, because it hands them back. */
-export const editorOf = (object: unknown, field: string): ReturnType<typeof ownerOf> => {
+/** Like `ownerOf`, but for an edit by a user, so Helm counts too. Homeostat may write Helm's fields, as it hands them back. */
+export const editorOf = (object: unknown, field: string): FieldOwner | undefined => {
   const release = applyingRelease(object, field);
   const place = `in the values of Helm release ${release?.name} (${HELM_CONFLICT})`;
   return ownerOf(object, field) ?? (release && { name: 'Helm', place });
@@ -39,17 +50,17 @@ export const editorOf = (object: unknown, field: string): ReturnType<typeof owne
 
 export const reachedLimit = (
   { kind, name, namespace }: Pick<WorkloadRef, 'kind' | 'name' | 'namespace'>,
-  owner: ReturnType<typeof ownerOf>,
+  owner: FieldOwner | undefined,
   { observed, current, proposed, note, obstacle, warning, ...edit }: LimitEdit,
   { type, body }: { readonly type: 'merge' | 'strategic' | 'json'; readonly body: unknown },
 ): ReachedLimit => {
   const patch = JSON.stringify(body);
-  const holder = `${edit.container ? `container ${edit.container} of ` : ''}${kind} ${name}`;
-  const advice = `raise \`${edit.field}\` of ${holder} from ${current} to ${proposed} ${owner?.place ?? 'in its manifest'}`;
+  const target = `${edit.container ? `container ${edit.container} of ` : ''}${kind} ${name}`;
+  const advice = `raise \`${edit.field}\` of ${target} from ${current} to ${proposed} ${owner?.place ?? 'in its manifest'}`;
   const command = `kubectl patch ${kind.toLowerCase()}/${shellQuoted(name)} -n ${namespace} --type=${type} -p ${shellQuoted(patch)}`;
   const caution = (obstacle || warning)?.slice(0, MAX_LIMIT_WARNING);
   const text = obstacle
-    ? `, but do not raise \`${edit.field}\` of ${holder} yet: ${caution}`
+    ? `, but do not raise \`${edit.field}\` of ${target} yet: ${caution}`
     : `: ${[advice, note, caution].filter(Boolean).join('; ')}`;
   return {
     ...edit,
@@ -60,7 +71,8 @@ export const reachedLimit = (
     message: `${observed}${text}`,
     ...(caution && { warning: caution }),
     patch,
-    ...(owner ? { owner: owner.name } : !obstacle && { command }),
+    ...(owner && { owner: owner.name }),
+    ...(!owner && !obstacle && { command }),
   };
 };
 
@@ -76,18 +88,18 @@ export const containerIn = (pod: unknown, name: string) => {
 
 export const templateOf = (workload: unknown): unknown => at(workload, 'spec', 'template');
 
-const nested = (paths: readonly (readonly string[])[], value: unknown): unknown =>
-  paths[0]?.length === 0
-    ? value
-    : Object.fromEntries(
-        [...Map.groupBy(paths, ([key]) => key)].map(([key, below]) => [
-          key,
-          nested(
-            below.map((path) => path.slice(1)),
-            value,
-          ),
-        ]),
-      );
+type Path = readonly string[];
+
+/** Builds an object that has `value` at each path. The paths `a.b` and `a.c` give `{ a: { b: value, c: value } }`. */
+const nested = (paths: readonly Path[], value: unknown): unknown => {
+  if (paths[0]?.length === 0) return value;
+  const byFirstKey = Map.groupBy(paths, ([key]) => key);
+  const entries = [...byFirstKey].map(([key, group]) => {
+    const subpaths = group.map((path) => path.slice(1));
+    return [key, nested(subpaths, value)];
+  });
+  return Object.fromEntries(entries);
+};
 
 /** Builds the JSON patch that sets fields of a container, and adds the parents that it lacks. */
 export const settingFields = (
@@ -95,34 +107,29 @@ export const settingFields = (
   fields: readonly string[],
   value: unknown,
 ) => {
-  const firstMissing = (path: readonly string[]): number =>
-    path.findIndex((_, last) => at(spec, ...path.slice(0, last + 1)) === undefined) + 1 ||
-    path.length;
+  // An `add` needs its parent to exist, so it is made at the first key of the path that the container lacks.
+  const depthOfAdd = (path: Path): number => {
+    const missing = path.findIndex(
+      (_, index) => at(spec, ...path.slice(0, index + 1)) === undefined,
+    );
+    return missing < 0 ? path.length : missing + 1;
+  };
   const paths = fields.map((field) => field.split('.'));
-  return [
-    { op: 'test', path: `${pointer}/name`, value: textAt(spec, 'name') },
-    ...[...Map.groupBy(paths, (path) => path.slice(0, firstMissing(path)).join('/'))].map(
-      ([path, same]) => ({
-        op: 'add',
-        path: `${pointer}/${path}`,
-        value: nested(
-          same.map((each) => each.slice(firstMissing(each))),
-          value,
-        ),
-      }),
-    ),
-  ];
+  const byPlace = Map.groupBy(paths, (path) => path.slice(0, depthOfAdd(path)).join('/'));
+  const additions = [...byPlace].map(([place, group]) => {
+    const subpaths = group.map((path) => path.slice(depthOfAdd(path)));
+    return { op: 'add', path: `${pointer}/${place}`, value: nested(subpaths, value) };
+  });
+  return [{ op: 'test', path: `${pointer}/name`, value: textAt(spec, 'name') }, ...additions];
 };
 
 /** Says what an edit of the pod template does to the running pods. */
 export const rolloutWarning = (workload: unknown, pods: readonly PodFacts[]): string => {
   const strategy = at(workload, 'spec', 'strategy') ?? at(workload, 'spec', 'updateStrategy');
   const type = textAt(strategy, 'type');
-  if (
-    type === 'OnDelete' ||
-    at(workload, 'spec', 'paused') ||
-    at(strategy, 'rollingUpdate', 'partition')
-  )
+  const isPaused = at(workload, 'spec', 'paused');
+  const isPartitioned = at(strategy, 'rollingUpdate', 'partition');
+  if (type === 'OnDelete' || isPaused || isPartitioned)
     return 'the edit does not reach all pods while updates are paused, partitioned or `OnDelete`';
   const effect = `the edit ${type === 'Recreate' ? 'stops all pods at once' : 'replaces every pod'}`;
   return pods.some(whyStateful)
@@ -130,21 +137,24 @@ export const rolloutWarning = (workload: unknown, pods: readonly PodFacts[]): st
     : effect;
 };
 
-const INJECTED = {
+const INJECTED_CONTAINER_OWNER = {
   name: 'unknown',
   place: 'where that container is defined, since the pod template does not have it',
 };
 
-/** @param others further fields that get the same value */
+/**
+ * Builds the `ReachedLimit` for a field of a container in a workload's pod template.
+ * @param otherFields further fields that get the same value
+ */
 export const containerLimit = (
   ref: WorkloadRef,
   workload: unknown,
   edit: LimitEdit & { readonly container: string },
-  others: readonly string[] = [],
+  otherFields: readonly string[] = [],
 ): ReachedLimit => {
   const inTemplate = containerIn(templateOf(workload), edit.container);
-  const owner = inTemplate ? editorOf(workload, 'template') : INJECTED;
-  const fields = [edit.field, ...others];
+  const owner = inTemplate ? editorOf(workload, 'template') : INJECTED_CONTAINER_OWNER;
+  const fields = [edit.field, ...otherFields];
   // Custom resources take no strategic merge patch.
   if (inTemplate && ref.apiVersion !== 'apps/v1') {
     const place = { ...inTemplate, pointer: `/spec/template${inTemplate.pointer}` };

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Gathers what shows that the workload of an Incident has run into a limit. */
+/**
+ * Finds the limits that the workload of an Incident has run into: memory, CPU, replicas, a volume or a probe's timing.
+ * pass.ts calls `find` for each Incident that has a fault. This class reads the cluster, and the files beside it decide.
+ * The result has three parts:
+ *
+ * - `reached`: each limit with the edit that raises it, which the Incident shows as advice.
+ * - `shortage`: a lack of memory or CPU that is evident, for which the planner may raise the limit.
+ * - `suspected`: a lack that is only possible, and is enough for a trial.
+ */
 
 import type { Incident } from '../../../../api/incident.ts';
+import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { collectionOf, isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
-import {
-  type Disturbance,
-  isRootOf,
-  isSure,
-  visibleIn,
-} from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isRootOf, isSure, visibleIn } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
@@ -59,31 +63,50 @@ const isDelay = (each: Evidence): boolean =>
   isProbeOutage(each) ||
   (isReportedByCallers(each) && !isRefusedToCallers(each));
 
-const isVictim = (sure: Disturbance | undefined, { uid }: WorkloadRef): boolean =>
-  sure !== undefined && !isRootOf(sure, uid);
+/** Returns the name of the claim on which a container of the workload has logged that no space is left. */
+const fullClaimOf = ({ status }: Incident, { kind, name }: WorkloadRef): string | undefined =>
+  status?.investigation?.fullClaims.find(({ workload }) => workload === `${kind}/${name}`)?.name;
 
-/** By then the trial of a restart has been proposed, if it fits. */
+/** What the search for reached limits starts from. */
+interface Signs {
+  /** The workload's own symptoms. */
+  readonly symptoms: readonly Evidence[];
+  /** The kind of the cause, if that is sure. */
+  readonly kind: string | undefined;
+  readonly shortage: Shortage | undefined;
+  readonly fullClaim: string | undefined;
+}
+
+interface CachedLimits {
+  readonly reached: readonly ReachedLimit[];
+  /** Stands for the `Signs`. The objects are read again when it changes, or at `untilMs`. */
+  readonly key: string;
+  readonly untilMs: number;
+}
+
+/** By this time after the onset, the trial of a restart has been proposed, if one fits. */
 const RESTART_DUE_MS = 90_000;
 
 export class LimitFinder {
   readonly #ports: HealingPorts;
   readonly #singleProcessOomKill: boolean;
-  /** By the uid of the Incident. `key` stands for the symptoms, and the objects are read again when they change. */
-  readonly #known = new Map<string, Limits & { readonly key: string; readonly untilMs: number }>();
+  /** By the uid of the Incident. */
+  readonly #cache = new Map<string, CachedLimits>();
 
   constructor(ports: HealingPorts, singleProcessOomKill = true) {
     this.#ports = ports;
     this.#singleProcessOomKill = singleProcessOomKill;
   }
 
+  /** Forgets the Incidents that are resolved or deleted. */
   retain(incidents: readonly Incident[]): void {
-    if (this.#known.size === 0) return;
+    if (this.#cache.size === 0) return;
     const open = new Set(
       incidents.flatMap(({ metadata, status }) =>
         status?.state === 'Resolved' ? [] : metadata.uid,
       ),
     );
-    for (const uid of this.#known.keys()) if (!open.has(uid)) this.#known.delete(uid);
+    for (const uid of this.#cache.keys()) if (!open.has(uid)) this.#cache.delete(uid);
   }
 
   /** The analysis knows CPU only from telemetry. Without that, metrics.k8s.io explains why a workload is slow. */
@@ -95,14 +118,14 @@ export class LimitFinder {
     return {
       ...(await this.#observed(incident, incidentCase)),
       suspected:
-        this.#ofKills(incident, incidentCase) ??
-        this.#ofWorkers(incident, incidentCase) ??
-        this.#ofBursts(incident, incidentCase),
+        this.#suspectedByKills(incident, incidentCase) ??
+        this.#suspectedByLostConnections(incident, incidentCase) ??
+        this.#suspectedByCpuBursts(incident, incidentCase),
     };
   }
 
-  /** The reason Crashing means that the Events were read, and name no probe. */
-  #ofKills({ spec }: Incident, { symptoms, disturbance }: IncidentCase) {
+  /** Suspects memory if a container is killed without a reason. The outage `Crashing` means that no Event blames a probe. */
+  #suspectedByKills({ spec }: Incident, { symptoms, disturbance }: IncidentCase) {
     const { uid } = spec.subject.workload;
     if (disturbance && isSure(disturbance) && !isRootOf(disturbance, uid)) return undefined;
     const crash = symptoms.find(
@@ -111,8 +134,8 @@ export class LimitFinder {
     return crash && unexplainedKills(this.#ports.state.podsOf(uid), beganAtMs(crash));
   }
 
-  /** The cause is slow, which perhaps only its callers report, and uses much of its CPU limit. */
-  #ofBursts({ metadata }: Incident, { disturbance, symptoms }: IncidentCase) {
+  /** Suspects CPU if the cause is slow, which perhaps only its callers report, and uses much of its CPU limit. */
+  #suspectedByCpuBursts({ metadata }: Incident, { disturbance, symptoms }: IncidentCase) {
     if (disturbance === null || !symptoms.some(isDelay)) return undefined;
     const [{ kind, party, podUid }] = disturbance.suspects;
     if (!SLOWNESS_FAULT_KINDS.includes(kind) || party.workload?.namespace !== metadata.namespace)
@@ -122,107 +145,123 @@ export class LimitFinder {
     // A pod that is slower than its peers has the same limit as they have.
     if (podUid && pods.length > 1) return undefined;
     const times = { sinceMs: disturbance.onsetMs, nowMs: clock.wallMs() };
-    return cpuShortage(pods, this.#polled(party.workload.uid), times, true);
+    return cpuShortage(pods, this.#polledCpu(party.workload.uid), times, true);
   }
 
-  /** A server accepts connections and drops them without a response. */
-  #ofWorkers({ metadata: { namespace } }: Incident, { disturbance }: IncidentCase) {
+  /** Suspects memory if a server accepts connections and then drops them, as it does when a worker process is killed. */
+  #suspectedByLostConnections(
+    { metadata: { namespace } }: Incident,
+    { disturbance }: IncidentCase,
+  ) {
     if (disturbance === null) return undefined;
-    const [
-      { state, metrics },
-      {
-        onsetMs,
-        suspects: [{ kind, party }],
-      },
-    ] = [this.#ports, disturbance];
+    const { state, metrics, clock } = this.#ports;
+    const { onsetMs } = disturbance;
+    const [{ kind, party }] = disturbance.suspects;
     if (kind !== 'Silent' || party.workload?.namespace !== namespace) return undefined;
     const errors = errorsIn(visibleIn(namespace, disturbance));
     if (!errors.includes('ConnectionLost') || errors.includes('Unreachable')) return undefined;
+
     const range = { fromMs: onsetMs - SAMPLE_MS, toMs: Infinity };
-    const shortage = workerShortage(state.podsOf(party.workload.uid), onsetMs, (uid, container) =>
-      Math.max(0, ...metrics.series(uid, container, range).map(({ bytes }) => bytes)),
-    );
+    const peakBytes = (podUid: string, container: string): number =>
+      Math.max(0, ...metrics.series(podUid, container, range).map(({ bytes }) => bytes));
+    const shortage = workerShortage(state.podsOf(party.workload.uid), onsetMs, peakBytes);
     // With cgroup v2, the kernel kills all processes of a container unless the kubelet sets singleProcessOOMKill.
     if (shortage === undefined || this.#singleProcessOomKill) return shortage;
-    return this.#ports.clock.wallMs() - onsetMs < RESTART_DUE_MS
+    return clock.wallMs() - onsetMs < RESTART_DUE_MS
       ? undefined
       : { ...shortage, isUnlikely: true };
   }
 
-  /** A victim reaches its limits too, but raising them would only put more load on the cause. */
-  async #observed(
-    { metadata, spec, status }: Incident,
-    incidentCase: IncidentCase,
-  ): Promise<Limits> {
+  /** Returns `reached` and `shortage`. */
+  async #observed(incident: Incident, incidentCase: IncidentCase): Promise<Limits> {
+    const { metadata, spec } = incident;
+    const { disturbance } = incidentCase;
     const ref = { ...spec.subject.workload, namespace: metadata.namespace };
     const symptoms = incidentCase.symptoms.filter((each) => subjectKey(each) === ref.uid);
-    const { disturbance } = incidentCase;
-    const sure = disturbance && isSure(disturbance) ? disturbance : undefined;
-    const full = status?.investigation?.fullClaims.find(
-      ({ workload }) => workload === `${ref.kind}/${ref.name}`,
-    )?.name;
-    if (!(symptoms[0] ?? full) || isFinding(incidentCase) || isVictim(sure, ref))
-      return { reached: [] };
-    const kind = sure?.suspects[0].kind;
+    const fullClaim = fullClaimOf(incident, ref);
+    if ((symptoms.length === 0 && !fullClaim) || isFinding(incidentCase)) return { reached: [] };
+    const sureCause = disturbance && isSure(disturbance) ? disturbance : undefined;
+    // A victim reaches its limits too, but raising them would only put more load on the cause.
+    if (sureCause && !isRootOf(sureCause, ref.uid)) return { reached: [] };
+
+    const kind = sureCause?.suspects[0].kind;
     const shortage = await this.#shortage(ref, symptoms, kind === 'Cpu' || kind === 'Surge');
-    const slow = shortage ? undefined : symptoms.find(({ detector }) => detector === 'Latency');
-    const awaitsCpu =
-      slow !== undefined &&
-      isCpuDue(this.#polled(ref.uid), beganAtMs(slow), this.#ports.clock.wallMs());
-    const { limit, container } = shortage ?? {};
-    const seen = symptoms.map(({ detector, outage }) => outage?.reason ?? detector);
-    const [key, nowMs] = [[kind, container, limit, seen, full].join(), this.#ports.clock.monoMs()];
-    const known = this.#known.get(metadata.uid);
-    if (known?.key === key && nowMs < known.untilMs)
-      return { reached: known.reached, shortage, awaitsCpu };
-    const all = await Promise.all([
-      isCausedByChange(kind) ? undefined : this.#replicas(ref, symptoms),
-      this.#volume(ref, symptoms, full),
-      isHealable(ref.kind) &&
-        (shortage
-          ? !isCausedByChange(kind) && this.#resource(ref, shortage)
-          : this.#probe(ref, symptoms)),
+    const awaitsCpu = shortage === undefined && this.#awaitsCpu(ref, symptoms);
+
+    const reasons = symptoms.map(({ detector, outage }) => outage?.reason ?? detector);
+    const key = [kind, shortage?.container, shortage?.limit, reasons, fullClaim].join();
+    const nowMs = this.#ports.clock.monoMs();
+    const cached = this.#cache.get(metadata.uid);
+    if (cached?.key === key && nowMs < cached.untilMs)
+      return { reached: cached.reached, shortage, awaitsCpu };
+
+    const signs = { symptoms, kind, shortage, fullClaim };
+    const limits = await Promise.all([
+      isCausedByChange(kind) ? undefined : this.#replicaLimit(ref, symptoms),
+      this.#volumeLimit(ref, signs),
+      this.#containerLimit(ref, signs),
     ]);
-    const reached = all.flatMap((each) => each || []);
-    this.#known.set(metadata.uid, { reached, key, untilMs: nowMs + REREAD_MS });
+    const reached = limits.filter((each) => each !== undefined);
+    this.#cache.set(metadata.uid, { reached, key, untilMs: nowMs + REREAD_MS });
     return { reached, shortage, awaitsCpu };
+  }
+
+  #awaitsCpu({ uid }: WorkloadRef, symptoms: readonly Evidence[]): boolean {
+    const latency = symptoms.find(({ detector }) => detector === 'Latency');
+    return (
+      latency !== undefined &&
+      isCpuDue(this.#polledCpu(uid), beganAtMs(latency), this.#ports.clock.wallMs())
+    );
+  }
+
+  /** A shortage also makes probes fail, so their timing is examined only if there is none. */
+  #containerLimit(ref: WorkloadRef, { symptoms, kind, shortage }: Signs) {
+    if (!isHealable(ref.kind)) return undefined;
+    if (shortage === undefined) return this.#probeLimit(ref, symptoms);
+    return isCausedByChange(kind) ? undefined : this.#resourceLimit(ref, shortage);
   }
 
   async #shortage(ref: WorkloadRef, symptoms: readonly Evidence[], blamesLoad: boolean) {
     const { state, analysis, clock } = this.#ports;
-    const [pods, sinceMs] = [state.podsOf(ref.uid), Math.min(...symptoms.map(beganAtMs))];
-    const ofMemory = memoryShortage(pods, sinceMs);
-    const podUids = pods.flatMap(({ facts }) =>
-      facts.containers.some(({ cpuLimitCores }) => cpuLimitCores) ? facts.uid : [],
-    );
-    if (ofMemory || podUids.length === 0 || !(blamesLoad || symptoms.some(isDelay)))
-      return ofMemory;
+    const pods = state.podsOf(ref.uid);
+    const sinceMs = Math.min(...symptoms.map(beganAtMs));
+    const lackOfMemory = memoryShortage(pods, sinceMs);
+    if (lackOfMemory) return lackOfMemory;
+
+    const podUids = pods
+      .filter(({ facts }) => facts.containers.some(({ cpuLimitCores }) => cpuLimitCores))
+      .map(({ facts }) => facts.uid);
+    const mayLackCpu = blamesLoad || symptoms.some(isDelay);
+    if (podUids.length === 0 || !mayLackCpu) return undefined;
     const answer = await analysis
       .query({ kind: 'cpu', podUids, nowMs: clock.wallMs() })
       .catch(() => null);
     return this.#cpuShortage(ref, sinceMs, answer?.readings ?? []);
   }
 
-  #cpuShortage({ uid }: WorkloadRef, sinceMs: number, ofTelemetry: readonly CpuReading[]) {
+  #cpuShortage({ uid }: WorkloadRef, sinceMs: number, telemetryReadings: readonly CpuReading[]) {
     const { state, clock } = this.#ports;
-    const readings = [...ofTelemetry, ...this.#polled(uid)];
+    const readings = [...telemetryReadings, ...this.#polledCpu(uid)];
     return cpuShortage(state.podsOf(uid), readings, { sinceMs, nowMs: clock.wallMs() });
   }
 
-  #polled(workloadUid: string): readonly CpuReading[] {
+  /** Returns the readings from metrics.k8s.io for the containers that have a CPU limit. */
+  #polledCpu(workloadUid: string): readonly CpuReading[] {
     const { state, metrics } = this.#ports;
     return state
       .podsOf(workloadUid)
       .flatMap(({ facts }) =>
-        facts.containers.flatMap(
-          ({ name, cpuLimitCores }) => (cpuLimitCores && metrics.cpu(facts.uid, name)) || [],
-        ),
+        facts.containers
+          .filter(({ cpuLimitCores }) => cpuLimitCores)
+          .flatMap(({ name }) => metrics.cpu(facts.uid, name) ?? []),
       );
   }
 
-  async #resource(ref: WorkloadRef, { resource, container, pod: target, observed }: Shortage) {
-    const [{ state, clock }, { namespace, name }, params] = [this.#ports, target, { resource }];
-    const [rawTarget, read, around] = await Promise.all([
+  async #resourceLimit(ref: WorkloadRef, { resource, container, pod: target, observed }: Shortage) {
+    const { state, clock } = this.#ports;
+    const { namespace, name } = target;
+    const params = { resource };
+    const [rawTarget, read, optionalReads] = await Promise.all([
       this.#get({ ...CORE, resource: 'pods', namespace, name }),
       this.#readEach(reads({ ref }), (ports, place) =>
         (place.name ? readObject : readList)(ports, place),
@@ -240,7 +279,7 @@ export class LimitFinder {
       container,
       params,
       read,
-      dependencies: around,
+      dependencies: optionalReads,
     };
     return limitAdvice(facts, observed, clock.wallMs());
   }
@@ -253,32 +292,34 @@ export class LimitFinder {
     return Object.fromEntries(await Promise.all(entries));
   }
 
-  async #replicas(ref: WorkloadRef, symptoms: readonly Evidence[]) {
-    if (!symptoms.some((each) => isDelay(each) || /^(Error|Request)Rate$/.test(each.detector)))
-      return undefined;
-    const [[{ place }, keda], { namespace }] = [SCALERS, ref];
-    const hpa = autoscalerOf(ref, await this.#list({ ...place, namespace }));
-    return autoscalerLimit(
-      hpa,
-      isKedasOwn(hpa) ? await this.#list({ ...keda.place, namespace }) : [],
+  async #replicaLimit(ref: WorkloadRef, symptoms: readonly Evidence[]) {
+    const mayBeOverloaded = symptoms.some(
+      (each) => isDelay(each) || ['ErrorRate', 'RequestRate'].includes(each.detector),
     );
+    if (!mayBeOverloaded) return undefined;
+    const { namespace } = ref;
+    const [hpaScaler, kedaScaler] = SCALERS;
+    const hpa = autoscalerOf(ref, await this.#list({ ...hpaScaler.place, namespace }));
+    const scaledObjects = isKedasOwn(hpa)
+      ? await this.#list({ ...kedaScaler.place, namespace })
+      : [];
+    return autoscalerLimit(hpa, scaledObjects);
   }
 
-  /** @param full the claim on which a container has found no space */
-  async #volume({ uid, namespace }: WorkloadRef, symptoms: readonly Evidence[], full?: string) {
-    // The key of the symptom is what runs out, and the claim.
-    const name =
-      full ??
-      symptoms.find(({ detector }) => detector === 'VolumeFilling')?.symptom?.key?.split(' ')[1];
-    if (!name || !this.#ports.state.podsOf(uid).some(({ facts }) => facts.claims.includes(name)))
-      return undefined;
-    return volumeLimit(
-      await this.#get({ ...CORE, resource: 'persistentvolumeclaims', namespace, name }),
-      full !== undefined,
-    );
+  async #volumeLimit({ uid, namespace }: WorkloadRef, { symptoms, fullClaim }: Signs) {
+    const filling = symptoms.find(({ detector }) => detector === 'VolumeFilling');
+    // The key of that symptom is "<what runs out> <claim>".
+    const name = fullClaim ?? filling?.symptom?.key?.split(' ')[1];
+    if (!name) return undefined;
+    const isMounted = this.#ports.state
+      .podsOf(uid)
+      .some(({ facts }) => facts.claims.includes(name));
+    if (!isMounted) return undefined;
+    const claim = await this.#get({ ...CORE, resource: 'persistentvolumeclaims', namespace, name });
+    return volumeLimit(claim, fullClaim !== undefined);
   }
 
-  async #probe(ref: WorkloadRef, symptoms: readonly Evidence[]) {
+  async #probeLimit(ref: WorkloadRef, symptoms: readonly Evidence[]) {
     const evidence = symptoms.find(isProbeOutage);
     if (evidence === undefined) return undefined;
     const { pod, container } = evidence.subject;

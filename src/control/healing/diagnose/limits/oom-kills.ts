@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The recent OOM kills of a container in all pods of its workload, with the memory that was measured before. Pure. */
+/** Lists the recent OOM kills of a container in all pods of its workload, with the memory that was measured before. */
+
 import type {
   ResourceMetrics,
   ResourceSample,
@@ -13,7 +14,7 @@ const KILL_LEAD_MS = 900_000;
 export interface OomKill {
   readonly nodeName: string | null;
   readonly atMs: UnixMs;
-  /** How long the container had run; missing: the kubelet does not say. */
+  /** How long the container had run. Missing if the kubelet does not say. */
   readonly ranMs?: number | undefined;
   /** The last two readings of that run from metrics.k8s.io, oldest first. */
   readonly samples: readonly ResourceSample[];

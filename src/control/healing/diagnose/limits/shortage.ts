@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the container of a workload that lacks memory or CPU. Pure. */
+/**
+ * Finds the container of a workload that lacks memory or CPU. finder.ts calls these functions. `memoryShortage` and
+ * `cpuShortage` find an evident lack, while `unexplainedKills` and `workerShortage` only give a suspicion.
+ */
 
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
@@ -16,7 +19,7 @@ export interface Shortage {
   readonly container: string;
   /** In bytes or cores. */
   readonly limit: number;
-  /** A pod in which it shows; for memory the newest. */
+  /** A pod in which the shortage shows. For memory it is the newest of those with the lowest limit. */
   readonly pod: PodFacts;
   /** The longest of the runs that ended in an OOM kill. */
   readonly runMs: number;
@@ -24,9 +27,9 @@ export interface Shortage {
   readonly isOutgrown?: boolean;
   /** The kills are not reported as OOM kills. */
   readonly isUnexplainedKill?: boolean;
-  /** Other trials come first. */
+  /** The suspicion is weak, so other trials come first. */
   readonly isUnlikely?: boolean;
-  /** What shows it, as a clause. */
+  /** What shows the shortage, as a clause. */
   readonly observed: string;
 }
 
@@ -46,57 +49,77 @@ export interface Limits extends Shortages {
 /** A symptom is dated by telemetry, which shows the end of a container this much later. */
 const ONSET_LAG_MS = 60_000;
 /** The kernel enforces a limit in periods of 100 ms, so a container whose mean is this close is often throttled. */
-const AT_LIMIT = 0.8;
+const CPU_SHARE_AT_LIMIT = 0.8;
 /** With a mean of this share, each request may still use up the quota, and wait for the next period. */
-const IN_BURSTS = 0.5;
+const CPU_SHARE_IN_BURSTS = 0.5;
 /** Short bursts throttle many healthy containers in a few periods. */
 const OFTEN_THROTTLED = 0.5;
 /** Most programs use all that they get while they start. */
 const START_MS = 30_000;
+/** An older CPU reading does not count. */
 const STALE_MS = 150_000;
+const DEFAULT_GRACE_PERIOD_MS = 30_000;
+/** A pod that became unready this shortly before a kill was Ready until the kill. */
+const READINESS_SLACK_MS = 2_000;
 /** Samples miss the peak at which a worker is killed, but a limit this far above them is unlikely to be reached. */
-const OUT_OF_REACH = 5;
+const MAX_LIMIT_TO_PEAK = 5;
 
 const wasOomKilled = (container: Container, sinceMs: UnixMs): boolean =>
   container.lastTermination?.reason === 'OOMKilled' &&
   container.lastTermination.finishedAtMs >= sinceMs - ONSET_LAG_MS;
 
-/** Groups the containers that have a limit by their name. */
-const limited = (pods: readonly ObservedPod[], resource: Resource) =>
-  Map.groupBy(
-    pods
-      .filter(({ facts }) => !facts.deleting && facts.phase === 'Running')
-      .flatMap((pod) =>
-        pod.facts.containers.map((each) => ({ pod, each, limit: limitOf(resource, each) })),
-      )
-      .filter(({ limit }) => limit > 0),
-    ({ each }) => each.name,
-  );
+/** One container of one running pod, with its limit. */
+interface LimitedContainer {
+  readonly pod: ObservedPod;
+  readonly container: Container;
+  readonly limit: number;
+}
 
-/** One kill may be an accident, which the kubelet has already repaired. */
+const limitedContainers = (
+  pods: readonly ObservedPod[],
+  resource: Resource,
+): readonly LimitedContainer[] =>
+  pods
+    .filter(({ facts }) => !facts.deleting && facts.phase === 'Running')
+    .flatMap((pod) =>
+      pod.facts.containers.map((container) => ({
+        pod,
+        container,
+        limit: limitOf(resource, container),
+      })),
+    )
+    .filter(({ limit }) => limit > 0);
+
+/** Groups the containers that have a limit by their name, so each group has one entry for each replica. */
+const limitedByName = (pods: readonly ObservedPod[], resource: Resource) =>
+  Map.groupBy(limitedContainers(pods, resource), ({ container }) => container.name);
+
+const hasOutgrownLimit = ({ servedMs }: ObservedPod): boolean =>
+  servedMs !== undefined && servedMs.first > Math.max(AT_ONCE_MS, 3 * servedMs.last);
+
+/** Finds a container that was OOM-killed more than once. One kill may be an accident, which the kubelet has repaired. */
 export const memoryShortage = (
   pods: readonly ObservedPod[],
   sinceMs: UnixMs,
 ): Shortage | undefined => {
-  for (const [container, all] of limited(pods, 'memory')) {
-    const killed = all.filter(({ each }) => wasOomKilled(each, sinceMs));
-    const [first, second] = killed.toSorted(
+  for (const [name, replicas] of limitedByName(pods, 'memory')) {
+    const killed = replicas.filter(({ container }) => wasOomKilled(container, sinceMs));
+    const [first] = killed.toSorted(
       (a, b) => a.limit - b.limit || b.pod.facts.createdAtMs - a.pod.facts.createdAtMs,
     );
     if (first === undefined) continue;
-    const { restartCount, startedAtMs } = first.each;
-    if (second === undefined && restartCount + Number(startedAtMs === null) < 2) continue;
+    const { restartCount, startedAtMs } = first.container;
+    // The last exit of a container that is not running is not in its restart count yet.
+    const exits = startedAtMs === null ? restartCount + 1 : restartCount;
+    if (killed.length === 1 && exits < 2) continue;
     return {
       resource: 'memory',
-      container,
+      container: name,
       limit: first.limit,
       pod: first.pod.facts,
-      runMs: Math.max(...killed.map(({ pod }) => pod.oomRunsMs?.[container] ?? 0)),
-      isOutgrown: killed.every(
-        ({ pod: { servedMs } }) =>
-          servedMs && servedMs.first > Math.max(AT_ONCE_MS, 3 * servedMs.last),
-      ),
-      observed: `container ${container} keeps being OOM-killed`,
+      runMs: Math.max(...killed.map(({ pod }) => pod.oomRunsMs?.[name] ?? 0)),
+      isOutgrown: killed.every(({ pod }) => hasOutgrownLimit(pod)),
+      observed: `container ${name} keeps being OOM-killed`,
     };
   }
   return undefined;
@@ -107,20 +130,22 @@ export const unexplainedKills = (
   pods: readonly ObservedPod[],
   sinceMs: UnixMs,
 ): Shortage | undefined => {
-  for (const { pod, each, limit } of [...limited(pods, 'memory').values()].flat()) {
-    const { name: container, lastTermination: end, restartCount } = each;
+  for (const { pod, container, limit } of [...limitedByName(pods, 'memory').values()].flat()) {
+    const { name, lastTermination: end, restartCount } = container;
     if (!end?.isKilled || end.finishedAtMs < sinceMs - ONSET_LAG_MS || restartCount < 2) continue;
-    // Events can be lost. A probe's kill takes the grace period, and its victim has usually been unready before.
-    const wasReady = (pod.facts.notReadySinceMs ?? 0) >= end.finishedAtMs - 2_000;
-    if (!wasReady && (end.ranMs ?? Infinity) >= (pod.graceMs ?? 30_000)) continue;
+    // The Event of a probe can be lost. A probe's kill takes the grace period, and the pod has usually been unready before.
+    const wasReady = (pod.facts.notReadySinceMs ?? 0) >= end.finishedAtMs - READINESS_SLACK_MS;
+    const ranThroughGracePeriod =
+      (end.ranMs ?? Infinity) >= (pod.graceMs ?? DEFAULT_GRACE_PERIOD_MS);
+    if (!wasReady && ranThroughGracePeriod) continue;
     return {
       resource: 'memory',
-      container,
+      container: name,
       limit,
       pod: pod.facts,
       runMs: end.ranMs ?? 0,
       isUnexplainedKill: true,
-      observed: `container ${container} keeps being killed`,
+      observed: `container ${name} keeps being killed`,
     };
   }
   return undefined;
@@ -140,22 +165,24 @@ export const workerShortage = (
       facts.ready &&
       facts.containers.every(({ startedAtMs }) => (startedAtMs ?? Infinity) < sinceMs),
   );
-  const [fullest] = [...limited(areSteady ? pods : [], 'memory').values()]
+  if (!areSteady) return undefined;
+  const [fullest] = [...limitedByName(pods, 'memory').values()]
     .flat()
-    .map(({ pod: { facts: pod }, each: { name: container }, limit }) => ({
-      pod,
-      container,
+    .map(({ pod, container, limit }) => ({
+      pod: pod.facts,
+      container: container.name,
       limit,
-      room: limit / peakBytes(pod.uid, container),
+      room: limit / peakBytes(pod.facts.uid, container.name),
     }))
-    .filter(({ room }) => room < OUT_OF_REACH)
+    .filter(({ room }) => room < MAX_LIMIT_TO_PEAK)
     .sort((a, b) => a.room - b.room);
   return fullest && { ...fullest, resource: 'memory', runMs: 0, observed: 'it drops connections' };
 };
 
 /**
- * If most replicas have enough, the fault is in the few that do not, and their limit is not too low.
- * @param isSuspicion less is enough: samples are short, and connections spread the load unevenly
+ * Finds a container that is at its CPU limit in most replicas. If only a few replicas are, the fault is in those, and the
+ * limit is not too low.
+ * @param isSuspicion a lower usage in half of the replicas is enough, as samples are short and the load is uneven
  */
 export const cpuShortage = (
   pods: readonly ObservedPod[],
@@ -163,32 +190,44 @@ export const cpuShortage = (
   { sinceMs, nowMs }: { readonly sinceMs: UnixMs; readonly nowMs: UnixMs },
   isSuspicion = false,
 ): Shortage | undefined => {
-  const share = isSuspicion ? IN_BURSTS : AT_LIMIT;
+  const share = isSuspicion ? CPU_SHARE_IN_BURSTS : CPU_SHARE_AT_LIMIT;
   const byPod = Map.groupBy(readings, ({ podUid }) => podUid);
-  for (const [container, all] of limited(pods, 'cpu')) {
-    const short = all.flatMap(({ pod, each: { startedAtMs }, limit }) => {
-      const fromMs = Math.max(sinceMs, nowMs - STALE_MS, (startedAtMs ?? Infinity) + START_MS);
-      const reading = byPod
-        .get(pod.facts.uid)
-        ?.filter((each) => each.container === container && each.timeMs >= fromMs)
-        .find(
-          ({ cores = 0, throttled = 0 }) => throttled >= OFTEN_THROTTLED || cores >= share * limit,
-        );
-      return reading ? { pod: pod.facts, limit, reading } : [];
+  const readingAtLimit = ({ pod, container, limit }: LimitedContainer): CpuReading | undefined => {
+    const fromMs = Math.max(
+      sinceMs,
+      nowMs - STALE_MS,
+      (container.startedAtMs ?? Infinity) + START_MS,
+    );
+    return (byPod.get(pod.facts.uid) ?? [])
+      .filter((each) => each.container === container.name && each.timeMs >= fromMs)
+      .find(
+        ({ cores = 0, throttled = 0 }) => throttled >= OFTEN_THROTTLED || cores >= share * limit,
+      );
+  };
+
+  for (const [name, replicas] of limitedByName(pods, 'cpu')) {
+    const atLimit = replicas.flatMap((replica) => {
+      const reading = readingAtLimit(replica);
+      return reading ? { ...replica, reading } : [];
     });
-    if (short[0] === undefined || 2 * short.length + Number(isSuspicion) <= all.length) continue;
-    const { reading, pod, limit } = short[0];
+    const half = replicas.length / 2;
+    const areEnough = isSuspicion ? atLimit.length >= half : atLimit.length > half;
+    if (atLimit[0] === undefined || !areEnough) continue;
+    const { reading, pod, limit } = atLimit[0];
     const how =
       reading.cores === undefined
         ? 'is throttled most of the time at'
         : `uses ${100 * share} % or more of`;
-    const observed = `container ${container} ${how} its CPU limit of ${amountText('cpu', limit)}`;
-    return { resource: 'cpu', container, limit, pod, runMs: 0, observed };
+    const observed = `container ${name} ${how} its CPU limit of ${amountText('cpu', limit)}`;
+    return { resource: 'cpu', container: name, limit, pod: pod.facts, runMs: 0, observed };
   }
   return undefined;
 };
 
-/** A reading is the mean of up to a minute, so the first one after the onset is partly of the time before. */
+/**
+ * Returns whether the next CPU reading is worth waiting for. A reading is the mean of up to a minute, so the first one
+ * after the onset partly covers the time before it.
+ */
 export const isCpuDue = (
   readings: readonly CpuReading[],
   sinceMs: UnixMs,

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What is read about the container whose limit is raised. */
+/**
+ * The facts about a container whose memory or CPU limit is to be raised, and questions about them. The action
+ * `raiseLimit` and the advice in advice.ts share these, so that both pass the same checks.
+ */
+
 import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { TrialSpec } from '../../../../base/domain/actions/trial.ts';
 import { collectionOf } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -10,11 +14,13 @@ import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { containerIn, templateOf } from './edit.ts';
 import { RESOURCES, type Resource } from './resources.ts';
 
-/** What the checks of a higher limit need, for the action and for the printed command alike. */
 export interface LimitFacts {
   readonly workload: WorkloadFacts;
+  /** The pod in which the shortage shows. */
   readonly target: PodFacts;
+  /** The same pod, as the API server returned it. */
   readonly rawTarget: unknown;
+  /** The pods of the workload. */
   readonly peers: readonly PodFacts[];
   readonly container: string;
   readonly params: {
@@ -29,6 +35,7 @@ export interface LimitFacts {
 
 export const CORE = { group: '', version: 'v1' } as const;
 
+/** The objects that every check of a higher limit reads. */
 export const reads = ({ ref: { kind, namespace, name } }: Pick<WorkloadFacts, 'ref'>) => ({
   workload: { ...collectionOf(kind), namespace, name },
   quotas: { ...CORE, resource: 'resourcequotas', namespace },
@@ -36,8 +43,10 @@ export const reads = ({ ref: { kind, namespace, name } }: Pick<WorkloadFacts, 'r
   hpas: { ...SCALERS[0].place, namespace },
 });
 
+/** The objects that the operator may lack the permission to read, or whose API may not be installed. */
 export const dependencies = (facts: Pick<LimitFacts, 'target' | 'params' | 'trial'>) => {
   const { namespace, nodeName: name } = facts.target;
+  const needsNodeUsage = name !== null && resourceOf(facts) === 'memory';
   return {
     vpas: {
       group: 'autoscaling.k8s.io',
@@ -46,32 +55,34 @@ export const dependencies = (facts: Pick<LimitFacts, 'target' | 'params' | 'tria
       namespace,
     },
     ...(name !== null && { node: { ...CORE, resource: 'nodes', name } }),
-    ...(name !== null &&
-      resourceOf(facts) === 'memory' && {
-        usage: { group: 'metrics.k8s.io', version: 'v1beta1', resource: 'nodes', name },
-      }),
+    ...(needsNodeUsage && {
+      usage: { group: 'metrics.k8s.io', version: 'v1beta1', resource: 'nodes', name },
+    }),
   };
 };
 
 export const amountAt = (object: unknown, ...path: readonly string[]): number | null =>
   parseQuantity(String(at(object, ...path)));
 
-export const resourceOf = ({ params, trial }: Pick<LimitFacts, 'params' | 'trial'>): Resource =>
-  params.resource ??
-  ((
-    trial
-      ? [RESOURCES.cpu.type, 'CpuBursts'].includes(trial.suspicion ?? '')
-      : 'maxCpu' in params && !('maxMemory' in params)
-  )
-    ? 'cpu'
-    : 'memory');
+/** Returns the resource to raise. Unless the policy names it, it follows from a trial's suspicion or from the maximum. */
+export const resourceOf = ({ params, trial }: Pick<LimitFacts, 'params' | 'trial'>): Resource => {
+  if (params.resource) return params.resource;
+  if (trial) {
+    const suspectsCpu = [RESOURCES.cpu.type, 'CpuBursts'].includes(trial.suspicion ?? '');
+    return suspectsCpu ? 'cpu' : 'memory';
+  }
+  const hasOnlyCpuMaximum = 'maxCpu' in params && !('maxMemory' in params);
+  return hasOnlyCpuMaximum ? 'cpu' : 'memory';
+};
 
+/** Finds the container in the pod's spec. */
 export const inPod = ({ rawTarget, container }: LimitFacts) => containerIn(rawTarget, container);
 
+/** Finds the container in the workload's pod template. */
 export const inTemplate = ({ read, container }: LimitFacts) =>
   containerIn(templateOf(read?.['workload']), container);
 
-/** As the pod's spec has it; 0: the container has none of its own. */
+/** Returns the limit in the pod's spec, or 0 if the container has none of its own. */
 export const presentLimit = (facts: LimitFacts): number =>
   amountAt(inPod(facts)?.spec, 'resources', 'limits', resourceOf(facts)) ?? 0;
 
@@ -83,11 +94,14 @@ export const isGuaranteed = ({ rawTarget }: LimitFacts): boolean =>
 export const templateHasRequest = (facts: LimitFacts): boolean =>
   at(inTemplate(facts)?.spec, 'resources', 'requests', resourceOf(facts)) !== undefined;
 
-/** A pod keeps its QoS class, and a request that a template omits is as high as the limit. */
+/**
+ * Returns whether the request rises with the limit. It must in a Guaranteed pod, which keeps its QoS class. And a request
+ * that the template omits defaults to the limit.
+ */
 export const raisesRequest = (facts: LimitFacts): boolean =>
   isGuaranteed(facts) || (changesTemplate(facts) && !templateHasRequest(facts));
 
-/** How long the container ran before its last OOM kill, if it is memory that it lacks. */
+/** Returns how long the container ran before its last OOM kill, if the resource is memory. */
 export const oomRunMs = (facts: LimitFacts): number | undefined =>
   resourceOf(facts) === 'memory'
     ? observedPod(facts.rawTarget)?.oomRunsMs?.[facts.container]
@@ -97,7 +111,10 @@ export const containerText = ({ container, workload: { ref } }: LimitFacts): str
   `container ${container} of ${ref.kind} ${ref.namespace}/${ref.name}`;
 
 /** The fields of the template that get the new value. */
-export const templateFields = (facts: LimitFacts): readonly string[] =>
-  ['limits', ...(isGuaranteed(facts) && templateHasRequest(facts) ? ['requests'] : [])].map(
-    (amounts) => `resources.${amounts}.${resourceOf(facts)}`,
-  );
+export const templateFields = (facts: LimitFacts): readonly string[] => {
+  const resource = resourceOf(facts);
+  const limit = `resources.limits.${resource}`;
+  return isGuaranteed(facts) && templateHasRequest(facts)
+    ? [limit, `resources.requests.${resource}`]
+    : [limit];
+};

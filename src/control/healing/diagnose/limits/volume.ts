@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Builds the advice to expand a PersistentVolumeClaim that is full or filling up. */
+
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
@@ -7,23 +9,22 @@ import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { editorOf, reachedLimit } from './edit.ts';
 
 const GIB = 2 ** 30;
-/** The ceiling of pvc-autoresizer, which expands the claim by itself up to there. */
+const GROWTH_FACTOR = 1.5;
+/** The annotation with the ceiling of pvc-autoresizer, which expands the claim by itself up to there. */
 const AUTORESIZER = 'resize.topolvm.io/storage_limit';
 
-/** Proposes half as much again; nothing while the claim is being expanded, or will be. */
+/** Returns `undefined` while the claim is already being expanded, or will be automatically. */
 export const volumeLimit = (claim: unknown, isFull = false): ReachedLimit | undefined => {
   const current = textAt(claim, 'spec', 'resources', 'requests', 'storage');
-  const [requested = 0, capacity = 0, automatic = 0] = [
-    current,
-    textAt(claim, 'status', 'capacity', 'storage'),
-    textAt(claim, 'metadata', 'annotations', AUTORESIZER),
-  ].map((text) => parseQuantity(text) ?? 0);
-  if (capacity === 0 || Math.max(requested, automatic) > capacity) return undefined;
-  const proposed = `${Math.ceil((1.5 * capacity) / GIB)}Gi`;
-  const [name, namespace] = [
-    textAt(claim, 'metadata', 'name'),
-    textAt(claim, 'metadata', 'namespace'),
-  ];
+  const requested = parseQuantity(current) ?? 0;
+  const capacity = parseQuantity(textAt(claim, 'status', 'capacity', 'storage')) ?? 0;
+  const autoresizerCeiling =
+    parseQuantity(textAt(claim, 'metadata', 'annotations', AUTORESIZER)) ?? 0;
+  if (capacity === 0 || Math.max(requested, autoresizerCeiling) > capacity) return undefined;
+
+  const proposed = `${Math.ceil((GROWTH_FACTOR * capacity) / GIB)}Gi`;
+  const name = textAt(claim, 'metadata', 'name');
+  const namespace = textAt(claim, 'metadata', 'namespace');
   return reachedLimit(
     { kind: 'PersistentVolumeClaim', name, namespace },
     // A StatefulSet may own its claims, but never writes their size again.

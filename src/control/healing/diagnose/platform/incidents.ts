@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Keeps one Incident for each fault of an object: in the object's namespace or, if it is shared, in the operator's. */
+/**
+ * Opens, updates and resolves one Incident for each fault of a platform object, as `PlatformWatch` finds them. The
+ * Incident is in the object's namespace or, if all namespaces share the object, in the operator's. These faults need no
+ * ranking, so they do not go through pass.ts.
+ */
+
 import { NOT_WATCHED, type Violation } from '../../../../api/incident.ts';
 import type { MonoMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Task } from '../../../../base/domain/runtime/tasks.ts';
@@ -17,8 +22,13 @@ import {
 import { objectKey } from '../../detect/platform/rules.ts';
 import { faultsOf, type PlatformFault, reportOn } from './report.ts';
 
-/** For one reason in one namespace. The others follow as these are resolved. */
+/** The most open Incidents for one reason in one namespace. Further faults get theirs as these are resolved. */
 const MAX_OPEN = 10;
+
+interface PendingReport {
+  readonly incident: Violation;
+  readonly report: IncidentReport;
+}
 
 const keyOf = (incident: Violation): string =>
   `${incident.metadata.namespace} ${keyOfIncident(incident)}`;
@@ -28,7 +38,7 @@ export class PlatformIncidents {
   readonly #watch: PlatformWatch;
   readonly #operatorNamespace: string;
   readonly #writer: IncidentWriter;
-  /** By the uid of each open Incident whose fault is not there. */
+  /** Since when the fault of an open Incident has been absent, by the Incident's uid. */
   #clearSinceMs: ReadonlyMap<string, MonoMs> = new Map();
 
   constructor(
@@ -42,17 +52,18 @@ export class PlatformIncidents {
     this.#writer = new IncidentWriter(ports);
   }
 
-  /** Lists the work that opens, updates and resolves them. */
+  /** Lists the writes that open, update and resolve the Incidents. */
   tasks(): readonly Task[] {
-    const own = this.#ports.state
+    const incidents = this.#ports.state
       .violations()
       .filter(({ spec }) => 'objectRef' in spec)
       .sort((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp));
-    const byKey = Map.groupBy(own, keyOf);
+    const byKey = Map.groupBy(incidents, keyOf);
     const incidentsOf = (finding: DatedFinding) =>
       byKey.get(`${this.#namespaceOf(finding)} ${objectKey(finding.object)}`) ?? [];
     const isOpen = (finding: DatedFinding): boolean => incidentsOf(finding).some(isUnresolved);
     const faults = faultsOf(this.#watch.findings, isOpen);
+
     const lasting = new Map(
       faults.flatMap((fault) =>
         incidentsOf(fault.finding)
@@ -60,23 +71,34 @@ export class PlatformIncidents {
           .map((each) => [each, reportOn(fault, each.status?.platform)] as const),
       ),
     );
-    const ended = this.#ended(own.filter((each) => isUnresolved(each) && !lasting.has(each)));
-    const fresh = [
-      ...Map.groupBy(
-        faults,
-        ({ finding }) => `${this.#namespaceOf(finding)} ${finding.reason}`,
-      ).values(),
-    ].flatMap((same) => {
-      const others = same.filter(({ finding }) => !isOpen(finding));
-      return others.slice(0, Math.max(0, MAX_OPEN - same.length + others.length));
+    const updates = [...lasting].map(([incident, report]) => ({ incident, report }));
+    const resolutions = this.#resolutions(
+      incidents.filter((each) => isUnresolved(each) && !lasting.has(each)),
+    );
+    const reportTasks = [...updates, ...resolutions].map(({ incident, report }) => ({
+      namespace: incident.metadata.namespace,
+      run: () => this.#writer.report(incident, report),
+    }));
+    const openTasks = this.#faultsToOpen(faults, isOpen).flatMap((fault) =>
+      this.#opening(fault, incidentsOf(fault.finding).at(-1)),
+    );
+    return [...reportTasks, ...openTasks];
+  }
+
+  /** Lists the faults without an Incident, as far as `MAX_OPEN` allows. */
+  #faultsToOpen(
+    faults: readonly PlatformFault[],
+    isOpen: (finding: DatedFinding) => boolean,
+  ): readonly PlatformFault[] {
+    const byReason = Map.groupBy(
+      faults,
+      ({ finding }) => `${this.#namespaceOf(finding)} ${finding.reason}`,
+    );
+    return [...byReason.values()].flatMap((similar) => {
+      const unreported = similar.filter(({ finding }) => !isOpen(finding));
+      const openCount = similar.length - unreported.length;
+      return unreported.slice(0, Math.max(0, MAX_OPEN - openCount));
     });
-    return [
-      ...[...lasting, ...ended].map(([incident, report]) => ({
-        namespace: incident.metadata.namespace,
-        run: () => this.#writer.report(incident, report),
-      })),
-      ...fresh.flatMap((fault) => this.#opening(fault, incidentsOf(fault.finding).at(-1))),
-    ];
   }
 
   #namespaceOf(finding: DatedFinding): string {
@@ -118,23 +140,21 @@ export class PlatformIncidents {
     ];
   }
 
-  #ended(clear: readonly Violation[]): readonly (readonly [Violation, IncidentReport])[] {
+  /** Resolves the Incidents whose fault has been absent for `CALM_MS`, and remembers the others. */
+  #resolutions(withoutFault: readonly Violation[]): readonly PendingReport[] {
     const nowMs = this.#ports.clock.monoMs();
-    const all = clear.flatMap((incident) => {
+    const cleared = withoutFault.flatMap((incident) => {
       const report = this.#endOf(incident);
-      return report
-        ? { incident, report, sinceMs: this.#clearSinceMs.get(incident.metadata.uid) ?? nowMs }
-        : [];
+      const sinceMs = this.#clearSinceMs.get(incident.metadata.uid) ?? nowMs;
+      return report ? { incident, report, sinceMs } : [];
     });
     this.#clearSinceMs = new Map(
-      all.map(({ incident, sinceMs }) => [incident.metadata.uid, sinceMs]),
+      cleared.map(({ incident, sinceMs }) => [incident.metadata.uid, sinceMs]),
     );
-    return all
-      .filter(({ sinceMs }) => nowMs - sinceMs >= CALM_MS)
-      .map(({ incident, report }) => [incident, report]);
+    return cleared.filter(({ sinceMs }) => nowMs - sinceMs >= CALM_MS);
   }
 
-  /** `undefined`: its object could not be read, which is no recovery. */
+  /** Returns `undefined` if the Incident's object could not be read, which is no recovery. */
   #endOf({ metadata, spec, status }: Violation): IncidentReport | undefined {
     const reason = status?.platform?.reason;
     const state = this.#watch.readingOf(spec.subject.workload, reason)?.state ?? 'Denied';

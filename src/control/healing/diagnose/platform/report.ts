@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides which findings get an Incident, and what that says. Pure. */
+/**
+ * Turns the findings about platform objects, such as a node or a webhook, into faults, and builds the status of the
+ * Incident of each. A finding that follows from another gets no Incident of its own. incidents.ts writes the result.
+ */
+
 import { type IncidentPlatform, PLATFORM_LIMITS } from '../../../../api/platform-incident.ts';
 import { worstImpactFirst, worstLevel } from '../../../../base/domain/diagnosis/impact-level.ts';
 import { objectText, PLATFORM, someOf } from '../../../../base/domain/evidence/platform.ts';
@@ -9,7 +13,7 @@ import { describe } from '../../detect/platform/finding.ts';
 import { type DatedFinding, isShared } from '../../detect/platform/platform-watch.ts';
 import { rootCauses } from '../../detect/platform/rules.ts';
 
-/** A finding, and those that follow from it in the same place. */
+/** A finding that gets an Incident, with the findings that follow from it in the same place. */
 export interface PlatformFault {
   readonly finding: DatedFinding;
   readonly effects: readonly DatedFinding[];
@@ -17,11 +21,16 @@ export interface PlatformFault {
   readonly causeKind?: string | undefined;
 }
 
-const cut = (text: string): string => text.slice(0, PLATFORM_LIMITS.text).toWellFormed();
+const truncated = (text: string): string => text.slice(0, PLATFORM_LIMITS.text).toWellFormed();
+
+/** Returns the namespace of a finding, or '' for an object that all namespaces share. */
 const placeOf = (finding: DatedFinding): string =>
   isShared(finding) ? '' : finding.object.namespace;
 
-/** The worst first. @param isOpen a finding keeps the Incident that it has */
+/**
+ * Groups findings under their root cause. The fault with the worst impact comes first.
+ * @param isOpen returns whether a finding already has an Incident, which it then keeps
+ */
 export const faultsOf = (
   findings: readonly DatedFinding[],
   isOpen: (finding: DatedFinding) => boolean,
@@ -32,49 +41,54 @@ export const faultsOf = (
     return root && placeOf(root) === placeOf(each) && !isOpen(each) ? root : each;
   });
   return [...groups]
-    .map(([finding, same]) => {
+    .map(([finding, findingsOfFault]) => {
       const root = roots.get(finding);
       // A reference must not reveal the state of another tenant's object.
       return {
         finding,
-        effects: same.filter((each) => each !== finding),
+        effects: findingsOfFault.filter((each) => each !== finding),
         causeKind: root && isShared(root) ? root.object.kind : undefined,
       };
     })
     .sort((a, b) => worstImpactFirst(a.finding.level, b.finding.level));
 };
 
+/** Lists each affected workload once. A victim from `before` that has recovered stays listed, as a former victim. */
 const workloadsOf = (
-  all: readonly DatedFinding[],
+  findings: readonly DatedFinding[],
   before: IncidentPlatform['workloads'] = [],
 ): IncidentPlatform['workloads'] => {
-  const rows = all.flatMap(({ backends = [], victims = [] }) => [
+  const current = findings.flatMap(({ backends = [], victims = [] }) => [
     ...backends.map((ref) => ({ ...ref, role: 'Backend' as const })),
     ...victims.map(({ workload, isExplained }) => ({
       ...workload,
       role: isExplained ? ('Victim' as const) : ('PossibleVictim' as const),
     })),
   ]);
-  const former = before.flatMap((each) =>
-    each.role === 'Backend' ? [] : { ...each, role: 'FormerVictim' as const },
-  );
-  return [...Map.groupBy([...rows, ...former], ({ uid }) => uid).values()]
-    .flatMap((same) => same.slice(0, 1))
+  const formerVictims = before
+    .filter(({ role }) => role !== 'Backend')
+    .map((each) => ({ ...each, role: 'FormerVictim' as const }));
+  return [...Map.groupBy([...current, ...formerVictims], ({ uid }) => uid).values()]
+    .flatMap((rows) => rows.slice(0, 1))
     .map(({ kind, namespace, name, uid, role }) => ({ kind, namespace, name, uid, role }));
 };
+
+/** Joins the clauses that are not empty. */
+const sentenceOf = (...clauses: readonly (string | null | undefined)[]): string =>
+  truncated(clauses.filter(Boolean).join('; '));
 
 export const reportOn = (
   { finding, effects, causeKind }: PlatformFault,
   before: IncidentPlatform | undefined,
 ): IncidentReport => {
   const { object, reason, doubt, commands = [], inspect = describe(object) } = finding;
-  const all = [finding, ...effects];
-  const workloads = workloadsOf(all, before?.workloads);
-  const shared = causeKind && `the cause is a fault of a shared ${causeKind}`;
-  const message = cut(
-    [finding.message, doubt && `not certain, because ${doubt}`, shared].filter(Boolean).join('; '),
-  );
-  const others =
+  const findings = [finding, ...effects];
+  const workloads = workloadsOf(findings, before?.workloads);
+  const causeClause = causeKind && `the cause is a fault of a shared ${causeKind}`;
+  const doubtClause = doubt && `not certain, because ${doubt}`;
+  const message = sentenceOf(finding.message, doubtClause, causeClause);
+  const fact = finding.parts?.fact ?? finding.message;
+  const effectsClause =
     effects.length > 0
       ? `; it also breaks ${someOf(effects.map((each) => objectText(each.object)))}`
       : '';
@@ -86,15 +100,14 @@ export const reportOn = (
     platform: {
       reason,
       since: before?.since ?? timeText(finding.sinceMs),
-      impactLevel: worstLevel([...all.map(({ level }) => level), before?.impactLevel ?? 'None']),
-      fact: cut(
-        [`${finding.parts?.fact ?? finding.message}${doubt ? ' (not certain)' : ''}`, shared]
-          .filter(Boolean)
-          .join('; '),
-      ),
-      ...(finding.parts && { example: cut(finding.parts.quote) }),
-      impact: cut(finding.impact + others),
-      advice: cut(finding.fix),
+      impactLevel: worstLevel([
+        ...findings.map(({ level }) => level),
+        before?.impactLevel ?? 'None',
+      ]),
+      fact: sentenceOf(doubt ? `${fact} (not certain)` : fact, causeClause),
+      ...(finding.parts && { example: truncated(finding.parts.quote) }),
+      impact: truncated(finding.impact + effectsClause),
+      advice: truncated(finding.fix),
       commands: [inspect, ...commands],
       victimCount: workloads.filter(({ role }) => role !== 'Backend').length,
       workloads: workloads.slice(0, PLATFORM_LIMITS.workloads),
