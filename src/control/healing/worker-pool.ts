@@ -14,7 +14,7 @@ interface Limits {
 export class WorkerPool {
   readonly #clock: Clock;
   readonly #limits: Limits;
-  /** By namespace, in the order of their turns. */
+  /** The waiting jobs of each namespace. The namespace whose turn is next comes first. */
   readonly #waiting = new Map<string, Job[]>();
   #busy = 0;
 
@@ -35,6 +35,7 @@ export class WorkerPool {
     const [next] = this.#waiting;
     if (next === undefined) return undefined;
     const [namespace, jobs] = next;
+    // Deleting and setting the entry again moves the namespace to the back.
     this.#waiting.delete(namespace);
     if (jobs.length > 1) this.#waiting.set(namespace, jobs);
     return jobs.shift();
@@ -43,10 +44,11 @@ export class WorkerPool {
   async #work(): Promise<void> {
     this.#busy += 1;
     for (let job = this.#take(); job !== undefined; job = this.#take()) {
+      // Lets `add` return before the job starts.
       await Promise.resolve();
-      const over = new AbortController();
-      await Promise.race([job(), this.#clock.sleep(this.#limits.deadlineMs, over.signal)]);
-      over.abort('over');
+      const deadline = new AbortController();
+      await Promise.race([job(), this.#clock.sleep(this.#limits.deadlineMs, deadline.signal)]);
+      deadline.abort('over');
     }
     this.#busy -= 1;
   }

@@ -1,34 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What each healing action is, for the code that reads a plan or a HealingAction. That code asks for a trait, never for
- * a name, so a new action needs only its row.
+ * The traits of each healing action, for the code that reads a plan or a HealingAction. That code tests a trait and
+ * never the name of an action, so a new action needs only a row in this table.
  */
 
 interface Traits {
   /**
-   * `Pod`: its target. `Pods`: its target first, and then the rest of the workload. `Template`: the workload's pod
-   * template. `Objects`: any objects of a deploy, so it needs no pod. `Job`: a new Job, for the whole workload.
+   * What the action changes.
+   * - `Pod`: the target pod.
+   * - `Pods`: the target pod first, and then the other pods of the workload.
+   * - `Template`: the workload's pod template.
+   * - `Objects`: any objects of a deploy, so the action needs no target pod.
+   * - `Job`: it creates a Job for the whole workload.
    */
   readonly writes: 'Pod' | 'Pods' | 'Template' | 'Objects' | 'Job';
   /**
-   * `Stopgap`: gains time for the fix, runs beside it, is counted apart, and ends no Incident. `Replacement`: ends a
-   * fault that was found in one process. `Undo`: takes back a change that the API server shows. `Trial`: needs no known
-   * cause. Guards make exceptions for these roles, and none for `Other`.
+   * Guards make exceptions for these roles, and none for `Other`.
+   * - `Stopgap`: a temporary mitigation. It runs beside the real fix, is counted separately, and ends no Incident.
+   * - `Replacement`: ends a fault that was found in one process.
+   * - `Undo`: takes back a change that the API server shows.
+   * - `Trial`: can be tried without a known cause.
    */
   readonly role: 'Stopgap' | 'Replacement' | 'Undo' | 'Trial' | 'Other';
-  /** What its HealingAction means once it has acted. Incidents count by this, and compare it with what people did. */
+  /** What a completed action has done. Incidents count actions by this, and compare it with what users did. */
   readonly effect: 'Replaced' | 'LimitRaised' | 'Restored' | 'Other' | 'Unknown';
   readonly words: {
     /** As in "the restart of pod web-1". */
     readonly noun: string;
     /** As in "Homeostat replaced pod web-1". */
     readonly did: string;
-    /** What follows an approval, as in "Homeostat replaces pod web-1". Omitted if the request lists that itself. */
+    /** What follows an approval, as in "Homeostat replaces pod web-1". Omitted if the approval request lists that. */
     readonly will?: (object: string) => string;
-    /** What its requests do, by the verb of their intent, for an approver. */
+    /** Describes each API request of the action to an approver. The key is the verb of the request's intent. */
     readonly steps?: Readonly<Record<string, string>>;
   };
-  /** Those that differ when a rule takes the action. */
+  /** Replaces some of `words` when a rule takes the action. */
   readonly ruleWords?: Partial<Traits['words']>;
 }
 
@@ -124,7 +130,7 @@ export type ActionId = keyof typeof TRAITS;
 
 const BY_ID = new Map<string, Traits>(Object.entries(TRAITS));
 
-/** Also takes the steps of other controllers, and an action that a later version has recorded. */
+/** Has a fallback for unknown names: the steps of other controllers, and actions recorded by a later version. */
 export const traitsOf = (action: string): Traits =>
   BY_ID.get(action) ?? {
     writes: 'Pod',
@@ -147,9 +153,9 @@ export const restoresTemplate = (action: string): boolean =>
 export const restoresObjects = (action: string): boolean =>
   isUndo(action) && traitsOf(action).writes === 'Objects';
 
-/** Returns whether an action is done to a whole workload at once; the pod of its plan only shows the failure. */
+/** Returns whether an action changes a whole workload at once. The pod in its plan then only shows the failure. */
 export const changesWorkload = (action: string): boolean =>
   !['Pod', 'Pods'].includes(traitsOf(action).writes);
 
-/** The undo whose step has the settings for Git, by what has to go back. */
+/** The action that undoes each kind of write. Its step in the policy has the settings for Git. */
 export const UNDO_OF = { Template: 'rollback', Objects: 'revert' } as const;

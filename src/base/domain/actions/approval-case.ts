@@ -1,36 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a request says about an action, and the named reasons among it. Without a reason, mode Auto does not ask. */
-import { type ApprovalReason, isWaivable } from '../reasons/approval.ts';
+/**
+ * The explanation in an approval request (its "case"). A case is a list of clauses. A clause may name a reason to ask
+ * for approval, or only inform the approver. If no clause names a reason, mode Auto acts without asking.
+ */
+import { type ApprovalReason, isWaivable } from './reasons/approval.ts';
 
 export interface Clause {
-  /** Empty if another clause has the words for its reason. */
+  /** Empty if another clause already describes the reason. */
   readonly text: string;
   readonly reason?: ApprovalReason;
-  /** The evidence that decides it is due within minutes. */
+  /** The evidence that will settle this point is expected within minutes. */
   readonly isDue?: true;
-  /** It says what will be done. */
+  /** The clause says what will be done. */
   readonly isPlan?: true;
-  /** The same as the end of a sentence that begins with "Homeostat". */
+  /** What will be done, worded to complete the sentence "Homeostat ...". */
   readonly effect?: string;
-  /** Takes the place of the text where the cause is shown too. */
+  /** A shorter form of `text`, for places that also show the cause. */
   readonly brief?: string;
 }
 
 type Text = string | false | null | undefined;
 
+/** Empty entries are allowed, so that a caller can write `condition && clause`. */
 export type Clauses = readonly (Clause | false | null | undefined)[];
 
+/** A clause with a reason to ask for approval, or `null` if there is no text. */
 export const because = (reason: ApprovalReason, text: Text): Clause | null =>
   text ? { reason, text } : null;
 
-/** A reason for which another clause has the words. */
+/** A clause that only names a reason, because another clause already describes it. */
 export const named = (reason: ApprovalReason): Clause => ({ reason, text: '' });
 
-/** What an approver should know, but is no reason to ask. */
+/** A clause that informs the approver, but is no reason to ask. */
 export const note = (text: Text): Clause | null => (text ? { text } : null);
 
+/** Drops the empty entries. */
 export const present = (clauses: Clauses): readonly Clause[] =>
-  clauses.flatMap((each) => each || []);
+  clauses.flatMap((clause) => clause || []);
 
 export const hasReason = (clauses: Clauses): boolean =>
   present(clauses).some(({ reason }) => reason);
@@ -45,17 +51,18 @@ export interface ApprovalCase {
   readonly clauses: readonly Clause[];
 }
 
+/** Builds a case. Without a reason to ask there is no request, so the notes are dropped too. */
 export const caseOf = (all: Clauses): ApprovalCase => {
   const clauses = present(all);
   const reasons = [...new Set(clauses.flatMap(({ reason }) => reason ?? []))];
   return { reasons, clauses: reasons.length === 0 ? [] : clauses.filter(({ text }) => text) };
 };
 
-/** `null`: there is no reason to ask. */
+/** Returns the text of a case, or `null` if there is no reason to ask. */
 export const reasonText = ({ reasons, clauses }: ApprovalCase): string | null =>
   reasons.length === 0 ? null : clausesText(clauses);
 
-/** Adds the reasons that a case lacks. */
+/** Adds the reasons in `more` that the case does not have yet. With `isWorded`, it adds their clauses too. */
 export const withReasons = (
   { reasons, clauses }: ApprovalCase,
   more: Clauses,
@@ -68,6 +75,6 @@ export const withReasons = (
   };
 };
 
-/** Returns whether a step waives every reason. A CRD of a later release may accept more than this one can waive. */
+/** Returns whether a step waives every reason. The CRD of a later release may accept names that this one cannot waive. */
 export const isWaived = (reasons: readonly string[], waive: readonly string[]): boolean =>
-  reasons.every((each) => isWaivable(each) && waive.includes(each));
+  reasons.every((reason) => isWaivable(reason) && waive.includes(reason));

@@ -19,7 +19,7 @@ export interface Known<T> {
 /** A fact that could not be read. */
 export interface Unknown {
   readonly kind: 'unknown';
-  /** What is missing and why, as a person would say it. */
+  /** What is missing and why, worded for a user. */
   readonly missing: string;
 }
 

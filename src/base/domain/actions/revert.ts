@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the action `revert` works with. All of it may hold passwords, so it is never logged or put into a custom resource. */
+/**
+ * The data of the action `revert`, which restores the objects of a deploy to their last healthy versions. Any of this
+ * data may hold passwords, so it is never logged or put into a custom resource.
+ */
 
 import type { ChangeKind, ObjectName, Origin } from '../diagnosis/change.ts';
 import type { DeploySpan, ServingHistory } from '../diagnosis/deploy.ts';
 import type { UnixMs } from '../runtime/clock.ts';
 import type { Clause } from './approval-case.ts';
 
-/** The objects that one revert may write, with the workloads that it only restarts. */
+/** The most objects that one revert may write, including the workloads that it only restarts. */
 export const MAX_REVERTED = 16;
 
 /** One version of an object with which its workload was healthy. */
 export interface HealthyVersion {
-  /** As JSON, which takes a fraction of the memory. */
+  /** Kept as JSON, which takes a fraction of the memory of the parsed object. */
   readonly manifest: string;
   /** When it was first seen. */
   readonly sinceMs: UnixMs;
@@ -37,22 +40,23 @@ export interface ChangedObject {
   readonly snapshot: string | undefined;
   /** Paths of other fields that were changed before or since, and that stay as they are. */
   readonly keptPaths: readonly string[];
-  /** Of a workload of which only the checksums of its ConfigMaps are restored: their paths. */
+  /** Set if only the ConfigMap checksums of a workload are restored: the paths of those annotations. */
   readonly checksums?: readonly string[];
   /** The replicas from before a deploy, which may be newer than the healthy version. */
   readonly replicas?: number;
-  /** Of a ConfigMap: the workloads that read it, as `Kind/name`. */
+  /** For a ConfigMap: the workloads that read it, as `Kind/name`. */
   readonly readers?: readonly string[];
-  /** Of a ConfigMap that only a previous template reads. No poll may have seen that it was pruned. */
+  /** Set for a ConfigMap that only a previous template reads. It may have been pruned without any poll seeing that. */
   readonly mayBePruned?: true;
 }
 
-/** A workload that undoing the edit of an object would break. */
+/** A workload that would break if the edit of `object` were undone. */
 export interface Dependent {
   readonly workload: ObjectName;
   readonly object: ObjectName;
+  /** The workload was deployed since the edit, was fixed by the edit, or calls the edited Service in its new form. */
   readonly reason: 'Deployed' | 'Fixed' | 'Calls';
-  /** What has deployed its present version, and when. */
+  /** What deployed the workload's current version, and when. */
   readonly origin: Origin | undefined;
   readonly sinceMs: UnixMs;
 }
@@ -61,7 +65,7 @@ export interface RevertProposal {
   readonly objects: readonly ChangedObject[];
   /** What was changed, as a clause without confidential values. */
   readonly summary: string;
-  /** What an approver has to weigh. With any, the revert is never automatic. Earlier releases stored only the texts. */
+  /** What an approver has to weigh. Any entry makes the revert need approval. Earlier releases stored plain strings. */
   readonly doubts: readonly (Clause | string)[];
   /** Kubernetes reports a reason for the outage to which exactly this change leads. */
   readonly isNamedByKubernetes?: true;
@@ -69,21 +73,21 @@ export interface RevertProposal {
   readonly notes?: readonly string[];
   /** Missing for an edit by hand. `count`: how many deploys in a row are undone. */
   readonly deploy?: DeploySpan & { readonly count: number };
-  /** Those whose pods it may replace, as `Kind/name`, the workload of the HealingAction first. */
+  /** The workloads whose pods the revert may replace, as `Kind/name`. The HealingAction's workload comes first. */
   readonly workloads?: readonly string[];
-  /** Those that the diagnosis blames, as `Kind/name`. They do not count as dependents. */
+  /** The workloads that the diagnosis blames, as `Kind/name`. They do not count as dependents. */
   readonly failing?: readonly string[];
-  /** With any, it is refused. */
+  /** If there are any, the revert is refused. */
   readonly dependents?: readonly Dependent[];
-  /** The tool of the deploy would take all of its dependents back too. */
+  /** A rollback with the deploy's own tool would take back all the dependents too. */
   readonly ownsDependents?: boolean;
-  /** The suspects of the Incident when it was planned, as `Kind/name`. */
+  /** The Incident's suspects at the time when the revert was planned, as `Kind/name`. */
   readonly suspects?: readonly string[];
-  /** The revert that made things worse, and whose stored values are written instead of `objects`. */
+  /** An earlier revert that made things worse. The values that it replaced are written instead of `objects`. */
   readonly takesBack?: { readonly name: string; readonly actedMs: UnixMs };
-  /** What has to happen before it is submitted, as a clause. */
+  /** What has to happen before the revert is submitted, as a clause. */
   readonly waitsUntil?: string;
-  /** Why there is no way back, as a clause. There are no objects then. */
+  /** Why no revert is possible, as a clause. `objects` is then empty. */
   readonly refusal?: string;
 }
 
@@ -98,13 +102,13 @@ export interface FieldDifference {
 export interface ObjectDifference {
   readonly kind: string;
   readonly name: string;
-  /** As in a unified diff of YAML, in which `+` is restored; `null`: the user may not read the object. */
+  /** A unified diff of the YAML, in which `+` marks what is restored. `null` if the user may not read the object. */
   readonly lines: readonly string[] | null;
-  /** The same by field, without long values and credentials. Missing without `lines`, and from an earlier operator. */
+  /** The same difference by field, without long values and credentials. Missing if `lines` is `null`, or from an older operator. */
   readonly fields?: readonly FieldDifference[];
 }
 
-/** Begins the advice on a change that other workloads depend on. */
+/** The first words of the advice about a change that other workloads depend on. */
 export const NOT_ALONE = 'do not undo the change alone';
 
 /** How a user makes a fix by hand. A purpose is a clause that follows "To". */

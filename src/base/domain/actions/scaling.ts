@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The words of autoscaling: what is demanded of a workload, and who owns its replicas. */
+/** The types of autoscaling: the demand on a workload, and the object that controls its number of replicas. */
+import type { UnixMs } from './clock.ts';
+import type { ApiRequest } from './cluster.ts';
+import { FLOOR, HELD } from './marks.ts';
+import type { Course } from './polled.ts';
 
-import type { ApiRequest } from '../cluster/cluster.ts';
-import { FLOOR, HELD } from '../cluster/marks.ts';
-import type { UnixMs } from '../runtime/clock.ts';
-import type { Course } from '../telemetry/polled.ts';
-
-/** Time between two figures of demand. */
+/** The time between two measurements of demand. */
 export const DEMAND_STEP_MS = 10_000;
 
 /** Another workload that has an open Incident. */
 export interface TroubledWorkload {
-  /** How the namespace that asks may see it named. */
+  /** The workload's name, as far as the querying namespace may see it. */
   readonly text: string;
   readonly namespace: string;
   readonly podUids: readonly string[];
 }
 
-/** Whose requests are asked for, and what counts as slow. */
+/** The query for the demand on a workload. `goal` says which requests count as slow. */
 export interface DemandQuestion {
-  /** The same each time one policy asks about one workload. */
+  /** Stays the same for all queries of one policy about one workload. */
   readonly key: string;
   readonly podUids: readonly string[];
   readonly goal: { readonly seconds: number; readonly percentile: number };
@@ -27,32 +26,32 @@ export interface DemandQuestion {
   readonly namespace: string;
   readonly troubled: readonly TroubledWorkload[];
   readonly nowMs: UnixMs;
-  /** Length of the {@link QueueSample}. Missing: none is needed. */
+  /** The length of the {@link QueueSample}. Missing if none is needed. */
   readonly queueSeconds?: number;
 }
 
-/** Sums over the requests that ended in some seconds, without probes and streams. */
+/** Sums over the requests that ended in a period, without probes and streams. */
 export interface EndedRequests {
   readonly served: number;
   readonly failed: number;
-  /** Durations of those that were served, waiting included. */
+  /** The total duration of the served requests, including their time in queues. */
   readonly seconds: number;
-  /** Durations of the calls to other services and databases. */
+  /** The total duration of their calls to other services and databases. */
   readonly callSeconds: number;
 }
 
-/** The last seconds that each pod has reported, and as many before them. */
+/** Two consecutive periods of `seconds` each: the newest that every pod has reported, and the one before it. */
 export interface QueueSample {
   readonly newest: EndedRequests;
   readonly previous: EndedRequests;
   readonly seconds: number;
   /** How long it can take until a finished request is reported. */
   readonly delaySeconds: number;
-  /** Requests represented by each one reported. */
+  /** How many requests each reported one stands for, because of sampling. */
   readonly weight: number;
-  /** The gauges of active requests of all pods; `null`: not sent, or too late. */
+  /** The sum of all pods' gauges of active requests. `null` if they are not sent, or arrive too late. */
   readonly active: number | null;
-  /** They are those of proxies, which also count the requests that wait for the application. */
+  /** Those gauges come from proxies, which also count the requests that wait for the application. */
   readonly isProxied: boolean;
   /** The most requests that one pod had in progress, on average, in both periods. */
   readonly busiest: number;
@@ -62,7 +61,7 @@ export interface QueueSample {
 
 /** What a workload served in the newest step that is fully reported. */
 export interface DemandFigure {
-  /** End of that step. */
+  /** The end of that step. */
   readonly atMs: UnixMs;
   readonly source: 'spans' | 'metrics';
   readonly perSecond: number;
@@ -71,23 +70,23 @@ export interface DemandFigure {
   readonly errorShare: number;
   /** The goal for latency was missed. */
   readonly isSlow: boolean;
-  /** Why there may have been more requests, in a clause; `null`: all are counted. */
+  /** Why there may have been more requests than were counted, in a clause. `null` if all were counted. */
   readonly doubt: string | null;
-  /** The troubled workload that it calls; `null`: none. */
+  /** A {@link TroubledWorkload} that this workload calls, or `null`. */
   readonly troubledCallee: string | null;
   /** Requests a second in the last day, for a short time after they were read from Prometheus. */
   readonly lastDay?: Course;
-  /** Only where the question asks for the queue. */
+  /** Present only if the query has `queueSeconds`. */
   readonly queue?: QueueSample;
-  /** Likewise: the uids of the Ready pods that report nothing, if they are the only reason for `doubt`. */
+  /** Also only with `queueSeconds`: the uids of the Ready pods that report nothing, if they alone cause the `doubt`. */
   readonly silentPods?: readonly string[];
 }
 
-/** What stands on an autoscaler whose minimum we have raised. */
+/** The value of the annotation {@link FLOOR} on an autoscaler whose minimum we have raised. */
 export interface Floor {
   /** Name of the ReplicaHold. */
   readonly hold: string;
-  /** `null`: the field was not set. */
+  /** The previous minimum, or `null` if the field was not set. */
   readonly before: number | null;
   readonly value: number;
   readonly until: string;
@@ -99,18 +98,18 @@ export type FieldManager = Readonly<Record<'manager' | 'operation' | 'apiVersion
 /** The setting of an autoscaler that stops all scaling, or one direction; `null`: none does. */
 export type ScalerPauses = Readonly<Record<'all' | 'up' | 'down', string | null>>;
 
-/** A GitOps tool that has sent the field. */
+/** A GitOps tool that has applied the field that controls the replicas. */
 export interface GitClaim {
   readonly tool: 'Argo CD' | 'Flux' | 'Config Sync';
-  /** False: the value is a default of the API server, or our own, so Git may well leave the field out. */
+  /** False if the value is a default of the API server, or our own. The manifest in Git may then omit the field. */
   readonly isCertain: boolean;
   /** `apiVersion`, `kind` and `metadata` of the object, by which its application is found. */
   readonly object: unknown;
 }
 
-/** The object whose field decides the replicas: an autoscaler, else the workload itself. */
+/** The object whose field controls the replicas: an autoscaler if there is one, otherwise the workload itself. */
 export interface ReplicaOwner {
-  /** Kind and name, for people. */
+  /** The kind and name, for messages. */
   readonly text: string;
   readonly place: Pick<
     ApiRequest,
@@ -118,37 +117,37 @@ export interface ReplicaOwner {
   >;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** The field below `spec`, what it says, and whether that is written there or a default. */
+  /** The name of the field under `spec`, its value, and whether that value is set or only the default. */
   readonly field: string;
   readonly value: number;
   readonly isSet: boolean;
-  /** Bounds of an autoscaler as its owners set them, without our floor; `null`: it is the workload itself. */
+  /** The autoscaler's bounds as its users set them, without our raised minimum. `null` if there is no autoscaler. */
   readonly bounds: { readonly min: number; readonly max: number } | null;
   readonly floor: Floor | null;
   /** Who wrote the field last; empty: not known. */
   readonly manager: string;
   /** How the present value was deployed; `null`: by an edit, a controller, a GitOps tool, or us. */
   readonly deployed: 'ServerSide' | 'ClientSide' | null;
-  /** Who gets the field back after our write; `null`: nobody. Missing: it cannot be handed back, or is not tracked. */
+  /** The manager that gets the field back after our write, or `null` for none. Missing if that is impossible or not tracked. */
   readonly previous?: FieldManager | null;
-  /** True: our write through `/scale` has made us the field's manager on an object that is applied server-side. */
+  /** True if our write through `/scale` has made us the field's manager on an object that is applied server-side. */
   readonly mayConflict: boolean;
-  /** Who would undo a write of ours, or be broken by it, so that we only advise; `null`: nobody. */
+  /** The tool that would undo our write or be broken by it, so that we only give advice. `null` if there is none. */
   readonly managedBy: string | null;
-  /** `null`: no such tool has sent the field, or somebody else keeps us from writing it anyway. */
+  /** `null` if no GitOps tool has applied the field, or if something else already keeps us from writing it. */
   readonly git: GitClaim | null;
   readonly pauses: ScalerPauses;
-  /** The tool that has lowered the field and will restore it; `null`: none is known to. */
+  /** The downscaler that has lowered the field and will restore it, or `null` if none is known. */
   readonly downtime: string | null;
-  /** Of an autoscaler: the minimum that a downscaler will restore, if it has saved our floor. */
+  /** For an autoscaler: the minimum that a downscaler will restore, if it has saved our raised minimum. */
   readonly saved?: number;
-  /** True: KEDA takes the workload to zero while it is idle, whatever the minimum. */
+  /** True if KEDA scales the workload to zero while it is idle, whatever the minimum. */
   readonly idlesAtZero: boolean;
-  /** The mark that keeps us off it; `null`: none. */
+  /** The label or annotation that forbids changes to the object, or `null`. */
   readonly protectedBy: string | null;
 }
 
-const pointer = (key: string): string => key.replaceAll('/', '~1');
+const escapeJsonPointer = (key: string): string => key.replaceAll('/', '~1');
 
 /** Builds the command that undoes our change without an operator. It fails if somebody else has set the value since. */
 export const undoCommand = (
@@ -164,13 +163,13 @@ export const undoCommand = (
   const operations = [
     { op: 'test', path: `/spec/${field}`, value },
     { op: 'replace', path: `/spec/${field}`, value: before },
-    { op: 'remove', path: `/metadata/annotations/${pointer(FLOOR)}` },
-    { op: 'remove', path: `/metadata/labels/${pointer(HELD)}` },
+    { op: 'remove', path: `/metadata/annotations/${escapeJsonPointer(FLOOR)}` },
+    { op: 'remove', path: `/metadata/labels/${escapeJsonPointer(HELD)}` },
   ];
   return `kubectl patch ${object} --type=json -p '${JSON.stringify(operations)}'`;
 };
 
-/** The beginning of a hold, as budgets count it. */
+/** The start of a ReplicaHold, which is counted against the budgets for scaling. */
 export interface Charge {
   /** Unique in its namespace. */
   readonly id: string;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the track record counts. The descriptions are published with the kind TrackRecord. */
+/** The counters of a TrackRecord, which sums up how remedies and Incidents have ended. The CRD publishes these descriptions. */
 
 export const RECORD_DAYS = 90;
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Work that Homeostat began and does not finish. */
+/** Work that Homeostat has begun but will not finish, so that a user has to. */
 export interface Unfinished {
   readonly problem: string;
-  /** What finishes it, in order. */
+  /** The commands that finish the work, in order. */
   readonly commands: readonly string[];
 }
 
-/** Puts both into one line for a log, an Event or a status. */
+/** Formats the problem and the commands as one line for a log, an Event or a status. */
 export const unfinishedText = ({ problem, commands }: Unfinished): string =>
   `${problem}. Run: ${commands.join('; ')}`;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** The verdict of a guard, which is a check that must pass before an action is carried out. */
 
 import { GUARD_REASONS, type GuardReason, namesOf } from '../reasons/actions.ts';
 
@@ -15,21 +16,21 @@ export const isRefusalReason = (reason: string | undefined): reason is BlockReas
 /** What a user can do about a refusal that concerns a primary or its replicas. */
 export interface ManualRemedy {
   readonly step: { readonly purpose: string; readonly command: string; readonly loses: string };
-  /** False: Homeostat may still do it itself. */
+  /** False if Homeostat may still take the step itself. */
   readonly isRequired: boolean;
 }
 
-/** What a guard says. `Unknown` does not pass. */
+/** The result of a guard. `Unknown` does not pass. */
 export type Verdict =
   | { readonly kind: 'Pass' }
   | {
       readonly kind: 'Refuse';
       readonly reason: BlockReason;
       readonly message: string;
-      /** The pod of a quorum leader: the refusal ends when another member leads. */
+      /** Set if the pod leads a quorum group. The refusal ends when another member leads. */
       readonly leaderToMove?: string | undefined;
       readonly remedy?: ManualRemedy | undefined;
-      /** When the answer will be another if nothing else changes, in ms from now; missing: that cannot be told. */
+      /** The time from now after which the verdict will change by itself. Missing if that is unknown. */
       readonly againInMs?: number | undefined;
     }
   | { readonly kind: 'Unknown'; readonly missing: string };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { EventReason } from '../reasons/events.ts';
 /**
- * The API server as decisions and effects see it: one request, one reply, no client types. The live
- * port sends over the transport of `kube`; the tests on a virtual clock answer from a model.
- * Whatever happens to a request is one of four replies, and `unknown` is one of them.
+ * The API server as the controllers see it: one request, one reply, and no types of a client library. In production the
+ * requests go through the Kubernetes client; in tests on a virtual clock, a model answers them. Every request ends in
+ * one of four replies, including `unknown`, so callers never have to catch an exception.
  */
+import type { EventReason } from './reasons/events.ts';
 
 /** The name under which the API server lists our writes in `metadata.managedFields`. */
 export const FIELD_MANAGER = 'homeostat';
@@ -15,7 +15,7 @@ export interface ApiRequest {
   /** API group, empty for the core group. */
   readonly group: string;
   readonly version: string;
-  /** Plural resource name, for example `pods`; empty: asks which resources the version has. */
+  /** Plural resource name, for example `pods`. If empty, the request lists the resources of the API version. */
   readonly resource: string;
   /** Absent for cluster-scoped resources, and for a list over all namespaces. */
   readonly namespace?: string;
@@ -25,21 +25,21 @@ export interface ApiRequest {
   readonly body?: unknown;
   /** For `patch`: merge (RFC 7396) or json (RFC 6902). */
   readonly patchType?: 'merge' | 'json';
-  /** Adds `dryRun=All`: judged and admitted by the server, never persisted. */
+  /** Adds `dryRun=All`: the server validates and admits the request, but persists nothing. */
   readonly dryRun?: boolean;
   /** The body may hold passwords, so a refusal is cut off where it could quote them. */
   readonly isConfidential?: boolean;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
-  /** For `list`: with what lists are read without otherwise, such as templates. */
+  /** For `list`: keeps the fields that are otherwise dropped from the items, such as templates. */
   readonly isWhole?: boolean;
 }
 
-/** What became of a request. */
+/** The outcome of a request. */
 export type ApiReply =
   /** 2xx; a body that is a Status with `status: Failure` is `refused` instead. */
   | { readonly kind: 'ok'; readonly status: number; readonly body: unknown }
-  /** The server answered that it did not do it. */
+  /** The server answered that it did not carry out the request. */
   | {
       readonly kind: 'refused';
       readonly status: number;
@@ -48,9 +48,9 @@ export type ApiReply =
       readonly message: string;
       readonly retryAfterMs: number | null;
     }
-  /** It may have been done: the reply was lost. Probe before anything else. */
+  /** The reply was lost, so the request may have been carried out. Read the object before doing anything else. */
   | { readonly kind: 'unknown'; readonly message: string }
-  /** It certainly never reached the server: no connection, or the fence did not let it leave. */
+  /** The request certainly never reached the server: there was no connection, or this process was not allowed to write. */
   | { readonly kind: 'notSent'; readonly message: string };
 
 /** Sends requests. */
@@ -63,17 +63,17 @@ export interface ClusterPort {
 export interface Leadership {
   readonly identity: string;
   readonly leaseName: string;
-  /** The name that the chart gives to what all shards share. Absent: that of the Lease. */
+  /** The chart's name for the objects that all shards share. If absent, it is the name of the Lease. */
   readonly installation?: string;
-  /** Epoch of the present term; `null` when this process does not lead. A shard has one for each of its namespaces. */
+  /** The number of the current leadership term, or `null` if this process does not lead. A shard has one per namespace. */
   epoch(namespace?: string): number | null;
   /** True within 7/15 of the lease duration after the last renewal was sent, and if the shard owns the namespace. */
   mayWrite(namespace?: string): boolean;
-  /** Only a shard has it. It must be called before a namespace has an epoch, and again if it has none afterwards. */
+  /** Only for a shard. Call it before a namespace can have an epoch, and again if the namespace still has none. */
   enter?(namespace: string): Promise<void>;
 }
 
-/** Where decisions are told to people: Events on the object concerned. */
+/** Reports decisions to users, as Kubernetes Events on the object concerned. */
 export interface EventSink {
   /** Never blocks and never throws; bounded and de-duplicated behind this interface. */
   emit(event: {
@@ -89,7 +89,7 @@ export interface EventSink {
       readonly name: string;
       readonly uid: string;
     };
-    /** The object with the details. Events that differ in its version are no repeats of each other. */
+    /** The object with the details. Events with different `resourceVersion`s are not merged as repeats. */
     readonly related?: Readonly<
       Record<'apiVersion' | 'kind' | 'namespace' | 'name' | 'uid', string>
     > & { readonly resourceVersion?: string };

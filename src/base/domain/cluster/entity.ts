@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../runtime/clock.ts';
+/**
+ * References to pods, workloads, containers and Services, and the facts about them that the main thread sends to the
+ * analysis worker.
+ */
+import type { UnixMs } from './clock.ts';
 import type { HeapCeiling } from './heap-ceiling.ts';
 
-/** A pod as one life of a name: the uid tells a replacement from its predecessor. */
+/** A pod. The uid distinguishes it from an earlier pod of the same name. */
 export interface PodRef {
   readonly namespace: string;
   readonly name: string;
@@ -18,7 +22,7 @@ export interface WorkloadRef {
   readonly uid: string;
 }
 
-/** One container of one pod, the thing that leaks. */
+/** One container of one pod. */
 export interface ContainerRef {
   readonly pod: PodRef;
   /** `null`: the pod has no controlling owner, or its owner could not be resolved. */
@@ -51,8 +55,8 @@ export interface PodTrouble {
 }
 
 /**
- * What the API server says of one container. The truth that telemetry is checked against; goes to the
- * analysis worker as object deltas, never the other way.
+ * What the API server says about one container. Telemetry is checked against these facts. They go to the analysis
+ * worker in an {@link ObjectDelta}, and never come back.
  */
 export interface ContainerFacts {
   readonly ref: ContainerRef;
@@ -60,7 +64,7 @@ export interface ContainerFacts {
   readonly templateHash: string;
   /** Memory limit in bytes as it is in force now; `null`: none is set, so no time to OOM exists. */
   readonly memoryLimitBytes: number | null;
-  /** Missing: its manifest declares none below the limit. */
+  /** Missing if the manifest declares no heap or cache size below the memory limit. */
   readonly heapCeiling?: HeapCeiling;
   /** CPU limit as it is in force now, the container's or else the pod's; missing: none is set. */
   readonly cpuLimitCores?: number;
@@ -73,25 +77,25 @@ export interface ContainerFacts {
   readonly podTrouble?: PodTrouble;
   /** The pod is being deleted, or has ended for good. */
   readonly podLeaving?: true;
-  /** From the pod's creation to its being Ready; missing: it is not, or nobody knows. */
+  /** The time from the pod's creation until it was Ready. Missing if it is not Ready, or if the time is unknown. */
   readonly readyAfterMs?: number;
-  /** What the pod gets to end by itself; missing: not known. */
+  /** The pod's termination grace period, if known. */
   readonly graceMs?: number;
   /** Paths of the HTTP probes of all containers of the pod, without queries; missing: it has none. */
   readonly probePaths?: readonly string[];
-  /** Requests that those probes make together. */
+  /** The total request rate of those probes. */
   readonly probesPerSecond?: number;
-  /** It has only liveness probes, so it is Ready before it listens. */
+  /** The pod has only liveness probes, so it is Ready before it listens. */
   readonly hasOnlyLiveness?: true;
   /** Reason and end of the container's last termination, for example `OOMKilled`; `null`: none. */
   readonly lastTermination: {
     readonly reason: string;
     readonly finishedAtMs: UnixMs;
-    /** A signal from outside ended it, as after a failed liveness probe. */
+    /** A signal from outside ended the container, as after a failed liveness probe. */
     readonly isStopped?: boolean;
     /** That signal was SIGKILL. */
     readonly isKilled?: boolean;
-    /** Docker gives this exit code to every container of a node that was restarted. */
+    /** The exit code was 255, which Docker gives to every container of a node that was restarted. */
     readonly mayBeOfNode?: boolean;
     /** How long it had run. */
     readonly ranMs?: number;
@@ -102,11 +106,11 @@ export interface ContainerFacts {
 export interface PodPlacement {
   /** `null`: not scheduled. */
   readonly nodeName: string | null;
-  /** Addresses of the pod; empty with host network, and once it has ended: then they name no pod. */
+  /** Empty for a pod on the host network and for a pod that has ended, because those addresses do not identify it. */
   readonly ips: readonly string[];
 }
 
-/** A change of the pods that the analysis worker may know of. */
+/** Tells the analysis worker that a pod was created, updated or deleted. */
 export type ObjectDelta =
   | {
       readonly kind: 'upsert';
@@ -121,11 +125,11 @@ export type ObjectDelta =
     }
   | { readonly kind: 'delete'; readonly podUid: string };
 
-/** A Kubernetes Service that selects pods. One without selector, or of type ExternalName, is none. */
+/** A Kubernetes Service that selects pods. Services without a selector, or of type ExternalName, are left out. */
 export interface ServiceFacts {
   readonly namespace: string;
   readonly name: string;
-  /** Its own addresses (`clusterIPs`); empty: it is headless, its name leads to the pods themselves. */
+  /** The `clusterIPs`. Empty for a headless Service, whose name resolves to the pods themselves. */
   readonly ips: readonly string[];
   /** A pod of the namespace with all these labels is behind it; never empty. */
   readonly selector: Readonly<Record<string, string>>;
@@ -139,11 +143,11 @@ export type ServiceName = Pick<ServiceFacts, 'name' | 'namespace'>;
 
 /** One host, path and backend of an Ingress, HTTPRoute or IngressRoute. */
 export interface RouteRule {
-  /** Empty: any. */
+  /** Empty if the rule matches any host. */
   readonly host: string;
-  /** What all paths that match begin with. */
+  /** The prefix of all matching paths. */
   readonly path: string;
-  /** Empty: the backend is no Service of the route's namespace. */
+  /** Empty if the backend is not a Service in the route's namespace. */
   readonly service: string;
   readonly port: string;
   /** The object that has the rule, the rule's position in it, and that of the backend in the rule. */
@@ -161,16 +165,16 @@ export interface RouteRule {
   readonly traefikNames?: readonly string[];
 }
 
-/** A change of the Services that the analysis worker may know of, or all routes to those of a namespace. */
+/** Tells the analysis worker about a changed Service, or replaces all route rules of a namespace. */
 export type ServiceDelta =
   | { readonly kind: 'routes'; readonly namespace: string; readonly rules: readonly RouteRule[] }
   | { readonly kind: 'upsert'; readonly service: ServiceFacts }
   | { readonly kind: 'delete'; readonly service: ServiceName };
 
-/** Names a Service in maps; no two that live have the same. */
+/** Returns the key of a Service in maps. */
 export const serviceKey = ({ namespace, name }: ServiceName): string => `${namespace}/${name}`;
 
-/** Names a container's life in maps: pod uid and container name. Joined, it is kept as one text and not as its parts. */
+/** Returns the key of a container in maps. `join` makes one flat string, where a template literal would keep its parts. */
 export const containerKey = (podUid: string, container: string): string =>
   [podUid, container].join('/');
 

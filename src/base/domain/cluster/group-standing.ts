@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the rest of the operator knows of a StatefulSet whose pods vote. */
-import type { UnixMs } from '../runtime/clock.ts';
+/**
+ * What the quorum controller shares with the rest of the operator about a group: a StatefulSet whose pods elect a
+ * leader, such as etcd, Patroni or Redis with Sentinel. Also the telemetry about the links between its members.
+ */
+import type { UnixMs } from './clock.ts';
 
-/** The database that the pod template of a StatefulSet shows. */
+/** The database that was recognized in the pod template of a StatefulSet. */
 export interface RecognizedStore {
   /** What a policy would say in `quorum`. */
   readonly target: {
@@ -15,70 +18,70 @@ export interface RecognizedStore {
   readonly scope?: string;
 }
 
-/** What one pod's metrics say of its connection to one peer, by the ids of both. */
+/** What one pod's metrics report about its connection to one peer. `local` and `remote` are member ids. */
 export interface PeerSample {
   readonly podUid: string;
   readonly local: string;
   readonly remote: string;
   readonly isUp: boolean;
   readonly timeMs: UnixMs;
-  /** Between which two scrapes the peer's last message came; `null`: none has. Absent: messages are not counted. */
+  /** The two scrapes between which the peer's last message came. `null` if none came, absent if they are not counted. */
   readonly heard?: { readonly fromMs: UnixMs; readonly toMs: UnixMs } | null;
-  /** Bytes a second of keep-alives from all its peers together. Absent: not known. */
+  /** The heartbeat traffic from all peers together, in bytes per second. Absent if unknown. */
   readonly pulse?: number;
-  /** The same a little earlier, over other keep-alives. */
+  /** The same rate for the heartbeats just before those. */
   readonly pulseBefore?: number | undefined;
 }
 
-/** A member, with all that a span may call it by. */
+/** A member, with the name and addresses by which a span may refer to it. */
 export interface CalledPod {
   readonly podUid: string;
   readonly name: string;
   readonly ips: readonly string[];
 }
 
-/** What became of the last calls from one member to another, where all ended alike. */
+/** The outcome of the last calls from one member to another, if they all ended alike. */
 export interface PeerCall {
   readonly from: string;
   readonly to: string;
-  /** `unanswered`: the callee served them, and the caller failed. `lost`: the callee tells nothing of them. */
+  /** `unanswered`: the callee served the calls, but the caller saw them fail. `lost`: the callee has no span for them. */
   readonly fate: 'answered' | 'unanswered' | 'lost';
   readonly timeMs: UnixMs;
 }
 
-/** How a group stands. Members go by the names of their pods. */
+/** The current state of a group. Members are given by the names of their pods. */
 export interface GroupStanding {
-  /** Verdict and what it means, for people. */
+  /** The verdict and what it means, for users. */
   readonly text: string;
-  /** Healthy, steadily and at the newest look; with `allowWithoutFailover`, also if it only could not fail over. */
+  /** The group has been steadily healthy, up to the newest probe. With `allowWithoutFailover`, it need not be able to fail over. */
   readonly isCalm: boolean;
-  /** Missing: nobody is known to lead. */
+  /** Missing if no leader is known. */
   readonly leader?: string | undefined;
-  /** Empty: not known. */
+  /** Empty if unknown. */
   readonly voters: readonly string[];
-  /** `null`: the operator cannot tell. */
+  /** The members that serve clients, or `null` if unknown. */
   readonly serving: readonly string[] | null;
-  /** Present where one primary has replicas, so that no majority of the members confirms a write. */
+  /** Present for a primary with replicas, where writes are not confirmed by a majority of the members. */
   readonly replication?: ReplicationStanding | undefined;
 }
 
-/** What else keeps the pods of a primary and its replicas from being stopped. */
+/** What must also be considered before a pod of a primary or of its replicas is stopped. */
 export interface ReplicationStanding {
-  /** Pods that must stay Ready, in place of a majority. */
+  /** How many pods must stay Ready. This takes the place of a majority. */
   readonly minReady: number;
   /** The synchronous standbys. */
   readonly synchronous: readonly string[];
-  /** Members that are empty after a restart. As primary, such a member then empties its replicas too. */
+  /** The members that lose their data in a restart. If such a member is the primary, it then empties its replicas too. */
   readonly withoutPersistence: readonly string[];
-  /** How a user hands over, and what that can lose. */
+  /** The command with which a user can switch the primary, and what that can lose. */
   readonly handover?: { readonly command: string; readonly loses: string } | undefined;
   /** Why the database would not replace its primary. */
   readonly noFailover?: string | undefined;
-  /** False: `moveLeader` never sends a handover to this database. */
+  /** False if `moveLeader` never switches the primary of this database. */
   readonly canMoveLeader: boolean;
-  /** The recorded transfers after which the primary was another. */
+  /** The recorded leader transfers that did change the primary. */
   readonly handovers?: readonly { readonly from: string; readonly atMs: UnixMs }[] | undefined;
 }
 
-/** Finds a group by the uid of its workload; `undefined`: no policy calls it one. */
+/** Finds a group by the uid of its workload. Returns `undefined` if no policy treats the workload as a group. */
 export type GroupLookup = (workloadUid: string) => GroupStanding | undefined;

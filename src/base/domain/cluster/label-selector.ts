@@ -30,8 +30,8 @@ const requirementHolds = ({ key, operator, values = [] }: Requirement, labels: L
 };
 
 /**
- * Tells whether labels satisfy a selector, as the API server does: `NotIn` also holds for an absent
- * key (k8s.io/apimachinery, pkg/labels).
+ * Returns whether labels satisfy a selector. As in the API server, `NotIn` also matches if the key is absent
+ * (k8s.io/apimachinery, pkg/labels).
  */
 export const selectorMatches = (selector: Selector, labels: Labels): boolean =>
   Object.entries(selector.matchLabels ?? {}).every(
@@ -46,7 +46,7 @@ const requirementText = ({ key, operator, values = [] }: Requirement): string =>
     DoesNotExist: `!${key}`,
   })[operator];
 
-/** Writes a selector as a list request takes it. */
+/** Formats a selector for the `labelSelector` parameter of a list request. */
 export const selectorText = ({ matchLabels = {}, matchExpressions = [] }: Selector): string =>
   [
     ...Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`),

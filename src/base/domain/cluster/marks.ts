@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The marks that people set on their own objects to hold us back. Each is read so that a typing
- * mistake holds back more, never less: `protected: "True"` protects, `max-mode: auto` observes.
+ * The labels and annotations ("marks") that users set to restrict Homeostat, and those that Homeostat sets itself. A
+ * typing mistake always restricts more, never less: `protected: "True"` protects, and `max-mode: auto` only observes.
  */
 
 /** Labels or annotations of one object. */
 export type Marks = Readonly<Record<string, string>>;
 
 /**
- * Namespace annotation: no policy acts here, and on the operator's own namespace: none acts anywhere. Any value but
- * `false` freezes; people write there who they are, and why.
+ * Namespace annotation: no policy acts in this namespace. On the operator's own namespace, no policy acts anywhere.
+ * Any value but `false` freezes, so users can write their name and reason into it.
  */
 export const FREEZE = 'homeostat.dev/freeze';
 /** Label or annotation of a pod, workload or namespace: never act on it. Any value but `false` protects. */
 export const PROTECTED = 'homeostat.dev/protected';
-/** Annotation of a pod, workload or namespace: `disabled` keeps us off; only `enabled` means the opposite. */
+/** Annotation of a pod, workload or namespace: never act on it. Any value but `enabled` counts as `disabled`. */
 export const HEAL = 'homeostat.dev/heal';
 /** Annotation of a workload or its template: this release is never rolled back. Any value but `false` counts. */
 export const NO_ROLLBACK = 'homeostat.dev/no-rollback';
@@ -24,9 +24,12 @@ export const NO_LOG_QUOTES = 'homeostat.dev/no-log-quotes';
 export const EXPECTED_MEMORY = 'homeostat.dev/expected-memory' as const;
 /** Annotation of a ConfigMap: with exactly `true`, `revert.automatic` applies to it. */
 export const AUTO_REVERT = 'homeostat.dev/auto-revert';
-/** Annotation of a policy that is older than the admission policy on waivers. With the uid of that one's binding, its waivers count. */
+/**
+ * Annotation of a policy that is older than the admission policy that checks waivers. The policy's waivers count if the
+ * value is the uid of that admission policy's binding.
+ */
 export const WAIVERS_CONFIRMED = 'homeostat.dev/waivers-confirmed';
-/** Annotation that the chart sets on that binding: the name, namespaces and spec of its own policy, as JSON. */
+/** Annotation that the chart sets on that binding: the name, namespaces and spec of the chart's own policy, as JSON. */
 export const CHART_POLICY = 'homeostat.dev/chart-policy';
 /** Annotation of a suspended CronJob: with exactly `Approve` or `Auto`, the highest mode in which a rule may run it. */
 export const RUNBOOK = 'homeostat.dev/runbook';
@@ -36,14 +39,14 @@ export const RESTARTED_BY = 'homeostat.dev/restarted-by';
 export const MAX_MODE = 'homeostat.dev/max-mode';
 
 /**
- * Annotation that we set ourselves, on a pod that we took out of its ReplicaSet: by which record, until when it
- * is decided, and what was there before.
+ * Annotation that we set on a pod that we took out of its ReplicaSet. It has the HealingAction, the deadline for
+ * deciding on the pod, and the previous values.
  */
 export const RELEASED = 'homeostat.dev/released';
 
-/** Annotation that we set on an autoscaler whose minimum we have raised: what was there before, and until when. */
+/** Annotation that we set on an autoscaler whose minimum we have raised. It has the previous minimum and the end time. */
 export const FLOOR = 'homeostat.dev/floor';
-/** Label beside it, by which all such autoscalers are found. */
+/** Label that we set together with {@link FLOOR}, so that all such autoscalers can be listed. */
 export const HELD = 'homeostat.dev/held';
 
 /** Annotation in which kube-downscaler, py-kube-downscaler and GoKubeDownscaler keep the value that they will restore. */
@@ -51,12 +54,12 @@ export const DOWNSCALER_SAVED = 'downscaler/original-replicas';
 
 /** Label that we set on a workload that Flux skips for us. Its value is the name of the HealingAction. */
 export const SUSPENDED_BY = 'homeostat.dev/suspended-by';
-/** With the name of a HealingAction, an annotation that we set on an Argo CD Application whose automated sync we removed. */
+/** Prefix of an annotation that we set on an Argo CD Application whose automated sync we removed. The HealingAction's name follows. */
 export const SUSPENDED_PREFIX = 'suspended.homeostat.dev/';
 
-/** Label that people put into the pod template of a group as `"true"`, and that its Service for clients selects by. */
+/** Label that users set to `"true"` in the pod template of a quorum group, and select in its Service for clients. */
 export const SERVING = 'homeostat.dev/serving';
-/** Its value while we keep clients off the pod. Any other value is somebody else's, and stays. */
+/** The value of {@link SERVING} while we keep clients off the pod. We never change a value that someone else has set. */
 export const WITHDRAWN = 'withdrawn';
 
 /** Karpenter's annotation on a pod: `true`, or a duration from the pod's start. */
@@ -90,21 +93,21 @@ export const isNeverHealed = (namespace: string, settings: NamespaceSettings): b
   isSystemNamespace(namespace, settings.operatorNamespace) ||
   (isProviderNamespace(namespace) && !settings.allowedProviderNamespaces?.includes(namespace));
 
-/** Tells whether a mark is set: present with any value but `false`. */
+/** Returns whether a mark is present with any value but `false`. */
 export const isMarked = (marks: Marks, name: string): boolean => {
   const value = Object.hasOwn(marks, name) ? marks[name] : undefined;
   return value !== undefined && value !== 'false';
 };
 
-/** What people wrote into {@link FREEZE}, in quotes for a sentence; `null`: nothing is frozen. */
+/** Returns the value of {@link FREEZE} in quotes, for a message, or `null` if nothing is frozen. */
 export const freezeWords = (annotations: Marks): string | null =>
   isMarked(annotations, FREEZE) ? JSON.stringify(annotations[FREEZE]?.slice(0, 200)) : null;
 
-/** Tells whether {@link HEAL} keeps us off: present with any value but `enabled`. */
+/** Returns whether {@link HEAL} is present with any value but `enabled`. */
 export const isHealingDisabled = (annotations: Marks): boolean =>
   Object.hasOwn(annotations, HEAL) && annotations[HEAL] !== 'enabled';
 
-/** Names the mark of an object that keeps us off, for a person; `null`: it carries none. */
+/** Names the mark that forbids actions on an object, for a message. Returns `null` if there is none. */
 export const protectingMark = (object: {
   readonly labels: Marks;
   readonly annotations: Marks;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the operator, the plugin and the chart agree on about shards. */
+/**
+ * A large installation splits its namespaces among several operators, called shards. This file has the names and
+ * formats on which the operator, the kubectl plugin and the chart must agree.
+ */
 
 /** Label of a namespace: the shard that should own it. On the operator's own objects: the shard they belong to. */
 export const SHARD_LABEL = 'homeostat.dev/shard';
@@ -13,7 +16,7 @@ export const MAX_SHARDS = 32;
 /** One shard of an installation. */
 export interface ShardIdentity {
   readonly name: string;
-  /** The names of all shards. The first owns the namespaces that no other does. */
+  /** The names of all shards. The first one owns every namespace that is not assigned to another. */
   readonly all: readonly string[];
 }
 
@@ -33,7 +36,10 @@ export const shardFor = (
 export const shardObjectName = (installation: string, shard: string): string =>
   `${installation}-shard-${shard}`;
 
-/** Returns the name of the installation, given that of a Lease. @param shard empty: there are no shards */
+/**
+ * Derives the name of the installation from the name of a Lease.
+ * @param shard empty if the installation has no shards
+ */
 export const installationName = (leaseName: string, shard: string): string =>
   shard === '' ? leaseName : leaseName.slice(0, -shardObjectName('', shard).length);
 

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../runtime/clock.ts';
 
-/** What an Event of Kubernetes says about who changed a workload, or refused to. */
+/** A Kubernetes Event that reports who changed a workload, or who refused to. */
 export interface ToldEvent {
-  /** Repeats of what was said have the same. */
+  /** Repeats of an Event have the same id. */
   readonly id: string;
-  /** What it is about. */
+  /** The object that the Event is about. */
   readonly namespace: string;
   readonly kind: string;
   readonly name: string;
-  /** The controller that tells it, such as `horizontal-pod-autoscaler`. */
+  /** The controller that reported the Event, such as `horizontal-pod-autoscaler`. */
   readonly by: string;
   /** One word, such as `SuccessfulRescale`. */
   readonly reason: string;
   readonly message: string;
   readonly firstMs: UnixMs;
   readonly lastMs: UnixMs;
-  /** How often it was said. */
+  /** How often the Event has occurred. */
   readonly count: number;
 }

@@ -10,7 +10,7 @@ import type { WorkloadKind } from './workloads/workload-kind.ts';
 
 export const WORKLOAD_KINDS = [DEPLOYMENTS, STATEFUL_SETS, ROLLOUTS, DAEMON_SETS] as const;
 
-/** Those, and the kinds that are only watched. */
+/** The kinds that can be healed, and those that are only watched. */
 export const WATCHED_KINDS = [...WORKLOAD_KINDS, CRON_JOBS, JOBS] as const;
 
 /** The target for the pods of any other controller, which are grouped by their owner. */
@@ -19,16 +19,16 @@ export const OTHER_PODS = { apiVersion: 'v1', kind: 'Pod' } as const;
 export const workloadKind = (kind: string | undefined): WorkloadKind | undefined =>
   WORKLOAD_KINDS.find((each) => each.kind === kind);
 
-/** Tells whether workloads of a kind can be healed. */
+/** Returns whether workloads of a kind can be healed. */
 export const isHealable = (kind: string): boolean => workloadKind(kind) !== undefined;
 
-/** Returns whether the operator works without a kind, whose CRD or permissions may be absent. Its targets then select nothing. */
+/** Returns whether the CRD or the permissions for a kind may be missing. Targets of that kind then select nothing. */
 export const isOptionalKind = (kind: string): boolean =>
   kind !== DEPLOYMENTS.kind && kind !== STATEFUL_SETS.kind;
 
 export const OPTIONAL_KINDS = WATCHED_KINDS.filter(({ kind }) => isOptionalKind(kind));
 
-/** Returns whether no action applies to a workload. Other projects have kinds that are also called StatefulSet. */
+/** Returns whether no action applies to a workload. The group matters: other projects also have a kind StatefulSet. */
 export const isOnlyWatched = (type: {
   readonly apiVersion: string;
   readonly kind: string;
@@ -45,20 +45,24 @@ export const hasOrdinals = (kind: string | undefined): boolean =>
 
 export const isOnEachNode = (kind: string): boolean => workloadKind(kind)?.podIdentity === 'node';
 
-/** Tells whether a kind can be healed, and has a number of replicas that can be set. */
+/** Returns whether a kind can be healed, and has a number of replicas that can be set. */
 export const hasReplicas = (kind: string): boolean => isHealable(kind) && !isOnEachNode(kind);
 
 export const isUndoneByAbort = (kind: string): boolean => workloadKind(kind)?.undo === 'abort';
 
-/** Finds the collection of such a kind. @throws for any other */
+/**
+ * Returns the API group, version and resource of a kind.
+ * @throws if the kind cannot be healed
+ */
 export const collectionOf = (kind: string) => {
-  const found = workloadKind(kind);
-  if (found === undefined) throw new Error(`${kind} is not a workload kind that can be healed`);
-  const { group, version, resource } = found;
+  const definition = workloadKind(kind);
+  if (definition === undefined)
+    throw new Error(`${kind} is not a workload kind that can be healed`);
+  const { group, version, resource } = definition;
   return { group, version, resource };
 };
 
-/** Its `apiVersion` and `kind`, which items of a list do not carry. */
+/** Returns the `apiVersion` and `kind`, which the items of a list response do not carry. */
 export const typeOf = (kind: string) => {
   const { group, version } = collectionOf(kind);
   return { apiVersion: `${group}/${version}`, kind };

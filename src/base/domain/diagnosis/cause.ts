@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The cause that an action may rely on, and the names of the checks that decide a cause or rule out a restart. */
+/**
+ * The cause of a fault that an action may rely on, and the names of the checks that decide a cause or rule out a
+ * restart. The checks themselves are in control/healing/diagnose. Their names and descriptions are here, because
+ * Incidents and guards show them too.
+ */
 
 import type { UnixMs } from '../runtime/clock.ts';
 import type { ErrorClass, FaultKind, Party, ReleaseEvidence } from './fault.ts';
@@ -8,16 +12,16 @@ import type { ErrorClass, FaultKind, Party, ReleaseEvidence } from './fault.ts';
 export interface Cause {
   readonly party: Party;
   readonly kind: FaultKind;
-  /** Certain enough to act on it, and to leave its victims alone. */
+  /** The cause is certain enough to act on it, and to take no action on its victims. */
   readonly isConfirmed: boolean;
   readonly onsetMs: UnixMs;
-  /** The one replica in which it shows; `null`: in several, or that is not known. */
+  /** The only replica that shows the fault. `null` if several do, or if that is unknown. */
   readonly podUid: string | null;
-  /** Present while its last release may be the cause. */
+  /** Present while the party's last release may be the cause. */
   readonly release?: ReleaseEvidence | undefined;
-  /** A feature flag changed just before it. */
+  /** A feature flag changed just before the fault. */
   readonly followsFlag: boolean;
-  /** The classes of its own errors, and of those that its callers get too. Logs are left out. */
+  /** The classes of the party's own errors, and of those together with its callers' errors. None comes from a log. */
   readonly errors: Readonly<Record<'own' | 'withCallers', readonly ErrorClass[]>>;
   readonly victimUids: readonly string[];
 }
@@ -31,7 +35,7 @@ const BACKEND_CHECKS = {
   BackendRestarted: 'a backend restarted as the failures began, and they have not outlasted that',
 } as const;
 
-/** The checks that follow a lead: logs, probes or CPU time. They never confirm a cause. */
+/** The checks that follow a lead, which is a hint from logs, probes or CPU time. They never confirm a cause. */
 const LEAD_CHECKS = {
   NoSpace: 'a volume of the workload or of a backend has no space left',
   Frozen: 'a process of the workload or of a backend has stopped using CPU time',
@@ -48,7 +52,7 @@ const LEAD_CHECKS = {
   Maintenance: 'the workload responds with status 503, and nothing logs an error',
 } as const;
 
-/** What each check has found if it decides the cause, in the order in which they run. */
+/** All cause checks in the order in which they run, each with what it has found if it decides the cause. */
 export const CAUSE_CHECKS = {
   Recreated: 'the telemetry points to a workload that has since been created again',
   ProxyPassesOn: 'a proxy passes on failures that it cannot attribute to a backend',
@@ -76,46 +80,69 @@ export type LeadCheck = keyof typeof LEAD_CHECKS;
 export const blamesBackend = (check = ''): boolean => check in BACKEND_CHECKS;
 export const restsOnLead = (check = ''): boolean => check in LEAD_CHECKS;
 
-/** Why no restart is tried: the verdict of each check, and what it has found. */
+/** The checks that rule out a restart for now (`Wait`) or for good (`CannotHelp`), each with what it has found. */
 export const RESTART_CHECKS = {
-  Investigating: ['Wait', 'the logs are being read, or a sample of CPU time is due'],
-  OutsideOfPods: [
-    'CannotHelp',
-    'the backend or a new process confirms an error that no new pod ends',
-  ],
-  StoreRecovering: [
-    'Wait',
-    'the store reports that it is starting, recovering or changing its role',
-  ],
-  NewProcessFails: ['CannotHelp', 'a process that started after the onset fails too'],
-  DependencyDown: ['Wait', 'a workload that it may depend on is down'],
-  FewErrors: ['Wait', 'too few requests fail for a trial to show anything'],
-  Recovering: ['Wait', 'it or a possible backend has only just come back'],
-  Starting: ['Wait', 'one of its containers has only just started'],
-  WhichReplica: [
-    'Wait',
-    'nothing shows which replicas fail, and one that works might be stopped before its replacement starts',
-  ],
-  SharedFault: ['Wait', 'another workload began to fail at the same time'],
-  ServerStopped: ['Wait', 'a database outside the cluster refuses connections'],
-  ServerMayBeDown: ['Wait', 'the server that it cannot reach may be down'],
-  BusyDatabase: ['Wait', 'to its callers, a busy database looks like one that hangs'],
-  WrongAddress: [
-    'CannotHelp',
-    'its pods respond to the kubelet, so the refused calls go elsewhere',
-  ],
-  OtherCause: ['Wait', 'another workload was confirmed as the cause'],
-  FailingCallee: ['Wait', 'a workload that it may call has a fault of its own'],
-  RecentEdit: ['Wait', 'a recent edit has not been ruled out'],
-  SharedInput: ['Wait', 'all replicas run into one bug, so they share what sets it off'],
-  NoLead: [
-    'Wait',
-    'no log points to the process, and the failures suggest a callee, a volume or certain requests',
-  ],
-  TooEarly: ['Wait', 'a fault of a callee or the network may yet show'],
-  SuspectChange: ['Wait', 'a recent change probably explains the fault'],
-  Tried: ['CannotHelp', 'a new pod did no better'],
-  NoSuspicion: ['Wait', 'nothing points to a state that all its pods would lose in a restart'],
+  Investigating: {
+    verdict: 'Wait',
+    description: 'the logs are being read, or a sample of CPU time is due',
+  },
+  OutsideOfPods: {
+    verdict: 'CannotHelp',
+    description: 'the backend or a new process confirms an error that no new pod ends',
+  },
+  StoreRecovering: {
+    verdict: 'Wait',
+    description: 'the store reports that it is starting, recovering or changing its role',
+  },
+  NewProcessFails: {
+    verdict: 'CannotHelp',
+    description: 'a process that started after the onset fails too',
+  },
+  DependencyDown: { verdict: 'Wait', description: 'a workload that it may depend on is down' },
+  FewErrors: { verdict: 'Wait', description: 'too few requests fail for a trial to show anything' },
+  Recovering: { verdict: 'Wait', description: 'it or a possible backend has only just come back' },
+  Starting: { verdict: 'Wait', description: 'one of its containers has only just started' },
+  WhichReplica: {
+    verdict: 'Wait',
+    description:
+      'nothing shows which replicas fail, and one that works might be stopped before its replacement starts',
+  },
+  SharedFault: { verdict: 'Wait', description: 'another workload began to fail at the same time' },
+  ServerStopped: {
+    verdict: 'Wait',
+    description: 'a database outside the cluster refuses connections',
+  },
+  ServerMayBeDown: { verdict: 'Wait', description: 'the server that it cannot reach may be down' },
+  BusyDatabase: {
+    verdict: 'Wait',
+    description: 'to its callers, a busy database looks like one that hangs',
+  },
+  WrongAddress: {
+    verdict: 'CannotHelp',
+    description: 'its pods respond to the kubelet, so the refused calls go elsewhere',
+  },
+  OtherCause: { verdict: 'Wait', description: 'another workload was confirmed as the cause' },
+  FailingCallee: {
+    verdict: 'Wait',
+    description: 'a workload that it may call has a fault of its own',
+  },
+  RecentEdit: { verdict: 'Wait', description: 'a recent edit has not been ruled out' },
+  SharedInput: {
+    verdict: 'Wait',
+    description: 'all replicas run into one bug, so they share what sets it off',
+  },
+  NoLead: {
+    verdict: 'Wait',
+    description:
+      'no log points to the process, and the failures suggest a callee, a volume or certain requests',
+  },
+  TooEarly: { verdict: 'Wait', description: 'a fault of a callee or the network may yet show' },
+  SuspectChange: { verdict: 'Wait', description: 'a recent change probably explains the fault' },
+  Tried: { verdict: 'CannotHelp', description: 'a new pod did no better' },
+  NoSuspicion: {
+    verdict: 'Wait',
+    description: 'nothing points to a state that all its pods would lose in a restart',
+  },
 } as const;
 
 export type RestartCheck = keyof typeof RESTART_CHECKS;

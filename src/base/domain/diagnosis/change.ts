@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A change to something that a workload depends on. It never has the value of a ConfigMap or of a variable. */
-
-import { FIELD_MANAGER } from '../cluster/cluster.ts';
-import type { UnixMs } from '../runtime/clock.ts';
+/**
+ * A change to an object that a workload depends on, and the tests and texts for it. A change never contains the value
+ * of a ConfigMap key or of an environment variable.
+ */
+import type { UnixMs } from './clock.ts';
+import { FIELD_MANAGER } from './cluster.ts';
 
 /** Each kind, with what it covers. */
 export const CHANGE_KINDS = {
@@ -22,19 +24,19 @@ export type ChangeKind = keyof typeof CHANGE_KINDS;
 /** How long the kubelet may take to update a mounted ConfigMap. */
 export const MOUNT_DELAY_MS = 120_000;
 
-/** Whoever restores a value this soon after Homeostat's write is correcting drift. Later it is a new deploy. */
+/** A value that is restored this soon after Homeostat's write is drift correction. A later write is a new deploy. */
 export const OVERWRITE_MS = 30_000;
 
 export interface ChangedField {
   readonly path: string;
-  /** Missing: it has another value. */
+  /** Missing if the field only changed its value. */
   readonly how?: 'added' | 'removed';
   /** Only for fields that cannot hold a credential, such as an image or a port. */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
 }
 
-/** By name, so that it outlives the deletion of the object. The namespace of a Node is empty. */
+/** Refers to an object by name, which stays valid after a deletion. The namespace of a Node is empty. */
 export interface ObjectName {
   readonly kind: string;
   readonly namespace: string;
@@ -52,49 +54,52 @@ export interface ObservedChange {
   readonly kind: ChangeKind;
   readonly object: ObjectName;
   readonly operation: 'Created' | 'Updated' | 'Deleted' | 'Recreated';
-  /** Empty for an update: the previous version was not seen. */
+  /** For an update, an empty list means that the previous version was not seen. */
   readonly fields: readonly ChangedField[];
-  /** The field manager; empty: unknown. Kubernetes does not record who deletes an object or a field. */
+  /** The field manager, or empty if unknown. Kubernetes does not record who deletes an object or a field. */
   readonly manager: string;
   readonly origin?: Origin | undefined;
   readonly atMs: UnixMs;
-  /** It was seen at `atMs`, but may have been made since this time. */
+  /** The change was seen at `atMs`, but may have been made as early as this. */
   readonly earliestMs?: UnixMs | undefined;
-  /** Of a NetworkPolicy, route or quota: its `spec` before the change, as JSON, if that is small. */
+  /** For a NetworkPolicy, route or quota: its `spec` before the change, as JSON, if that is small. */
   readonly previousSpec?: string;
-  /** Whether it restores an earlier version; missing: none was seen. */
+  /** Whether the change restores an earlier version. Missing if no earlier version was seen. */
   readonly isUndo?: boolean;
-  /** It restores what another manager had replaced just before, at this time. */
+  /** Set if the change restores a value that another manager had just replaced: the time of that replacement. */
   readonly overwritesMs?: UnixMs;
-  /** Of a Node. */
+  /** For a Node: it belongs to the control plane. */
   readonly isControlPlane?: boolean;
 }
 
 /** A change as it has reached one workload. */
 export interface WorkloadChange extends ObservedChange {
-  /** `null`: no container has read it yet. */
+  /** When the change took effect. `null` if no container has read it yet. */
   readonly effectiveMs: UnixMs | null;
-  /** How much later it may have taken effect. */
+  /** How much later than that it may have taken effect. */
   readonly lagMs?: number;
-  /** When a container first started with it. Many programs read a mounted file only then. */
+  /** When a container first started with the change. Many programs read a mounted file only at their start. */
   readonly loadedMs?: UnixMs;
 }
 
 export const isOwnChange = ({ manager }: ObservedChange): boolean => manager === FIELD_MANAGER;
 
-/** Somebody else has changed what runs, or how it is reached. */
+/** Returns whether someone other than Homeostat has changed what runs, or how it is reached. */
 export const isDeploy = (change: ObservedChange): boolean =>
   !isOwnChange(change) && isEdit(change) && change.kind !== 'Node' && change.kind !== 'Replicas';
 
-/** It has changed something, or may have. */
+/** Returns whether an existing object has changed, or may have. Creating an object, or an identical copy, is no edit. */
 export const isEdit = ({ operation, fields }: ObservedChange): boolean =>
   operation !== 'Created' && (operation !== 'Recreated' || fields.length > 0);
 
-/** What `kubectl rollout restart` and charts write to have the pods replaced. Takes a template's path, or its {@link fieldText}. */
+/**
+ * Returns whether a field is an annotation that `kubectl rollout restart` or a chart writes to replace the pods.
+ * @param field a path in the pod template, or its {@link fieldText}
+ */
 export const isRestartField = (field: string): boolean =>
   /^(spec\.template\.)?metadata\.annotations\.\S*(restart|rollme|redeploy)/i.test(field);
 
-/** What charts and Reloader write to have the pods replaced because their settings have changed. */
+/** The fields that charts and Reloader write to replace the pods after their settings have changed. */
 const RELOAD_FIELD =
   /^spec\.template\.metadata\.annotations\..*(checksum|hash|reload)|\.env\.STAKATER_/i;
 
@@ -110,19 +115,21 @@ export const isPlainRestart = (change: ObservedChange): boolean =>
   change.fields.length > 0 &&
   change.fields.every(({ path }) => isRestartField(path));
 
-/** After it, a workload has no pods, or a name leads to none. */
-export const isRemoval = ({ kind, operation, fields }: ObservedChange): boolean =>
-  kind === 'Replicas'
-    ? fields[0]?.to === '0'
-    : (kind === 'Template' || kind === 'Service') && operation === 'Deleted';
+/** Returns whether a change scales a workload to zero, or deletes a workload or a Service. */
+export const isRemoval = ({ kind, operation, fields }: ObservedChange): boolean => {
+  if (kind === 'Replicas') return fields[0]?.to === '0';
+  return (kind === 'Template' || kind === 'Service') && operation === 'Deleted';
+};
 
+/** Returns the container images from before (`from`) or after (`to`) some changes. */
 export const imagesIn = (
   changes: readonly ObservedChange[],
   side: 'from' | 'to',
 ): readonly string[] =>
-  changes.flatMap(({ fields }) =>
-    fields.flatMap((each) => (each.path.endsWith('].image') && each[side]) || []),
-  );
+  changes
+    .flatMap(({ fields }) => fields)
+    .filter(({ path }) => path.endsWith('].image'))
+    .flatMap((field) => field[side] || []);
 
 export const fieldText = ({ path, how, from, to }: ChangedField): string => {
   const name = path.replace(/^spec\.template\.(spec\.)?/, '');
@@ -140,7 +147,7 @@ export const parseField = (stored: string): ChangedField => {
 
 const SHOWN_FIELDS = 3;
 
-/** Describes a change, as an Incident stores it, in a clause. */
+/** Describes a change in a clause. It takes the form in which an Incident stores changes. */
 export const changeClause = (change: {
   readonly kind: string;
   readonly name: string;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What an investigation has seen of a failing workload and its backends. Clues state facts and decide nothing. All of
- * them come from the workload's own namespace. Clients can write into logs, so an error is only a lead.
+ * Clues: what an investigation has seen in the logs, Events and CPU time of a failing workload and its backends. A clue
+ * states a fact and decides nothing. All clues come from the workload's own namespace. Clients can get text into logs,
+ * so a logged error is only a hint, never proof. The "onset" is the time at which the fault began.
  */
 
 import type { PodRef, WorkloadRef } from '../cluster/entity.ts';
@@ -14,51 +15,54 @@ import type { ErrorClass } from './fault.ts';
 export const LOG_PART = { lines: 500, bytes: 262_144 } as const;
 
 export interface LogRequest extends LogPlace {
-  /** Missing: the end of the log. */
+  /** If missing, the end of the log is read. */
   readonly sinceMs?: UnixMs;
-  /** The run has ended, although it may not be the previous one yet. */
+  /** The container run has ended, although the kubelet may not list it as the previous one yet. */
   readonly hasEnded?: boolean;
 }
 
-/** An error that pods have logged since the onset. One that they logged as often before it is no clue. */
+/** An error that pods have logged since the onset. An error that was just as frequent before the onset is left out. */
 export interface ErrorClue {
   readonly type: 'Error';
-  /** Who logged it: the failing workload, or a backend. */
+  /** The workload that logged the error: the failing one, or a backend. */
   readonly workload: WorkloadRef;
-  /** `Crash`: a container logged it just before it exited. `State`: a server has announced it, and not its end. */
+  /** `Crash`: logged just before a container exited. `State`: a server has announced a state, and not yet its end. */
   readonly source: 'Log' | 'Crash' | 'State';
   readonly container: string;
   /** The most specific first; may be empty. */
   readonly classes: readonly ErrorClass[];
-  /** Short, and without credentials or data. Empty with `quoteCrashLogs` alone, whose line stays in `status.crashLog`. */
+  /**
+   * Short, and without credentials or user data. Empty if only `quoteCrashLogs` is set: the line is then shown only in
+   * `status.crashLog`.
+   */
   readonly quote: string;
   /** The quote before its data was dropped. It is for decisions, and is never stored or shown. */
   readonly textWithData?: string | undefined;
   readonly host?: string | undefined;
   readonly port?: number | undefined;
   readonly path?: string | undefined;
-  /** The backend that its host or port leads to. */
+  /** The backend that the error's host or port leads to. */
   readonly server?: WorkloadRef | undefined;
   readonly pods: readonly PodRef[];
-  /** Replicas whose log was read and does not have it. Further replicas may not have been read. */
+  /** The replicas whose log was read and does not have the error. Other replicas may not have been read. */
   readonly cleanPods: readonly PodRef[];
-  /** For each pod that has it. `before` is `null` if too little of the time before was read. */
+  /** The rate in each affected pod, before and after the onset. `before` is `null` if too little of the log was read. */
   readonly perMinute: { readonly before: number | null; readonly after: number };
-  /** Records that were read since the onset. */
+  /** How many log records with the error were read since the onset. */
   readonly count: number;
   readonly firstMs: UnixMs;
   readonly lastMs: UnixMs;
-  /** It was repeated up to the newest read, or the container still crashes. */
+  /** The error was repeated up to the newest read, or the container still crashes. */
   readonly continues: boolean;
-  /** A container that started after the onset has it too, so a restart has been tried. */
+  /** A container that started after the onset logs the error too, so a restart has already been tried. */
   readonly survivesRestart: boolean;
 }
 
-/** What decisions read of an error. */
+/** Returns the text of an error that decisions match against. */
 export const textOfError = ({ textWithData, quote }: Pick<ErrorClue, 'textWithData' | 'quote'>) =>
   textWithData ?? quote;
 
-/** Access lines with a status from 500 up have become frequent. Nothing else of them is read: clients choose the rest. */
+/** Access log lines with a status of 500 or more have become frequent. Clients control the rest of such a line, so only the status is read. */
 export interface ResponseClue
   extends Pick<ErrorClue, 'workload' | 'pods' | 'cleanPods' | 'count' | 'continues' | 'lastMs'> {
   readonly type: 'Responses';
@@ -70,11 +74,11 @@ export interface CpuClue {
   readonly type: 'Cpu';
   readonly workload: WorkloadRef;
   /**
-   * The pods with a container that has used none since about the onset. Without `isProbed`, a program that has no timers
-   * may only have got no work.
+   * The pods with a container that has used no CPU time since about the onset. Unless the pod `isProbed`, that may only
+   * mean that a program without timers has had no work.
    */
   readonly stopped: readonly (PodRef & { readonly isProbed: boolean })[];
-  /** A container uses much more than before the onset; `null`: that time was not measured. */
+  /** Whether a container uses much more CPU than before the onset. `null` if the time before was not measured. */
   readonly isBusy: boolean | null;
   /** Every container has a sample of this time, or a later one. */
   readonly seenMs: UnixMs;
@@ -88,14 +92,14 @@ export interface ProbeClue {
   /** `Status`: the program responds with an error. `Redirect`: the probe passes, with a warning. */
   readonly result: 'Status' | 'Redirect' | 'Timeout' | 'Refused' | 'Failed';
   readonly status?: number | undefined;
-  /** Of the output of a command, or of a response's body. */
+  /** The error classes in the output of the probe's command, or in the body of its response. */
   readonly classes: readonly ErrorClass[];
   readonly quote: string;
   readonly pods: readonly PodRef[];
   readonly lastMs: UnixMs;
 }
 
-/** The claim that is mounted where a container has found no space. */
+/** The volume claim that is mounted where a container has run out of space. */
 export interface VolumeClue {
   readonly type: 'Volume';
   readonly workload: WorkloadRef;
@@ -105,18 +109,19 @@ export interface VolumeClue {
   readonly match: 'Path' | 'OnlyClaim';
 }
 
-/** Why a workload is taken to call another. */
+/** A reason to assume that one workload calls another. */
 export interface LinkSource {
   /**
-   * The strongest first. `Secret` and `Release` only show that they belong together. `Port` is a guess: the client reads
-   * a Secret and names no data store, and this is one of the few in its namespace.
+   * Listed from the strongest to the weakest. `Secret` and `Release` only show that the two workloads belong together.
+   * `Port` is a guess: the client reads a Secret and names no data store, and the server is one of the few data stores
+   * in the namespace.
    */
   readonly type: 'Setting' | 'Error' | 'Secret' | 'Release' | 'Port';
-  /** Of the variable or ConfigMap, the host, the Secret, the Helm release, or the port. */
+  /** Depending on `type`: the variable or ConfigMap, the host, the Secret, the Helm release, or the port. */
   readonly name: string;
 }
 
-/** A backend, and its state according to the API server. What it logs is in clues of its own. */
+/** A backend, and its state according to the API server. The backend's log errors are separate clues. */
 export interface DependencyClue {
   readonly type: 'Dependency';
   /** The client: the failing workload, or at the second hop one of its backends. */
@@ -135,13 +140,13 @@ export interface DependencyClue {
   readonly unreadySinceMs?: UnixMs | undefined;
   /** The newest start of a container, if it is later than two minutes before the onset. */
   readonly restartedMs?: UnixMs | undefined;
-  /** What has reached the server since 30 minutes before the onset. */
+  /** The changes that have reached the server since 30 minutes before the onset. */
   readonly changes: readonly WorkloadChange[];
 }
 
 export type Clue = ErrorClue | ResponseClue | CpuClue | ProbeClue | VolumeClue | DependencyClue;
 
-/** Only after `Read` does the lack of a clue mean anything. */
+/** Whether the logs or Events of a workload could be read. A missing clue means something only after `Read`. */
 export interface Checked {
   readonly workload: WorkloadRef;
   readonly what: 'Logs' | 'Events';
@@ -151,7 +156,7 @@ export interface Checked {
 }
 
 export interface Investigation {
-  /** Nearer workloads come first, and of each workload the most telling error. */
+  /** The nearest workloads come first, and for each workload its most informative error. */
   readonly clues: readonly Clue[];
   readonly checked: readonly Checked[];
   /** First reads are under way, for ten seconds at most. The clues so far are valid. */

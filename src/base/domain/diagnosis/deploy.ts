@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A deploy: what one Helm release, Kustomization, Application or `kubectl apply` changed together in a namespace. Pure. */
-
-import type { UnixMs } from '../runtime/clock.ts';
+/**
+ * Groups changes into deploys. A deploy is what one Helm release, Kustomization, Application or `kubectl apply` changed
+ * together in a namespace. Kubernetes does not record that, so it is inferred from field managers, labels and times.
+ */
 import {
   isEdit,
   isOwnChange,
@@ -11,7 +12,7 @@ import {
   type Origin,
 } from './change.ts';
 
-/** One `helm upgrade` or `kubectl apply` writes its objects within this time, or with hooks and waves within that. */
+/** How long one `helm upgrade` or `kubectl apply` takes to write its objects. `slow` allows for hooks and sync waves. */
 export const DEPLOY_MS = { usual: 10_000, slow: 60_000 } as const;
 
 export type Deployer = Pick<ObservedChange, 'manager' | 'origin'>;
@@ -28,11 +29,14 @@ export interface Deploy extends DeploySpan {
 }
 
 export interface ServingHistory {
-  /** Returns whether an object was healthy with a change, before a time, for as long as detectors need to fire. */
+  /** Returns whether, before `untilMs`, an object was healthy with a change for as long as detectors need to fire. */
   hasServed(change: ObservedChange, untilMs: UnixMs): boolean;
 }
 
-/** An unknown manager links nothing, and the HPA and these commands of kubectl change one object at a time. */
+/**
+ * Returns whether a field manager may write several objects as one deploy. The HPA and these kubectl commands change
+ * one object at a time, and an unknown (empty) manager links nothing.
+ */
 export const isDeployTool = (manager: string): boolean =>
   !/^(kubectl-(edit|patch|set|rollout)|kube-controller-manager)?$/.test(manager);
 
@@ -47,36 +51,45 @@ export const isSameDeployer = (a: Deployer, b: Deployer): boolean =>
 export const isSameDeploy = (a: Write, b: Write, withinMs: number = DEPLOY_MS.slow): boolean =>
   isSameDeployer(a, b) && Math.abs(a.atMs - b.atMs) <= withinMs;
 
-/** A poll finds the deletion of a ConfigMap late. */
+/** Returns whether a change may have been made during a deploy. `earliestMs` counts, because polls see changes late. */
 export const isDuring = (
   { atMs, earliestMs = atMs }: ObservedChange,
   { fromMs, toMs }: DeploySpan,
 ): boolean => atMs >= fromMs - DEPLOY_MS.usual && earliestMs <= toMs + DEPLOY_MS.usual;
 
-/** Returns whether a deploy has followed the one that ended an action at this time. */
+/** Returns whether someone has deployed again since the deploy that ended an action at `endMs`. */
 export const isDeployedAfter = (changes: readonly ObservedChange[], endMs: UnixMs): boolean =>
   changes.some(
-    (each) =>
-      (each.earliestMs ?? each.atMs) > endMs + DEPLOY_MS.usual &&
-      (['Template', 'ConfigMap', 'Service'].includes(each.kind) || isRemoval(each)) &&
-      isEdit(each) &&
-      !isOwnChange(each) &&
-      !isRestartOnly(each),
+    (change) =>
+      (change.earliestMs ?? change.atMs) > endMs + DEPLOY_MS.usual &&
+      (['Template', 'ConfigMap', 'Service'].includes(change.kind) || isRemoval(change)) &&
+      isEdit(change) &&
+      !isOwnChange(change) &&
+      !isRestartOnly(change),
   );
 
 export const changesSamePart = (a: ObservedChange, b: ObservedChange): boolean =>
   a.kind === b.kind && a.object.kind === b.object.kind && a.object.name === b.object.name;
 
-/** Joins each to the last one of its deployer, unless they write the same object, which a deploy does only once. */
-const joined = (parts: readonly Deploy[], pauseMs: (a: Deploy, b: Deploy) => number): Deploy[] => {
+const writeSameObject = (a: Deploy, b: Deploy): boolean =>
+  a.changes.some((first) => b.changes.some((second) => isOfSamePart(first, second)));
+
+/**
+ * Appends each part to the previous deploy of the same deployer, if the pause between them is short enough. A deploy
+ * writes each object only once, so a part that writes an object again starts a new deploy.
+ */
+const joinParts = (
+  parts: readonly Deploy[],
+  maxPauseMs: (earlier: Deploy, later: Deploy) => number,
+): Deploy[] => {
   const deploys: Deploy[] = [];
   for (const part of parts) {
-    const index = deploys.findLastIndex((each) => isSameDeployer(each, part));
+    const index = deploys.findLastIndex((deploy) => isSameDeployer(deploy, part));
     const last = deploys[index];
     const continues =
       last !== undefined &&
-      part.fromMs - last.toMs <= pauseMs(last, part) &&
-      !last.changes.some((each) => part.changes.some((one) => changesSamePart(each, one)));
+      part.fromMs - last.toMs <= maxPauseMs(last, part) &&
+      !writeSameObject(last, part);
     if (continues)
       deploys[index] = {
         ...last,
@@ -89,36 +102,40 @@ const joined = (parts: readonly Deploy[], pauseMs: (a: Deploy, b: Deploy) => num
   return deploys;
 };
 
+/** Returns a deploy that consists of a single change. */
 export const alone = (change: ObservedChange): Deploy => {
   const { manager, origin, atMs } = change;
   return { manager, origin, fromMs: atMs, toMs: atMs, changes: [change] };
 };
 
-/** Groups the changes of a namespace, the oldest deploy first. An edit by hand is in none. */
+/** Groups the changes of a namespace into deploys, the oldest first. An edit by hand belongs to no deploy. */
 export const deploysIn = (
   changes: readonly ObservedChange[],
   history?: ServingHistory,
 ): readonly Deploy[] => {
   const sorted = changes.toSorted((a, b) => a.atMs - b.atMs);
-  const writes = sorted.filter((each) => isDeployTool(each.manager) && !isOwnChange(each));
-  const waves = joined(writes.map(alone), () => DEPLOY_MS.usual);
-  const hasEnded = (earlier: Deploy, { fromMs }: Deploy): boolean =>
+  const writes = sorted.filter((change) => isDeployTool(change.manager) && !isOwnChange(change));
+  const waves = joinParts(writes.map(alone), () => DEPLOY_MS.usual);
+
+  // A deploy is over once all its edits have served well.
+  const hasEndedBefore = (earlier: Deploy, { fromMs }: Deploy): boolean =>
     earlier.changes.some(isEdit) &&
-    earlier.changes.filter(isEdit).every((each) => history?.hasServed(each, fromMs));
-  // Only a named release is known to be the same after a pause. A Kustomization has no hooks or waves.
-  const deploys = joined(waves, (a, b) =>
-    a.origin && b.origin && a.origin.kind !== 'Kustomization' && !hasEnded(a, b)
-      ? DEPLOY_MS.slow
-      : 0,
-  );
-  // Kubernetes does not record who deletes an object or a field.
-  const unsigned = Map.groupBy(
+    earlier.changes.filter(isEdit).every((edit) => history?.hasServed(edit, fromMs));
+  const deploys = joinParts(waves, (earlier, later) => {
+    // Only a named release is known to be the same after a pause. A Kustomization has no hooks or waves.
+    if (!earlier.origin || !later.origin || earlier.origin.kind === 'Kustomization') return 0;
+    return hasEndedBefore(earlier, later) ? 0 : DEPLOY_MS.slow;
+  });
+
+  // Kubernetes does not record who deletes an object or a field, so such a change joins the deploy of its time.
+  const withoutManager = Map.groupBy(
     sorted.filter(({ manager, kind }) => manager === '' && kind !== 'Flag'),
-    (change) => deploys.findLast((each) => isDuring(change, each) && mayShareOrigin(each, change)),
+    (change) =>
+      deploys.findLast((deploy) => isDuring(change, deploy) && mayShareOrigin(deploy, change)),
   );
-  return deploys.map((each) => ({
-    ...each,
-    changes: [...each.changes, ...(unsigned.get(each) ?? [])],
+  return deploys.map((deploy) => ({
+    ...deploy,
+    changes: [...deploy.changes, ...(withoutManager.get(deploy) ?? [])],
   }));
 };
 
@@ -138,7 +155,7 @@ export const deployName = ({
   return `${kind === 'Helm' ? 'Helm release' : kind} ${name}${chart ? ` (chart ${chart})` : ''}`;
 };
 
-/** Says what an annotation of a pod template is the checksum of, as far as its name shows. */
+/** Guesses from its name whether a pod template annotation is the checksum of a ConfigMap or of a Secret. */
 export const checksumOf = (annotation: string): 'ConfigMap' | 'Secret' | undefined => {
   if (!/checksum|(conf|secret).*hash|hash.*(conf|secret)/i.test(annotation)) return undefined;
   return /secret|credential/i.test(annotation) ? 'Secret' : 'ConfigMap';

@@ -2,7 +2,7 @@
 /** How much a problem harms the users of a workload. Lists are ordered by it, and receivers can route by it. */
 import { isTotal, type Outage, RESPONSES_STOPPED } from '../evidence/outage.ts';
 
-/** From the worst. Unknown is neither fine nor down, so it comes between harm and the risk of harm. */
+/** The worst first. Unknown is neither fine nor down, so it comes between harm and the risk of harm. */
 export const IMPACT_LEVELS = [
   'Outage',
   'Failing',
@@ -24,7 +24,7 @@ export const isAtLeast = (level: ImpactLevel, least: ImpactLevel): boolean =>
 export const worstLevel = (levels: readonly ImpactLevel[]): ImpactLevel =>
   levels.toSorted(worstImpactFirst)[0] ?? 'None';
 
-/** Rates what the trigger `unavailable` has found. With all replicas Ready, only a rollout is blocked. */
+/** Rates what the trigger `unavailable` has found. */
 export const outageLevel = (
   outage: Pick<Outage, 'ready' | 'desired'> & {
     readonly reason: string;
@@ -35,7 +35,9 @@ export const outageLevel = (
   // A Job has no replicas, and serves no requests.
   if (outage.desired === 0 && outage.service === undefined) return 'Degraded';
   if (outage.reason === RESPONSES_STOPPED) return 'Outage';
-  if (isTotal(outage)) return outage.ready > 0 && outage.doubt !== undefined ? 'Unknown' : 'Outage';
-  if (outage.reason === 'RouteBackend') return outage.doubt === undefined ? 'Failing' : 'Unknown';
+  const isCertain = outage.doubt === undefined;
+  if (isTotal(outage)) return outage.ready > 0 && !isCertain ? 'Unknown' : 'Outage';
+  if (outage.reason === 'RouteBackend') return isCertain ? 'Failing' : 'Unknown';
+  // With all replicas Ready, only a rollout is blocked.
   return outage.ready < outage.desired ? 'Degraded' : 'AtRisk';
 };

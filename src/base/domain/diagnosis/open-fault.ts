@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../runtime/clock.ts';
+/** The faults that open Incidents record. They let a restarted operator check whether each fault still goes on. */
+import type { UnixMs } from './clock.ts';
 
-/** The longest key of a fault. */
+/** The maximum length of {@link RecordedFault.key}. */
 export const MAX_FAULT_KEY = 512;
 
-/** A finding as it was recorded, which is enough for another process to see whether it goes on. */
+/** A detector's finding, as an Incident stores it. */
 export interface RecordedFault {
   readonly sinceMs: UnixMs;
   readonly classification: string;
@@ -18,7 +19,7 @@ export interface RecordedFault {
 export interface OpenFault extends RecordedFault {
   /** Stays the same while the Incident is open. */
   readonly id: string;
-  /** Of the Incident, which says nothing about a workload in another one. */
+  /** The Incident's namespace. An Incident is not trusted about a workload in another namespace. */
   readonly namespace: string;
   readonly workloadUid: string;
   readonly quantity: string;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Waits of a pod that say nothing about its program, and so count against neither a release nor a remedy. */
-import type { PodFacts } from '../actions/healing.ts';
+/**
+ * Recognizes pods that wait for something outside their program: a node, or a readiness gate. Such a wait says nothing
+ * about the program, so it counts against neither a release nor a remedy.
+ */
+import type { PodFacts } from './healing.ts';
 
 export interface ExternalWait {
   readonly for: 'Node' | 'ReadinessGate';
@@ -8,7 +11,7 @@ export interface ExternalWait {
   readonly text: string;
 }
 
-/** `null`: the pod is Ready, or its own containers keep it from that. */
+/** Returns `null` if the pod is Ready, or if its own containers keep it from being Ready. */
 export const externalWaitOf = ({
   phase,
   nodeName,
@@ -22,14 +25,15 @@ export const externalWaitOf = ({
   return { for: 'ReadinessGate', text: `has Ready containers and is waiting for ${gates}` };
 };
 
-/** Returns a wait if every pod that is not Ready has one, and none of them keeps crashing. Its text names the pod. */
+/** Returns the wait of the first unready pod, if all unready pods have an external wait and none keeps crashing. */
 export const sharedWaitOf = (pods: readonly PodFacts[]): ExternalWait | null => {
   const unready = pods.filter(({ ready, deleting }) => !ready && !deleting);
   const isWaiting = (pod: PodFacts): boolean =>
     externalWaitOf(pod) !== null && pod.containers.every(({ restartCount }) => restartCount < 2);
   const [first] = unready;
-  const wait = first && unready.every(isWaiting) && externalWaitOf(first);
-  return wait ? { ...wait, text: `pod ${first.name} ${wait.text}` } : null;
+  if (first === undefined || !unready.every(isWaiting)) return null;
+  const wait = externalWaitOf(first);
+  return wait && { ...wait, text: `pod ${first.name} ${wait.text}` };
 };
 
 /** Matches the fields of a pod template that can cause each wait. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The verdict on a release, as the analysis worker, the status writer and the plugin share it. */
+/**
+ * The verdict on a release: whether a workload's new pod template does better or worse than the previous one. The
+ * analysis worker, the status writer and the kubectl plugin share these types.
+ */
 
 import type { WorkloadRef } from '../cluster/entity.ts';
 import { beganAtMs, type Evidence, isReportedByCallers, subjectKey } from '../evidence/evidence.ts';
@@ -9,7 +12,7 @@ import type { UnixMs } from '../runtime/clock.ts';
 import { type Disturbance, isSure } from './disturbance.ts';
 import type { ReleaseEvidence } from './fault.ts';
 
-/** In the order in which a verdict can be amended. */
+/** A verdict can only be replaced by a later one in this list. */
 export const VERDICT_ORDER = ['Pending', 'Inconclusive', 'Good', 'Bad'] as const;
 
 type Verdict = (typeof VERDICT_ORDER)[number];
@@ -48,43 +51,47 @@ export interface ReleaseResult {
   readonly baseline?: string | undefined;
   readonly before?: RequestSummary | undefined;
   readonly after?: RequestSummary | undefined;
-  /** It does worse than the baseline, but is not known to be the cause. */
+  /** The release does worse than the baseline, but is not known to be the cause of that. */
   readonly worse?: boolean | undefined;
 }
 
 /** The answers to whether a release caused a fault. See docs/reference/rollback.md. */
 export const CAUSE_VERDICTS = ['Cause', 'Pending', 'Suspect', 'Contested', 'Cleared'] as const;
 
-/** One of them, the check that gave it, and the reason as a clause. */
+/** One of {@link CAUSE_VERDICTS}, with the check that gave it and the reason as a clause. */
 export interface CauseVerdict<Check extends string = string> {
   readonly verdict: (typeof CAUSE_VERDICTS)[number];
   readonly check: Check;
   readonly text: string;
 }
 
-/** What the analysis has against a release, and the symptom that it may have caused. */
-export interface ReleaseSuspicion extends Pick<Evidence, 'measures'> {
+/** The evidence against a release, and the symptom that the release may have caused. */
+export interface Suspicion extends Pick<Evidence, 'measures'> {
   readonly workload: WorkloadRef;
   readonly release: ReleaseEvidence;
   readonly sinceMs: UnixMs;
   readonly podUid?: string;
 }
 
-/** Returns the suspicion on the last release of a confirmed root cause. It picks the symptom as a rollback's plan does. */
+/**
+ * Returns the evidence against the last release of a confirmed root cause. Like the plan of a rollback, it picks the
+ * workload's oldest symptom, and prefers one that a warm-up does not explain.
+ */
 export const suspicionOf = (
-  found: Disturbance | null | undefined,
+  disturbance: Disturbance | null | undefined,
   firing: readonly Evidence[],
-): ReleaseSuspicion | undefined => {
-  if (!found || !isSure(found)) return undefined;
-  const [{ party, release, podUid }] = found.suspects;
+): Suspicion | undefined => {
+  if (!disturbance || !isSure(disturbance)) return undefined;
+  const [{ party, release, podUid }] = disturbance.suspects;
   const { workload } = party;
   if (workload === null || release === undefined) return undefined;
-  const own = firing
+  const symptoms = firing
     .filter((each) => each.symptom !== undefined && subjectKey(each) === workload.uid)
     .filter((each) => each.outage === undefined && !isReportedByCallers(each))
     .sort((a, b) => beganAtMs(a) - beganAtMs(b));
-  const symptom = own.find((each) => !isWarmingUp(each)) ?? own[0];
-  if (symptom === undefined) return { workload, release, sinceMs: found.onsetMs, measures: {} };
+  const symptom = symptoms.find((each) => !isWarmingUp(each)) ?? symptoms[0];
+  if (symptom === undefined)
+    return { workload, release, sinceMs: disturbance.onsetMs, measures: {} };
   const { measures, subject } = symptom;
   return {
     workload,
@@ -100,17 +107,17 @@ export interface WatchedRelease {
   readonly workload: WorkloadRef;
   /** `null`: the watches do not show it yet. */
   readonly current: ReleaseId | null;
-  /** An Argo Rollout whose update is aborted. A retry is compared from the start. */
+  /** The workload is an Argo Rollout whose update was aborted. A retry is compared from the start. */
   readonly isAborted: boolean;
-  /** Missing: all. */
+  /** The containers to compare. If missing, all are compared. */
   readonly containers?: readonly string[] | undefined;
-  /** Those of the policy's `rolloutRegression` trigger. */
+  /** The parameters of the policy's `rolloutRegression` trigger. */
   readonly params: unknown;
-  /** Its stored verdict is Bad, which a worker that started since then does not know. */
+  /** The stored verdict is Bad. A worker that has started since then would not know that otherwise. */
   readonly isBad: boolean;
-  /** The same for `worse`. */
+  /** The stored result has `worse`. */
   readonly isWorse?: boolean;
-  /** False: its verdict is stored, so only a recent change of it is of interest. */
+  /** False if a verdict is already stored, so that only a recent change of the verdict matters. */
   readonly isWanted: boolean;
 }
 
@@ -129,35 +136,32 @@ export const lacksTraffic = ({ reason }: Pick<ReleaseResult, 'reason'>): boolean
 export const releaseName = ({ revision, template }: ReleaseId): string =>
   `revision ${revision ?? template}`;
 
-const CHANGES = [
-  ['errors', 'errorPercent', '%'],
-  ['p50', 'p50Ms', ' ms'],
-  ['p95', 'p95Ms', ' ms'],
-  ['mean', 'meanMs', ' ms'],
-  ['requests', 'requests', ''],
+const COMPARED_VALUES = [
+  { name: 'errors', field: 'errorPercent', unit: '%' },
+  { name: 'p50', field: 'p50Ms', unit: ' ms' },
+  { name: 'p95', field: 'p95Ms', unit: ' ms' },
+  { name: 'mean', field: 'meanMs', unit: ' ms' },
+  { name: 'requests', field: 'requests', unit: '' },
 ] as const;
 
-/** Writes errors and latency before and after a release; empty: no request of either was seen. */
-export const beforeAndAfter = ({ before, after }: ReleaseResult): string =>
-  CHANGES.flatMap(([name, field, unit]) => {
+/** Formats errors and latency before and after a release. The text is empty if no request was seen. */
+export const beforeAndAfter = ({ before, after }: ReleaseResult): string => {
+  const hasPercentiles = [before, after]
+    .flatMap((side) => side ?? [])
+    .every(({ p50Ms, p95Ms }) => p50Ms !== undefined && p95Ms !== undefined);
+  return COMPARED_VALUES.flatMap(({ name, field, unit }) => {
     const values = [before?.[field], after?.[field]];
-    if (values.every((each) => each === undefined)) return [];
-    // The mean only stands in for percentiles that are not known.
-    const sides = [before, after].flatMap((side) => side ?? []);
-    if (
-      field === 'meanMs' &&
-      sides.every(({ p50Ms, p95Ms }) => p50Ms !== undefined && p95Ms !== undefined)
-    )
-      return [];
-    const texts = values.map((each) => (each === undefined ? 'unknown' : `${each}${unit}`));
+    if (values.every((value) => value === undefined)) return [];
+    // The mean is shown only in place of unknown percentiles.
+    if (field === 'meanMs' && hasPercentiles) return [];
+    const texts = values.map((value) => (value === undefined ? 'unknown' : `${value}${unit}`));
     return `${name} ${texts.join(' -> ')}`;
   }).join(', ');
+};
 
 /** Describes a release and its verdict in one line. */
-export const releaseText = (release: ReleaseId & ReleaseResult): string =>
-  [
-    `${releaseName(release)} is ${release.verdict.toLowerCase()}: ${release.message}`,
-    beforeAndAfter(release),
-  ]
-    .filter(Boolean)
-    .join('; ');
+export const releaseText = (release: ReleaseId & ReleaseResult): string => {
+  const verdict = `${releaseName(release)} is ${release.verdict.toLowerCase()}: ${release.message}`;
+  const comparison = beforeAndAfter(release);
+  return comparison === '' ? verdict : `${verdict}; ${comparison}`;
+};

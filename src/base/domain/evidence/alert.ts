@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What an `alert` trigger reports about each alert, so that a rule can follow the one that started it. */
-import type { UnixMs } from '../runtime/clock.ts';
+/** What an `alert` trigger reports about each alert, so that a rule can track the alert that started the rule. */
+import type { UnixMs } from './clock.ts';
 
 export const ALERT = 'Alert';
-/** A restarted Alertmanager has no alerts until Prometheus sends them again, which it does every minute. */
+/**
+ * How long an alert must be gone before it counts as ended. A restarted Alertmanager has no alerts until Prometheus
+ * sends them again, which happens every minute.
+ */
 export const QUIET_MS = 90_000;
 /** A list of this length may be incomplete. */
 export const MAX_LISTED_ALERTS = 64;
@@ -12,7 +15,7 @@ export const MAX_LISTED_ALERTS = 64;
 export const UNEVALUATED = ['NoData', 'Error', 'Other'] as const;
 export type Unevaluated = (typeof UNEVALUATED)[number];
 
-/** Each is the end of a sentence about the alert. */
+/** Each text completes the sentence "the alert NAME ...". */
 export const UNEVALUATED_TEXTS: Readonly<Record<Unevaluated, string>> = {
   NoData: 'is not known to be true, because its query returns no data',
   Error: 'is not known to be true, because its query fails',
@@ -24,10 +27,10 @@ export interface AlertObject {
   readonly name: string;
 }
 
-/** Other labels are left out, because they change with every restart of an exporter. */
+/** Identifies an alert. Its other labels are left out, because they change with every restart of an exporter. */
 export interface AlertIdentity {
   readonly name: string;
-  /** Missing: it is about the whole workload. */
+  /** Missing if the alert is about the whole workload. */
   readonly object?: AlertObject | undefined;
 }
 
@@ -36,29 +39,29 @@ export const alertKey = ({ name, object }: AlertIdentity): string =>
 
 export interface SeenAlert extends AlertIdentity {
   /**
-   * `Ending`: it has been gone for less than {@link QUIET_MS}.
-   * `Unknown`: its query has no result, and the alert that reports this does not count for the workload.
+   * - `Ending`: the alert has been gone for less than {@link QUIET_MS}.
+   * - `Unknown`: the alert's query has no result, and the alert that reports this does not count for the workload.
    */
   readonly state: 'Firing' | 'Suppressed' | 'Pending' | 'Ending' | 'Unknown';
-  /** If set, `name` is that of the alerting rule, also where Grafana has renamed the alert. */
+  /** If set, `name` is the name of the alerting rule, even if Grafana has renamed the alert. */
   readonly unevaluated?: Unevaluated | undefined;
   readonly sinceMs: UnixMs;
-  /** The pod of the workload that it names, or one that mounts its claim. */
+  /** The workload's pod that the alert names, or a pod that mounts the volume claim that the alert names. */
   readonly podUid?: string | undefined;
-  /** The container of that pod that it is about. */
+  /** The container of that pod that the alert is about. */
   readonly container?: string | undefined;
-  /** Why it may not be about this workload, as the end of a sentence about the alert. */
+  /** Why the alert may not be about this workload. Completes the sentence "the alert NAME ...". */
   readonly doubt?: string | undefined;
 }
 
-/** An alert that a trigger lists by name, and that starts nothing for a workload. */
+/** An alert that a trigger lists by name, but that is ignored for a workload. */
 export interface IgnoredAlert {
   readonly name: string;
-  /** The end of a sentence about the alert. */
+  /** Completes the sentence "the alert NAME ...". */
   readonly why: string;
 }
 
-/** A rule acts without approval only on an alert that is true. */
+/** Explains why a rule needs approval if its alert is not known to be true. Returns `undefined` for any other alert. */
 export const unknownAlertText = ({
   name,
   unevaluated,
@@ -68,6 +71,6 @@ export const unknownAlertText = ({
 
 /** The alert that started a rule. */
 export interface RuleAlert extends AlertIdentity, Pick<SeenAlert, 'doubt' | 'unevaluated'> {
-  /** It has twice come back this long after the same step. */
+  /** Set if the alert has come back twice after the same step: how long that took. */
   readonly returnsAfter?: string | undefined;
 }

@@ -31,7 +31,7 @@ export interface WaitNode {
   readonly name: string;
   /** For a pod: which one an action would replace. */
   readonly podUid?: string;
-  /** Required if it may differ from the subject's: the Incident then omits the name and the labels of its edges. */
+  /** Required if it may differ from the subject's namespace. The Incident then hides the name and the edges' labels. */
   readonly namespace?: string;
   /** Removing all blockers ends the wait. */
   readonly isBlocker?: boolean;
@@ -60,7 +60,7 @@ interface Lane {
 
 interface Step {
   readonly lane: 0 | 1;
-  /** When it began, after the first step. */
+  /** When the step began, counted from the first step. */
   readonly offsetMs: number;
   /** A few words, such as `SELECT accounts`. */
   readonly text: string;
@@ -77,7 +77,7 @@ export interface Interleaving {
 /** One finding. A detector may report several for a workload, such as one for each route. */
 export interface ConcurrencyFinding {
   readonly kind: ConcurrencyKind;
-  /** The route, pool, partition, field or replica. With the kind it identifies the finding, so it must be stable. */
+  /** The route, pool, partition, field or replica. Together with `kind` it identifies the finding, so it must be stable. */
   readonly subject: string;
   /** One sentence: what was observed, with its numbers. */
   readonly summary: string;

@@ -13,8 +13,8 @@ export interface Deadlock {
    */
   readonly kind: 'Threads' | 'Pool' | 'LockHolder' | 'Cycle' | 'Database';
   /**
-   * The pods whose replacement ends it, the one that is stuck longest first; never a pod that only waits. They may
-   * belong to other workloads. Empty if the blocker is unknown.
+   * The pods whose replacement ends the deadlock, the longest stuck first. A pod that only waits is never listed. The
+   * pods may belong to other workloads. Empty if the blocker is unknown.
    */
   readonly blockers: readonly ContainerRef[];
   /** Uids of the workloads whose own telemetry supports the finding. */

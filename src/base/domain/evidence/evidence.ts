@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Evidence is what a detector reports about a container or a workload. The analysis worker produces it, and the main
+ * thread opens Incidents and plans actions from it. Evidence about a whole workload is called a symptom.
+ */
 
 import { type ContainerRef, containerKey } from '../cluster/entity.ts';
 import type { UnixMs } from '../runtime/clock.ts';
@@ -14,33 +18,33 @@ export interface TriggerRef {
   readonly policyUid: string;
   readonly policyNamespace: string;
   readonly policyName: string;
-  /** True: what a ClusterHealingPolicy of that name means for the namespace. */
+  /** True if the policy is the ClusterHealingPolicy of that name, as it applies to the namespace. */
   readonly ofCluster?: boolean;
   readonly trigger: string;
 }
 
-/** What only evidence about a whole workload has. */
+/** The fields that only evidence about a whole workload has. */
 export interface Symptom {
-  /** When it began; `null`: nothing has. */
+  /** When the symptom began, or `null` if there is none. */
   readonly sinceMs: UnixMs | null;
-  /** When the detector last saw harm. Missing: what it found, such as a full volume, lasts as long as it fires. */
+  /** When the detector last saw harm. Missing if the harm, such as a full volume, lasts as long as the detector fires. */
   readonly harmSeenMs?: UnixMs;
   /** Requests are known to have failed until this time. An alarm itself may fire long after its fault. */
   readonly failingMs?: UnixMs;
-  /** Of an all-clear: when the last fault ended, if the detector saw that. The proof of an end takes longer. */
+  /** When nothing fires any more: the time at which the last fault ended, if seen. Confirming the end takes longer. */
   readonly endedMs?: UnixMs;
   /** A few traces that show it, in hex. */
   readonly traceIds: readonly string[];
   /** Where in the workload it shows: a statement, log pattern, pod template, volume or route. */
   readonly key?: string;
-  /** Of an alert: its annotation `runbook_url`. */
+  /** For an alert: its annotation `runbook_url`. */
   readonly runbookUrl?: string;
   /** The alerts that count for the workload, the one in the summary first. */
   readonly alerts?: readonly SeenAlert[];
   readonly ignoredAlerts?: readonly IgnoredAlert[];
   /** The detector finds nothing itself, but has not seen a fault end that an earlier process found. */
   readonly isRecalled?: true;
-  /** It rests on requests that `actOnAllRequestSources` has not been set for, so every fix needs approval. */
+  /** The symptom rests on a source of requests that needs `actOnAllRequestSources`. That is not set, so every fix needs approval. */
   readonly isAdvisory?: true;
 }
 
@@ -53,7 +57,7 @@ export interface Evidence {
   readonly detector: string;
   readonly trigger: TriggerRef;
   readonly subject: ContainerRef;
-  /** Present: it is about the subject's whole workload, and the subject is where it shows most. */
+  /** Present if the evidence is about the whole workload. `subject` is then the container that shows it most. */
   readonly symptom?: Symptom;
   /** Present while a deadlock fires. */
   readonly deadlock?: Deadlock;
@@ -63,30 +67,30 @@ export interface Evidence {
   readonly concurrency?: readonly ConcurrencyFinding[];
   /** The detector's class, for example `leak`, `warming`, `load-growth`. */
   readonly classification: string;
-  /** Of the trigger `unavailable`: the latest changes, oldest first. */
+  /** For the trigger `unavailable`: the latest changes in the number of replicas, oldest first. */
   readonly replicas?: readonly {
     readonly time: string;
     readonly ready: number;
     readonly desired: number;
   }[];
-  /** The telemetry of which none arrives, where that is why the class is `unknown`. */
+  /** Set if the class is `unknown` because this kind of telemetry does not arrive. */
   readonly lacks?: 'requests' | 'statements';
-  /** True when the detector's own risk gate and confirmations are passed: the only kind that may lead to a plan. */
+  /** True once the detector's thresholds and confirmations are passed. Only firing evidence can lead to a plan. */
   readonly firing: boolean;
-  /** Canonical name of what it was seen in. */
+  /** The canonical name of the quantity in which the finding was made. */
   readonly quantity: string;
   /** The fitted window. */
   readonly window: { readonly fromMs: UnixMs; readonly toMs: UnixMs };
   /** Time of the newest sample used. */
   readonly newestSampleMs: UnixMs;
-  /** Observed interval between samples in ms, the median; used to judge freshness. */
+  /** The median interval between samples. It decides whether the newest sample is still fresh. */
   readonly sampleIntervalMs: number;
   readonly samples: number;
-  /** One sentence for a person. */
+  /** One sentence for users. */
   readonly summary: string;
   /** The fields of that sentence, if it reports a symptom of a workload. */
   readonly observed?: Observation;
-  /** Named figures with the unit in the name; every number finite, except `Infinity` where the name ends in `TimeToOomMs`. */
+  /** Named numbers, with the unit in the name. All are finite, except that a name ending in `TimeToOomMs` may have `Infinity`. */
   readonly measures: Readonly<Record<string, number>>;
 }
 
@@ -96,7 +100,7 @@ export const LOG_TEXT = 'LogText';
 export const ADVISORY_TEXT =
   'its requests are known only from a proxy or a Prometheus client library, and the chart value actOnAllRequestSources is not set';
 
-/** Tells that there is nothing any more. No confirmation is left: one round without a finding is no all-clear. */
+/** Returns whether the finding is over. No confirmation may be left, because one quiet evaluation is not enough. */
 export const hasCleared = ({ firing, classification, measures }: Evidence): boolean =>
   !firing && classification !== 'unknown' && (measures['confirmations'] ?? 0) === 0;
 
@@ -107,31 +111,31 @@ export const UNANSWERED = 'unanswered';
 export const isReportedByCallers = ({ classification }: Evidence): boolean =>
   classification === UNANSWERED;
 
-/** The measure of such a symptom if the calls fail at once instead of hanging. */
+/** The measure that an {@link UNANSWERED} symptom has if the calls fail at once instead of hanging. */
 export const REFUSED = { refused: 1 } as const;
 
 /** A caller with a wrong address or port reports the same about a workload that is fine. */
 export const isRefusedToCallers = (evidence: Evidence): boolean =>
   isReportedByCallers(evidence) && evidence.measures['refused'] === 1;
 
-/** Names what evidence is about in maps: newer evidence of a trigger replaces the older with the same key. */
+/** Returns the key of the container or workload that evidence is about. Newer evidence of a trigger replaces older. */
 export const subjectKey = ({ subject, symptom }: Evidence): string =>
   symptom === undefined || subject.workload === null
     ? containerKey(subject.pod.uid, subject.container)
     : subject.workload.uid;
 
-/** When the trouble began, as far as the evidence tells. */
+/** Returns when the failure began, as far as the evidence shows. */
 export const beganAtMs = ({ symptom, window }: Evidence): UnixMs =>
   symptom?.sinceMs ?? window.fromMs;
 
-/** Callers notice the end of a fault late, and retries and timeouts carry it on. */
+/** How long requests can go on failing after a fault has ended, because of retries and timeouts. */
 export const AFTERMATH_MS = 45_000;
 
-/** Whatever ended before the returned time cannot explain the failures of these symptoms. */
+/** Returns a time that the failures have outlasted: whatever ended before that time cannot explain them. */
 export const outlastedMs = (symptoms: readonly Pick<Evidence, 'symptom'>[]): UnixMs =>
   Math.max(...symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? [])) - AFTERMATH_MS;
 
-/** Evidence about a container has only its sentence. */
+/** Returns the fields of the evidence's summary. Evidence about a container has none, so they are made from the summary. */
 export const observationIn = ({
   observed,
   subject,

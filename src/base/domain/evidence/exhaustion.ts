@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/** By detector: what it predicts, and the measure of its evidence that says in how many ms. */
-export const EXHAUSTION: ReadonlyMap<string, { readonly what: string; readonly measure: string }> =
-  new Map([
-    ['MemoryLeak', { what: 'out of memory', measure: 'ttoMedianTimeToOomMs' }],
-    ['VolumeFilling', { what: 'volume full', measure: 'fullInMs' }],
-  ]);
+
+interface Exhaustion {
+  /** What the detector predicts, in words. */
+  readonly what: string;
+  /** The measure in the detector's evidence that has the remaining time, in ms. */
+  readonly measure: string;
+}
+
+/** The detectors that predict that a resource runs out. */
+export const EXHAUSTION: ReadonlyMap<string, Exhaustion> = new Map([
+  ['MemoryLeak', { what: 'out of memory', measure: 'ttoMedianTimeToOomMs' }],
+  ['VolumeFilling', { what: 'volume full', measure: 'fullInMs' }],
+]);

@@ -1,34 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
-
-import type { RouteRule, WorkloadRef } from '../cluster/entity.ts';
-import type { UnixMs } from '../runtime/clock.ts';
+/** What the analysis reports about the requests at an ingress controller or another proxy. */
+import type { UnixMs } from './clock.ts';
+import type { RouteRule, WorkloadRef } from './entity.ts';
 
 /** Where the requests that a proxy has counted went, as far as that is known. */
 export type Destination =
   | {
       readonly kind: 'route';
       readonly namespace: string;
-      /** Missing: only the Service is known. */
+      /** Missing if only the Service is known. */
       readonly route?: Pick<NonNullable<RouteRule['of']>, 'kind' | 'name'>;
-      /** Any of them may have got a request. An empty name is a backend that is no Service of the namespace. */
+      /** A request may have gone to any of these. An empty name is a backend that is not a Service in the namespace. */
       readonly services: readonly string[];
     }
-  /** `name` is the proxy's for the backend, or the host that was requested. */
+  /** The backend was not recognized. `name` is the proxy's name for it, or the host that was requested. */
   | { readonly kind: 'unknown'; readonly name: string }
-  /** The proxy has counted them for no backend. `mayLackPods`: it does that for a Service without endpoints. */
+  /** The proxy names no backend. `mayLackPods`: this proxy does that for a Service without endpoints. */
   | { readonly kind: 'none'; readonly mayLackPods: boolean };
 
-/** Requests of which a proxy reports more server errors than usual. */
+/** A destination for which a proxy reports more server errors than usual. */
 export interface FailingRoute {
   readonly to: Destination;
   readonly proxy: { readonly namespace: string; readonly workload: WorkloadRef | undefined };
+  /** The fraction of the requests that fail. */
   readonly share: number;
   readonly sinceMs: UnixMs;
   /** When a request last failed. */
   readonly failedMs: UnixMs;
-  /** It is more than a burst. */
+  /** The failures have gone on for longer than a burst. */
   readonly hasLasted: boolean;
-  /** The requests reach no pod. `inferred`: they have stopped, while the proxy fails as many without naming a route. */
+  /**
+   * Set if the requests fail at the proxy and reach no pod. `inferred`: the route's requests have stopped, while the
+   * proxy fails about as many without naming a route.
+   */
   readonly byProxy?: 'seen' | 'inferred' | undefined;
 }
 

@@ -2,7 +2,7 @@
 /** What the controllers and the analysis exchange about livelocks. Plain data: it crosses threads. */
 import type { ConcurrencyFinding } from './concurrency.ts';
 
-/** The one field outside the pod template in which controllers are seen to fight. */
+/** The only field outside the pod template that is watched for conflicts between controllers. */
 export const REPLICAS_FIELD = 'spec.replicas';
 
 /** A value, and the field manager that wrote it. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The fields beside a sentence of evidence. Other texts are worded from these, and never cut out of the sentence. */
+/**
+ * The structured form of a sentence of evidence. Other texts, such as titles and notifications, are built from these
+ * fields, and are never cut out of the sentence.
+ */
 
 export const OBSERVATION_TYPES = {
   Error: 'quotes an error',
@@ -18,26 +21,26 @@ export const OBSERVATION_TYPES = {
 
 export type ObservationType = keyof typeof OBSERVATION_TYPES;
 
-/** What a detector adds to its clause. */
+/** The optional fields that a detector can supply with its clause. */
 export interface Wording {
   readonly type?: ObservationType;
   /** The clause without its statistics. */
   readonly brief?: string;
-  /** Of harm to requests: the brief form in the past tense. */
+  /** For harm to requests: `brief` in the past tense. */
   readonly past?: string;
 }
 
 export interface Observation extends Wording {
-  /** The workload or service that it is about. */
+  /** The workload or service that the observation is about. */
   readonly subject: string;
   /** The clause that follows the subject. */
   readonly fact: string;
   readonly type: ObservationType;
-  /** What was observed, apart from the measured values, which change in every pass. */
+  /** What was observed, without the measured values, so that it stays the same from one pass to the next. */
   readonly topic: string;
 }
 
-/** Returns a sentence with its fields. Without a `topic`, the fact must have no measured value. */
+/** Builds a sentence together with its fields. Pass a `topic` if `fact` contains a measured value. */
 export const stated = (
   subject: string,
   fact: string,

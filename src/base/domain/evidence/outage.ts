@@ -6,7 +6,7 @@ import type { Advice } from '../diagnosis/advice.ts';
 /** API name of the trigger that finds outages. */
 export const UNAVAILABLE = 'Unavailable';
 
-/** No action for this reason is automatic, because the denial of requests may be meant. */
+/** No action for this reason is automatic, because the requests may be denied on purpose. */
 export const RESPONSES_STOPPED = 'ResponsesStopped';
 
 /** Each reason, with the words that precede the workload's name in a title. */
@@ -46,14 +46,14 @@ export const OUTAGE_TITLES = {
 
 export type OutageReason = keyof typeof OUTAGE_TITLES;
 
-/** What only evidence of the trigger `unavailable` has, while it fires. Its texts are of the workload's namespace. */
+/** The details in firing evidence of the trigger `unavailable`. Its texts come from the workload's own namespace. */
 export interface Outage {
   readonly reason: OutageReason;
   /** A clause that names the object and quotes Kubernetes. */
   readonly message: string;
   /** What to do. A command, if any, comes last. */
   readonly advice: Advice;
-  /** The message in two, if it ends with a quote of any length. */
+  /** `message` split in two, if it ends with a quote, which can have any length. */
   readonly parts?: { readonly fact: string; readonly quote: string } | undefined;
   readonly ready: number;
   readonly desired: number;
@@ -63,11 +63,11 @@ export interface Outage {
   readonly service?: string;
   /** The quota, ConfigMap or Secret that Kubernetes names as the obstacle, or the object whose change has stopped responses. */
   readonly object?: { readonly kind: string; readonly name: string };
-  /** The object whose fault explains it. `shared`: that is not of the workload's namespace. */
+  /** The object whose fault explains the outage. `shared`: the object is outside the workload's namespace. */
   readonly causedBy?: { readonly kind: string; readonly name: string; readonly shared: boolean };
-  /** Of stopped responses: the status that its own pods now give. */
+  /** For `ResponsesStopped`: the HTTP status with which the workload's own pods now respond. */
   readonly status?: number;
-  /** Of stopped responses: no change came before them. */
+  /** For `ResponsesStopped`: no change came before the responses stopped. */
   readonly isUnexplained?: true;
   /** Why the workload may be available all the same. */
   readonly doubt?: string;
@@ -79,7 +79,10 @@ export const isProgramFailure = (reason: string): boolean =>
 
 export const isRedirect = (status = 0): boolean => status >= 300 && status < 400;
 
-/** Returns whether a workload has lost its pages with a deploy. A 401 or 403 may be a security control, which is never lifted. */
+/**
+ * Returns whether a workload responds with 404 or a redirect since a deploy. A 401 or 403 does not count: it may be a
+ * security control, which Homeostat never lifts.
+ */
 export const hasLostPages = (outage: Outage | undefined): boolean =>
   outage?.reason === RESPONSES_STOPPED &&
   outage.isUnexplained === undefined &&

@@ -2,7 +2,7 @@
 /** What can be wrong with the objects around workloads: nodes, DNS, webhooks, routes, and the kinds of other operators. */
 import type { ObjectName } from '../diagnosis/change.ts';
 
-/** `spec.detector` of their Incidents, whose names begin with it. */
+/** The `spec.detector` of Incidents about such objects. The names of these Incidents begin with `platform-`. */
 export const PLATFORM = 'Platform';
 
 export const isPlatformIncident = (incident: string): boolean => incident.startsWith('platform-');
@@ -30,7 +30,7 @@ export const PLATFORM_TITLES = {
 export type PlatformReason = keyof typeof PLATFORM_TITLES;
 
 export const objectText = ({ kind, namespace, name }: ObjectName): string =>
-  `${kind} ${namespace && `${namespace}/`}${name}`;
+  namespace === '' ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 
 /** For example `a, b, c and 4 more`. */
 export const someOf = (names: readonly string[], total = names.length): string => {

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the operator asks of a database whose members vote. An adapter speaks to the address that it is given and to no
-// other: it follows no redirect and no URL that a member advertises. It never rejects, and never sends a change twice.
+/**
+ * The interface between the quorum controller and a database whose members vote, such as etcd. An adapter connects only
+ * to the address that it is given: it follows no redirect, and no URL that a member advertises. Its promises never
+ * reject, and it never sends a change twice.
+ */
 
 /** A member, as the database writes it in its metrics. For etcd: lower-case hexadecimal without leading zeros. */
 export type MemberId = string;
 
-/** Where one member is asked. */
+/** The address of one member. */
 export interface MemberAddress {
   /** The IP address of its pod. */
   readonly host: string;
@@ -14,12 +17,12 @@ export interface MemberAddress {
   readonly serverName: string;
 }
 
-/** How the members let us in. Certificates and keys are PEM. */
+/** The credentials for the members. Certificates and keys are PEM. */
 export interface GroupAccess {
   readonly tls?: { readonly ca: string; readonly cert?: string; readonly key?: string };
   /** The user is empty where the database has a default one. */
   readonly login?: Login;
-  /** For the watchers beside the members, if they have a login of their own. */
+  /** For the processes that watch the members, such as Sentinels, if they have a login of their own. */
   readonly watcherLogin?: Login;
   /** For PostgreSQL itself, where `login` is that of Patroni. */
   readonly sqlLogin?: SqlLogin;
@@ -37,28 +40,30 @@ interface Login {
 }
 
 /**
- * The answer to a question. `closed`: the host refused the connection, so the network works and the process does not.
- * `silent`: nothing came in time. `failed`: something answered, with an error or with nonsense.
+ * The result of a read from a member.
+ * - `closed`: the host refused the connection, so the network works and the process does not.
+ * - `silent`: no response came in time.
+ * - `failed`: the response was an error, or could not be understood.
  */
 export type Answer<T> =
   | { readonly kind: 'ok'; readonly value: T }
   | { readonly kind: 'closed' | 'silent' | 'failed'; readonly reason: string };
 
-/** What came of a change. `refused` promises that nothing changed; after `unknown` the group must be read again. */
+/** The outcome of a change. `refused` guarantees that nothing changed. After `unknown`, read the group again. */
 export type ChangeOutcome =
   | { readonly kind: 'ok' }
   | { readonly kind: 'refused' | 'unknown'; readonly reason: string };
 
-/** What one member believes. One that is cut off answers too. */
+/** One member's own view of the group. A member that is cut off from the others still reports one. */
 export interface MemberView {
   readonly clusterId: string;
   readonly id: MemberId;
-  /** Absent while it knows of none. */
+  /** Absent while the member knows of no leader. */
   readonly leader?: MemberId;
   readonly term: bigint;
   readonly commitIndex: bigint;
   readonly appliedIndex: bigint;
-  /** Release of its program, such as `3.5.21`. Absent if it does not say. */
+  /** The version of the database, such as `3.5.21`, if the member reports it. */
   readonly version?: string | undefined;
 }
 
@@ -72,12 +77,12 @@ export interface Membership {
     /** Set where the empty name was replaced by that of the member's pod, or by a placeholder. */
     readonly isUnstarted?: true;
     readonly isLearner: boolean;
-    /** Where its peers reach it. Only ever handed back to the database. */
+    /** Where the member's peers reach it. The operator never connects there, and only passes these back to the database. */
     readonly peerUrls?: readonly string[];
   }[];
 }
 
-/** A majority has confirmed a read that began after we asked for it. */
+/** Proves that the group has a quorum: a majority has confirmed a read that began after our request. */
 export interface CommitProof {
   readonly clusterId: string;
   readonly by: MemberId;
@@ -91,31 +96,31 @@ export interface PeerMetrics {
     readonly remote: MemberId;
     readonly isUp: boolean;
   }[];
-  /** Bytes since its start, by sender. Keep-alives count as from member 0. */
+  /** The bytes received since the member started, by sender. Heartbeats count as from member 0. */
   readonly received: ReadonlyMap<MemberId, number>;
 }
 
-/** What must still be so when a change is sent. The adapter reads it just before, and refuses otherwise. */
+/** The preconditions of a change. The adapter checks them just before it sends the change, and refuses if one fails. */
 export interface Expected {
   readonly clusterId: string;
-  /** The member at the address is this one, and leads. */
+  /** The member at the given address must have this id, and must be the leader. */
   readonly leader: MemberId;
   readonly term: bigint;
   readonly voters: readonly MemberId[];
 }
 
 /**
- * One step in a change of who belongs. Nobody is ever added as a voter: an unseen cut would then cost the majority.
- * `wake` sends a learner an entry of the log that changes nothing, and may be repeated at will.
+ * One step in a change of the membership. A member is never added as a voter, because an undetected network partition
+ * would then cost the majority. `wake` sends a learner a log entry that changes nothing, and is safe to repeat.
  */
 export type MemberChange =
   | { readonly kind: 'remove' | 'promote' | 'wake'; readonly id: MemberId }
   | { readonly kind: 'addLearner'; readonly peerUrls: readonly string[] };
 
-/** One kind of database. Every call ends when its signal aborts. */
+/** The client for one kind of database. Every call ends when its signal aborts. */
 export interface QuorumAdapter {
   view(at: MemberAddress, signal: AbortSignal): Promise<Answer<MemberView>>;
-  /** `local` is what the member has stored; `agreed` is answered only with a majority. */
+  /** `local` reads what the member has stored. `agreed` succeeds only if a majority confirms it. */
   membership(
     at: MemberAddress,
     read: 'local' | 'agreed',
@@ -130,7 +135,10 @@ export interface QuorumAdapter {
     expected: Expected,
     signal: AbortSignal,
   ): Promise<ChangeOutcome>;
-  /** Refuses beside another learner, and to remove the leader. Absent: only its owner changes the members. */
+  /**
+   * Refuses to remove the leader, and refuses any change while another member is a learner. Absent if only the
+   * database's owner may change the members.
+   */
   changeMembers?(
     at: MemberAddress,
     change: MemberChange,

@@ -5,29 +5,30 @@ import type { UnixMs } from '../runtime/clock.ts';
 
 /**
  * What shows that requests still arrive.
- * - `backend`, `proxy`: it denies or redirects the requests of this route. Metrics do not say which, and count as `backend`.
+ * - `backend`, `proxy`: the backend or the proxy denies or redirects the route's requests. Metrics do not say which of
+ *   the two does, so they always give `backend`.
  * - `totals`: the route has no requests, and the proxy fails more of all its requests than before.
  * - `none`: the route has no requests, and the proxy's totals are unknown, or too large to show them.
  */
 export type StopSign = 'backend' | 'proxy' | 'totals' | 'none';
 
-/** A route that served steadily, and has no good responses any more. Anyone can cause a 404, so this alone is no fault. */
+/** A route that used to serve steadily, and now has no good responses. Anyone can cause a 404, so this alone is no fault. */
 export interface StoppedRoute {
-  /** Those that gave its last good response. */
+  /** The workload and the Service that gave the route's last good response. */
   readonly workload: WorkloadRef;
   readonly service: string;
-  /** Missing: its pods are not watched. */
+  /** Missing if the proxy's pods are not watched. */
   readonly proxy: WorkloadRef | undefined;
-  /** Host and path; empty: only the Service is known. */
+  /** The host and path. Empty if only the Service is known. */
   readonly address: string;
-  /** They stopped between these times. */
+  /** The good responses stopped between these two times. */
   readonly sinceMs: UnixMs;
   readonly latestMs: UnixMs;
-  /** They had not returned at this time. */
+  /** The last time at which they were seen to be still missing. */
   readonly seenMs: UnixMs;
   readonly sign: StopSign;
-  /** The usual one, with the signs `backend` and `proxy`. */
+  /** The most common HTTP status, if `sign` is `backend` or `proxy`. */
   readonly status: number;
-  /** Most routes of its proxy have stopped with it. */
+  /** Most routes of the same proxy have stopped too. */
   readonly isOfAllRoutes: boolean;
 }

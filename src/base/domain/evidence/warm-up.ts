@@ -3,7 +3,7 @@
 import type { UnixMs } from '../runtime/clock.ts';
 import { type Evidence, outlastedMs } from './evidence.ts';
 
-/** For so long after its first request a pod may be so many times slower than usual. */
+/** For `ms` after its first request, a pod may be `timesSlower` times slower than usual. */
 export const WARM_UP = { ms: 120_000, timesSlower: 5 } as const;
 
 /** The measure by which a detector says that the allowance covers what it has found. */
@@ -13,7 +13,10 @@ export const WARMING_UP = { warmingUp: 1 } as const;
 export const isWarmingUp = ({ measures }: Pick<Evidence, 'measures'>): boolean =>
   measures['warmingUp'] === WARMING_UP.warmingUp;
 
-/** A rollout that ended before the returned time has not fixed these failures, nor, by now that it is warm, this slowness. */
+/**
+ * Returns a time that the symptoms have outlasted: a rollout that ended before that time has not fixed them. For
+ * slowness, the new pods must also have had the time to warm up.
+ */
 export const outlastedRolloutMs = (
   symptoms: readonly Partial<Pick<Evidence, 'detector' | 'symptom'>>[],
 ): UnixMs =>
@@ -24,5 +27,5 @@ export const outlastedRolloutMs = (
       .map(({ symptom }) => (symptom?.harmSeenMs ?? -Infinity) - WARM_UP.ms),
   );
 
-/** A measure of evidence whose alarm fires only because less proves a fault of a new release. A warm-up may explain it. */
+/** The measure of evidence that fires only because a new release has a lower threshold. A warm-up may explain such evidence. */
 export const EARLY_ALARM = 'earlyAlarm';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The messages between the main thread and the analysis worker. Object deltas and bindings go in,
- * evidence and answered queries come out; a view never crosses.
+ * The messages between the main thread and the analysis worker, which holds all telemetry. The main thread sends
+ * changes of objects, the triggers to evaluate (bindings) and queries. The worker sends back evidence and the answers
+ * to the queries. Only plain data crosses, never a view of the worker's stores.
  */
 
 import type { Fact } from '../actions/fact.ts';
@@ -47,13 +48,13 @@ import type { RecentRequests } from './traced-requests.ts';
 export interface Binding {
   readonly trigger: TriggerRef;
   readonly detector: string;
-  /** Parameters as the policy says, checked again by the detector's schema. */
+  /** The parameters as written in the policy. The detector's schema validates them again. */
   readonly params: unknown;
   /** Keys (see `containerKey`) of the containers that the policy's targets select. */
   readonly containers: readonly string[];
 }
 
-/** Which time to look at, in whole buckets of 10 s, and how many rows to give at most. */
+/** The time range of a query, in whole buckets of 10 s, and the most rows to return. */
 export interface TraceRange {
   readonly sinceMs: UnixMs;
   readonly untilMs: UnixMs;
@@ -65,18 +66,21 @@ interface ContainerId {
   readonly container: string;
 }
 
-/** Whose telemetry is asked for, and over which time. */
+/** The pods and the time range of a query. */
 export interface PodsRange {
   readonly podUids: readonly string[];
-  /** Those of this workload instead. */
+  /** If set, the query is about the pods of this workload instead of `podUids`. */
   readonly workload?: Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>;
-  /** The pod that is left out of `others`; `null`: none. */
+  /** The uid of the pod to leave out of `others` in the answer, or `null`. */
   readonly besides: string | null;
   readonly sinceMs: UnixMs;
   readonly untilMs: UnixMs;
 }
 
-/** What the main thread may ask of the telemetry that the worker holds, and what it is answered. A module can add its own kinds. */
+/**
+ * The queries that the main thread can send to the worker, by kind. `asks` has the arguments, and `answer` the result.
+ * A module can add its own kinds.
+ */
 export interface Queries {
   /** A quantity's value at given times by linear interpolation between accepted samples. */
   readonly interpolate: {
@@ -87,7 +91,7 @@ export interface Queries {
     /** `values[i]` belongs to `timesMs[i]`; `null` where the time lies outside the samples or in a gap. */
     readonly answer: { readonly values: readonly (number | null)[] };
   };
-  /** Readings of metrics.k8s.io that reach back before this process, each with the restored telemetry of its time. */
+  /** Readings of metrics.k8s.io from before this process started, each beside the restored telemetry of that time. */
   readonly 'restored-readings': {
     readonly asks: ContainerId & { readonly quantity: GaugeQuantity };
     readonly answer: {
@@ -103,7 +107,7 @@ export interface Queries {
     readonly asks: ContainerId & { readonly trigger: TriggerRef };
     readonly answer: { readonly evidence: Evidence | null };
   };
-  /** The same about a whole workload; `null` also while that has no pod. */
+  /** The newest evidence of one trigger about a whole workload. It is `null` while the workload has no pod. */
   readonly symptom: {
     readonly asks: { readonly trigger: TriggerRef; readonly workloadUid: string };
     readonly answer: { readonly evidence: Evidence | null };
@@ -111,7 +115,7 @@ export interface Queries {
   /** Samples of a container newer than a time. */
   readonly samples: {
     readonly asks: ContainerId & { readonly sinceMs: UnixMs };
-    /** One row for each quantity that has at least one sample since then; the floor is their 30th percentile. */
+    /** One row for each quantity that has a sample since then. `floorBytes` is the 30th percentile of the samples. */
     readonly answer: {
       readonly quantities: readonly {
         readonly quantity: GaugeQuantity;
@@ -122,62 +126,62 @@ export interface Queries {
       }[];
     };
   };
-  /** What each workload sends. */
+  /** Which telemetry each workload sends. */
   readonly coverage: {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: {
       readonly workloads: readonly WorkloadCoverage[];
-      /** The limit that all spans together have exceeded lately; missing or `null`: none. */
+      /** The rate limit that all spans together have recently exceeded, if any. */
       readonly spanLimit?: SpanLimit | null;
-      /** Where telemetry was ignored lately; missing: nowhere. */
+      /** The namespaces whose telemetry was recently ignored because it may be from another cluster. */
       readonly otherClusters?: readonly OtherCluster[];
       readonly ignoredCounters?: readonly IgnoredCounters[];
       readonly exceededShares?: readonly ExceededShare[];
     };
   };
-  /** The same, with the triggers that watch each. */
+  /** Like `coverage`, with the triggers that watch each workload. */
   readonly 'watched-coverage': {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly workloads: readonly WatchedCoverage[] };
   };
-  /** What the workloads with a concurrency trigger send. */
+  /** Which telemetry the workloads with a concurrency trigger send. */
   readonly 'concurrency-coverage': {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly workloads: readonly ConcurrencyCoverage[] };
   };
-  /** RED of operations with requests in a time, those with the most first; `null`: of all services. */
+  /** Requests, errors and durations (RED) of each operation, the busiest first. `service: null` selects all services. */
   readonly red: {
     readonly asks: TraceRange & { readonly service: string | null };
     readonly answer: {
       readonly rows: readonly RedRow[];
-      /** Rows left out for the limit. */
+      /** How many rows were left out because of `limit`. */
       readonly omitted: number;
-      /** What each service served in all, at most as many as `limit`. */
+      /** The totals of each service, in at most `limit` rows. */
       readonly services: readonly ServiceRedRow[];
-      /** The same as the services' own metrics alone count it. */
+      /** The same totals, counted only from the services' own metrics. */
       readonly byMetrics: readonly MetricRedRow[];
       readonly workloads: readonly WorkloadRedRow[];
     };
   };
   /**
-   * What some pods served in a time, all of them and without one. `null`: nobody tells. No requests while anything
-   * comes from them is none, and no failure.
+   * The requests that some pods served: `all` together, and `others` without the pod in `besides`. `null` means that no
+   * telemetry shows them. Pods that send telemetry but report no requests count as having none, and no failures.
    */
   readonly served: {
     readonly asks: PodsRange & {
       /** Only requests to this route. */
       readonly route?: string;
-      /** Instead those that they sent to the node of this name. */
+      /** Counts the requests that the pods sent to the graph node of this name, instead of those that they served. */
       readonly to?: string;
       /**
-       * The pods are a whole workload, and `all` includes the failures that only its callers report. `ifObserved`: it
-       * stays unknown while the pods report nothing.
+       * Set if the pods are a whole workload: `all` then includes the failures that only its callers report. With
+       * `ifObserved`, `all` stays unknown while the pods themselves report nothing.
        */
       readonly withCallers?: 'always' | 'ifObserved';
     };
     readonly answer: {
       readonly all: ServedRequests | null;
-      /** `null` also for a route that spans count: those totals are by service. */
+      /** Also `null` for a route that is counted from spans, because those totals are kept by service. */
       readonly others: ServedRequests | null;
     };
   };
@@ -190,7 +194,7 @@ export interface Queries {
     };
     readonly answer: { readonly minutes: readonly RequestMinute[] | null };
   };
-  /** The requests of one pod beside those of the rest of its workload. One that takes over `slowMs` counts as bad. */
+  /** Compares the requests of one pod with the rest of its workload. A request slower than `slowMs` counts as bad. */
   readonly 'compared-requests': {
     readonly asks: {
       readonly workloadUid: string;
@@ -201,10 +205,10 @@ export interface Queries {
     };
     readonly answer: ComparedRequests;
   };
-  /** What a metric, or a count of logs, says of some pods in a time, all of them and without one. */
+  /** The statistics of a metric or a log count: for `all` pods together, and for the `others` without `besides`. */
   readonly measured: {
     readonly asks: PodsRange & {
-      /** Its canonical name. */
+      /** The canonical name. */
       readonly metric: string;
       readonly attributes: Readonly<Record<string, string>>;
     };
@@ -219,7 +223,7 @@ export interface Queries {
     readonly asks: { readonly podUids: readonly string[]; readonly nowMs: UnixMs };
     readonly answer: { readonly readings: readonly CpuReading[] };
   };
-  /** Whether the containers of some pods still use CPU time, and whether more than before `sinceMs`. */
+  /** Whether the containers of some pods still use CPU time, and whether they use more than before `sinceMs`. */
   readonly 'cpu-history': {
     readonly asks: {
       readonly podUids: readonly string[];
@@ -228,27 +232,27 @@ export interface Queries {
     };
     readonly answer: { readonly containers: readonly CpuHistory[] };
   };
-  /** What is demanded of a workload. Its spans are counted from the first such question on. */
+  /** The demand on a workload, for autoscaling. The first such query starts the counting of its spans. */
   readonly demand: {
     readonly asks: DemandQuestion;
     readonly answer: { readonly figure: Fact<DemandFigure> };
   };
-  /** What the members of a group say of their connections to each other. */
+  /** What the metrics of a quorum group's members report about their connections to each other. */
   readonly peers: {
     readonly asks: { readonly podUids: readonly string[]; readonly nowMs: UnixMs };
     readonly answer: { readonly samples: readonly PeerSample[] };
   };
-  /** What their spans say of calls to each other. These are followed from the first such question on. */
+  /** What the members' spans report about their calls to each other. The first such query starts the tracking. */
   readonly 'peer-calls': {
     readonly asks: { readonly members: readonly CalledPod[]; readonly nowMs: UnixMs };
     readonly answer: { readonly calls: readonly PeerCall[] };
   };
-  /** What all evidence and all signals say together; the gravest comes first. */
+  /** The faults that the root cause analysis finds in all evidence and telemetry, the most severe first. */
   readonly disturbances: {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly disturbances: readonly Disturbance[] };
   };
-  /** Passes on the ConfigMap edits that have reached a workload, and returns what only its telemetry shows. */
+  /** Sends the ConfigMap edits that have reached a workload. Returns the flag changes and callees in its telemetry. */
   readonly changes: {
     readonly asks: { readonly workload: WorkloadRef; readonly edits: readonly ObservedChange[] };
     readonly answer: {
@@ -259,17 +263,17 @@ export interface Queries {
       readonly callees: readonly Party[];
     };
   };
-  /** Replaces the alerts that fire. */
+  /** Replaces the worker's list of firing alerts. */
   readonly alerts: {
     readonly asks: { readonly reading: AlertReading; readonly nowMs: UnixMs };
     readonly answer: unknown;
   };
-  /** The next workload whose history is wanted; `null`: none. Each is named once, and again only much later. */
+  /** The next workload whose history should be read from Prometheus. A workload is repeated only much later. */
   readonly 'wanted-history': {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly request: HistoryRequest | null };
   };
-  /** Brings that history. */
+  /** Delivers the history that `wanted-history` requested. */
   readonly history: {
     readonly asks: {
       readonly workloadUid: string;
@@ -283,17 +287,17 @@ export interface Queries {
     readonly asks: { readonly namespace: string; readonly name: string; readonly sinceMs: UnixMs };
     readonly answer: { readonly count: number };
   };
-  /** `isObserved`: a proxy has reported for long enough that a failing route would be listed. */
+  /** The routes that fail at a proxy. `isObserved`: a proxy has reported for long enough that any would be listed. */
   readonly 'failing-routes': {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly failing: readonly FailingRoute[]; readonly isObserved: boolean };
   };
-  /** The busiest first. */
+  /** The requests at a proxy that count for no workload, the busiest backend first. */
   readonly 'unmatched-traffic': {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly unmatched: readonly UnmatchedTraffic[] };
   };
-  /** All routes whose good responses have stopped, and which of some workloads and proxies have a route that serves. */
+  /** All routes whose good responses have stopped, and which of the given workloads still have a working route. */
   readonly 'stopped-routes': {
     readonly asks: { readonly workloadUids: readonly string[] };
     readonly answer: {
@@ -301,7 +305,7 @@ export interface Queries {
       readonly serving: readonly string[];
     };
   };
-  /** Reports the reverts that the watches have just seen. */
+  /** Tells the worker about fields that one controller has just reverted after another changed them. */
   readonly reverted: {
     readonly asks: { readonly reverts: readonly FieldRevert[] };
     readonly answer: unknown;
@@ -316,14 +320,14 @@ export interface Queries {
     readonly asks: { readonly watched: readonly WatchedRelease[]; readonly nowMs: UnixMs };
     readonly answer: { readonly releases: readonly ComparedRelease[] };
   };
-  /** One piece of what has been learned, as lines of text. The cursor is `null` before the first and after the last. */
+  /** Returns one chunk of the learned state, as lines of text. The cursor is `null` at the start and at the end. */
   readonly save: {
     readonly asks: { readonly cursor: number | null; readonly nowMs: UnixMs };
     readonly answer: { readonly text: string; readonly cursor: number | null };
   };
-  /** Frees what was prepared for the remaining pieces. */
+  /** Abandons a `save`, and frees what was prepared for the remaining chunks. */
   readonly 'stop-saving': { readonly asks: { readonly cursor: number }; readonly answer: object };
-  /** Takes in a piece that another process has saved, and counts its lines. */
+  /** Loads a chunk that another process has saved. Returns how many lines were restored, and how many were invalid. */
   readonly restore: {
     readonly asks: { readonly text: string; readonly nowMs: UnixMs };
     readonly answer: { readonly restored: number; readonly invalid: number };
@@ -346,7 +350,7 @@ export interface Queries {
     readonly asks: SeriesQuery & { readonly nowMs: UnixMs };
     readonly answer: { readonly series: Series };
   };
-  /** The recent requests of a workload; `null`: it has no pods. Its namespace is observed from the first such question on. */
+  /** The recent requests of a workload, or `null` if it has no pods. The first such query starts the recording. */
   readonly requests: {
     readonly asks: {
       readonly workload: Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>;
@@ -361,20 +365,19 @@ export interface Queries {
   };
 }
 
-/** Names a question. */
 export type QueryKind = keyof Queries;
 
-/** A question of the main thread; without an argument any of them. */
+/** A query of one kind, or of any kind if `Kind` is omitted. */
 export type AnalysisQuery<Kind extends QueryKind = QueryKind> = {
   readonly [Each in Kind]: { readonly kind: Each } & Queries[Each]['asks'];
 }[Kind];
 
-/** What is answered to a question of this kind. */
+/** The answer to a query of this kind. */
 export type AnalysisAnswer<Kind extends QueryKind = QueryKind> = {
   readonly [Each in Kind]: { readonly kind: Each } & Queries[Each]['answer'];
 }[Kind];
 
-/** Answers each kind of question. */
+/** A handler for each kind of query. */
 export type Answers<Kind extends QueryKind = QueryKind> = {
   readonly [Each in Kind]: (query: AnalysisQuery<Each>) => AnalysisAnswer<Each>;
 };
@@ -385,11 +388,11 @@ export type Answers<Kind extends QueryKind = QueryKind> = {
  */
 export interface Analysis {
   apply(deltas: readonly ObjectDelta[], services?: readonly ServiceDelta[]): void;
-  /** Takes in what metrics.k8s.io says; it counts for containers whose memory nobody sends. */
+  /** Passes on readings of metrics.k8s.io. They are used for containers that have no other memory telemetry. */
   observe(readings: readonly ResourceReading[]): void;
   /**
-   * Replaces all bindings; a binding that stays the same keeps its state.
-   * @param faults no detector reports their workloads as healthy before it has seen them end
+   * Replaces all bindings. An unchanged binding keeps its state.
+   * @param faults the faults of open Incidents. No detector reports their workloads as healthy until it sees them end.
    */
   bind(bindings: readonly Binding[], faults?: readonly OpenFault[]): void;
   /** @throws when the worker is gone; the caller must treat the fact as unknown. */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the operator answers to `kubectl homeostat notify --test`. It has no address and no secret. */
+/** The operator's response to `kubectl homeostat notify --test`. It contains no address and no secret. */
 
-/** What one receiver answered. */
+/** The result of sending the test notification to one receiver. */
 export interface SampleResult {
   readonly name: string;
   readonly format: string;
-  /** Skipped: it has had a sample a moment ago. */
+  /** `Skipped`: the receiver got a test notification a moment ago. */
   readonly result: 'Accepted' | 'Failed' | 'Skipped';
   readonly message: string;
 }

@@ -12,9 +12,13 @@ export const MAX_CONTAINERS = 8;
 export const REQUEST_STEP_MS = 10_000;
 
 /**
- * What a line measures. `memory`: bytes. `rate`, `demand`, `forecast`: requests per second. `errors`: the share of
- * requests that failed. `latency`: their 95th percentile in ms. `wanted`: the replicas that Homeostat sets or recommends.
- * The others are those of {@link DETECTOR_LINES}.
+ * What a line of a plot measures.
+ * - `memory`: bytes.
+ * - `rate`, `demand`, `forecast`: requests per second.
+ * - `errors`: the fraction of requests that failed.
+ * - `latency`: the 95th percentile of the request duration, in ms.
+ * - `wanted`: the replicas that Homeostat sets or recommends.
+ * - From `volume` on: see {@link DETECTOR_LINES}.
  */
 export const LINE_QUANTITIES = [
   'memory',
@@ -44,7 +48,7 @@ export interface DetectorLine {
   readonly isZeroIfAbsent?: boolean;
 }
 
-/** By detector: the line that shows its failures, where requests do not. */
+/** For each detector whose failures do not show in requests: the line that shows them. */
 export const DETECTOR_LINES: ReadonlyMap<string, DetectorLine> = new Map([
   ['VolumeFilling', { quantity: 'volume', measure: 'usedShare' }],
   ['CrashLoop', { quantity: 'crashes', measure: 'crashes', isZeroIfAbsent: true }],
@@ -95,7 +99,7 @@ export const timesOf = ({ fromMs, stepMs, points }: Grid): readonly UnixMs[] =>
 /** The time of the last point. */
 export const endOf = ({ fromMs, stepMs, points }: Grid): UnixMs => fromMs + (points - 1) * stepMs;
 
-/** The field `rolloutsMs` of a series on a grid; it is omitted if there is none. */
+/** Builds the field `rolloutsMs` from the times that fall within a grid. The field is omitted if none does. */
 export const rolloutsIn = (grid: Grid, timesMs: Iterable<UnixMs>): Pick<Series, 'rolloutsMs'> => {
   const rolloutsMs = [...new Set(timesMs)]
     .filter((ms) => ms >= grid.fromMs && ms < endOf(grid) + grid.stepMs)

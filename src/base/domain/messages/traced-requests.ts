@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Requests as `analyze WORKLOAD` reads them: what they take and whom they call, without statements, keys or paths. */
-import type { UnixMs } from '../runtime/clock.ts';
+/** Traced requests as the command `analyze WORKLOAD` reads them: their database steps and calls, without statements, keys or paths. */
+import type { UnixMs } from './clock.ts';
 
 interface Timed {
   readonly startMs: UnixMs;
@@ -35,7 +35,7 @@ export interface TracedRequest extends Timed {
   readonly isServer: boolean;
   /** Nothing failed, and no span is known to be missing. */
   readonly isHealthy: boolean;
-  /** By start. */
+  /** Sorted by start time. */
   readonly steps: readonly (DatabaseUse | TracedCall)[];
 }
 
@@ -52,10 +52,17 @@ export interface RecentRequests {
   readonly isHikari: boolean;
 }
 
-/** Equal for requests that take the same path through a route. Whether a connection is validated is chance. */
+/**
+ * Returns a key that is equal for requests that take the same steps through a route. Repeats of a step count once.
+ * Validations are left out, because it is a matter of chance whether a pool validates a connection.
+ */
 export const shapeOf = ({ route, isHealthy, steps }: TracedRequest): string => {
-  const taken = steps.flatMap((step) =>
-    step.kind === 'validate' ? [] : `${step.kind} ${('locks' in step && step.locks) || ''}`,
-  );
-  return [route, isHealthy, ...taken.filter((each, at) => each !== taken[at - 1])].join();
+  const stepKeys = steps
+    .filter(({ kind }) => kind !== 'validate')
+    .map((step) => {
+      const lockedTable = 'locks' in step ? step.locks : undefined;
+      return `${step.kind} ${lockedTable ?? ''}`;
+    });
+  const withoutRepeats = stepKeys.filter((key, index) => key !== stepKeys[index - 1]);
+  return [route, isHealthy, ...withoutRepeats].join();
 };

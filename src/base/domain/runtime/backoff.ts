@@ -6,7 +6,7 @@ export interface Backoff {
   readonly maxMs: number;
 }
 
-/** The pause after so many failures in a row. */
+/** Returns the pause after a number of consecutive failures. */
 export const backoffMs = ({ firstMs, maxMs }: Backoff, failures: number): number =>
   Math.min(maxMs, firstMs * 2 ** Math.max(0, failures - 1));
 

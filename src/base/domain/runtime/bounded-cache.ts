@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Maps and caches with a size limit, so that no input can make the operator's memory grow without bound. */
 
 /** Deletes the entries that were inserted first, until at most `max` are left. */
 export const dropOldest = <Key>(entries: Map<Key, unknown> | Set<Key>, max: number): void => {
@@ -21,7 +22,7 @@ export const setNewest = <Key, Value>(
 export class FairMap<Value> {
   readonly #max: number;
   readonly #entries = new Map<string, { readonly namespace: string; readonly value: Value }>();
-  /** Oldest first. */
+  /** The keys of each namespace, oldest first. */
   readonly #keys = new Map<string, Set<string>>();
 
   constructor(max: number) {
@@ -42,7 +43,8 @@ export class FairMap<Value> {
     this.#entries.set(key, { namespace, value });
     this.#keys.set(namespace, (this.#keys.get(namespace) ?? new Set<string>()).add(key));
     if (this.#entries.size <= this.#max) return;
-    const [oldest = ''] = [...this.#keys.values()].reduce((a, b) => (b.size > a.size ? b : a));
+    const largest = [...this.#keys.values()].reduce((a, b) => (b.size > a.size ? b : a));
+    const [oldest = ''] = largest;
     this.delete(oldest);
   }
 
@@ -65,9 +67,9 @@ export class BoundedCache<Value extends object, Key = string> {
   #weight = 0;
 
   /**
-   * @param weigh without it, `maxWeight` is the number of entries
-   * @param keptShare of `maxWeight`, after an eviction. Freeing much at once is faster: finding the oldest entry of a Map
-   * gets slower with each one that is deleted.
+   * @param weigh returns the weight of a value. By default each weighs 1, so `maxWeight` is the number of entries.
+   * @param keptShare the fraction of `maxWeight` that is left after an eviction. Evicting many entries at once is faster,
+   * because finding the oldest entry of a Map gets slower with each entry that is deleted.
    */
   constructor(maxWeight: number, weigh: (value: Value) => number = () => 1, keptShare = 0.75) {
     this.#maxWeight = maxWeight;

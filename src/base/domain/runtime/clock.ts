@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Milliseconds since the Unix epoch, as the wall clock says; for records only, never for a duration. */
+/** Wall-clock milliseconds since the Unix epoch. Use it for timestamps, never to measure a duration. */
 export type UnixMs = number;
 
-/** Milliseconds of a clock that never jumps; for every duration, never for a record. */
+/** Milliseconds of a monotonic clock. Use it to measure durations, and never store it. */
 export type MonoMs = number;
 
-/**
- * Tells time and waits. Injected everywhere: the operator and the tests on a virtual clock run the
- * same code.
- */
+/** The source of time. It is injected everywhere, so that tests can run the operator's code on a virtual clock. */
 export interface Clock {
   wallMs(): UnixMs;
   monoMs(): MonoMs;
@@ -22,5 +19,5 @@ export const timeText = (ms: UnixMs): string => new Date(ms).toISOString();
 
 const LAST_MS = Date.UTC(9_999, 11, 31);
 
-/** Formats the end of a wait, which a duration in a policy can put beyond any date. */
+/** Formats the end of a wait. A huge duration in a policy could exceed any valid date, so the time is clamped. */
 export const endText = (ms: UnixMs): string => timeText(ms < LAST_MS ? Math.max(0, ms) : LAST_MS);

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
+/** The number of slots in a set. */
 const WAYS = 8;
-/** Where a new entry begins in its set. Only a second use moves it further up. */
+/** A new entry starts in the middle of its set. Only a second use moves it to the front. */
 const NEW_WAY = WAYS / 2;
 
 /**
- * Remembers what a pure function made of a text, by a seeded 53-bit hash of that text, which may contain values.
+ * Caches the result of a pure function of a text. The key is a seeded 53-bit hash, because the text itself may contain
+ * user data.
  *
- * It allocates nothing for an entry. Texts that never repeat replace only each other and those used least recently, so
- * no flood of them evicts the half that is in use.
+ * The cache is set-associative and allocates nothing for an entry: the hash selects a set of slots, which is kept with
+ * the most recently used entry first. New entries replace only the back half of a set, so a flood of texts that never
+ * repeat cannot evict the front half.
  */
 export class HashCache<Value> {
   readonly #hashes: Float64Array;
@@ -33,13 +36,14 @@ export class HashCache<Value> {
     return undefined;
   }
 
-  /** Only for a hash that {@link get} did not find. */
+  /** Call it only for a hash that {@link get} did not find. */
   set(hash: number, value: Value): Value {
     const first = hash & this.#mask;
     this.#insert(first + NEW_WAY, first + WAYS - 1, hash, value);
     return value;
   }
 
+  /** Puts an entry into slot `to`. The entries after it move back by one, and the one in `overwritten` is dropped. */
   #insert(to: number, overwritten: number, hash: number, value: Value | undefined): void {
     for (let at = overwritten; at > to; at -= 1) {
       this.#hashes[at] = this.#hashes[at - 1] ?? -1;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Hashes for the names of objects, and keyed digests of values that must not be stored. */
 import { createHmac, hash, randomBytes } from 'node:crypto';
 
-/** RFC 4648 base32 in lower case: every character may stand anywhere in a DNS label. */
+/** RFC 4648 base32 in lower case. Every character is valid anywhere in a DNS label. */
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz234567';
 /** Characters of the hash in a name: 20 x 5 = 100 bits. */
 const HASH_LENGTH = 20;
@@ -24,7 +25,7 @@ const base32 = (bytes: Uint8Array, length: number): string => {
   return text;
 };
 
-/** Writes an API name or any text as the start of a DNS label: `MemoryLeak` becomes `memory-leak`. */
+/** Turns an API name or any text into the start of a DNS label: `MemoryLeak` becomes `memory-leak`. */
 const labelPrefix = (text: string): string =>
   text
     .replaceAll(/([a-z0-9])([A-Z])/g, '$1-$2')
@@ -34,17 +35,16 @@ const labelPrefix = (text: string): string =>
     .replaceAll(/^-+|-+$/g, '') || 'x';
 
 /**
- * Names an object by what it is about, so that a second attempt to create it meets the first:
- * `<prefix>-<100 bits of SHA-256 over the parts>`. A DNS label of at most 63 characters. Equal parts
- * give equal names on every machine; the parts are hashed as a JSON array, so they cannot run into
- * one another.
+ * Derives an object's name from what it is about, so that a second attempt to create it conflicts with the first. The
+ * name is `<prefix>-<100 bits of SHA-256 over the parts>`, a DNS label of at most 63 characters. Equal parts give equal
+ * names on every machine. The parts are hashed as a JSON array, so `['ab', 'c']` and `['a', 'bc']` differ.
  */
 export const hashName = (prefix: string, parts: readonly (string | number | boolean)[]): string =>
   `${labelPrefix(prefix)}-${base32(hash('sha256', JSON.stringify(parts), 'buffer'), HASH_LENGTH)}`;
 
 export const newDigestKey = (): string => randomBytes(32).toString('base64');
 
-/** Identifies a value to those who have the key, and to nobody else. */
+/** Returns a digest of a value that only a holder of the key can reproduce. */
 export const digestWith = (key: string, value: unknown): string =>
   createHmac('sha256', key).update(JSON.stringify(value)).digest('hex').slice(0, 32);
 
@@ -54,5 +54,5 @@ const KEY = newDigestKey();
 export const digest = (value: unknown): string =>
   hash('sha256', KEY + JSON.stringify(value), 'base64url').slice(0, 6);
 
-/** For names that other programs derive. */
+/** A plain hash, for reproducing the names that other programs derive. */
 export const sha256Hex = (text: string): string => hash('sha256', text);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Fast, non-cryptographic hashes of telemetry values. They have 53 bits, so they fit into a JavaScript number. */
 
 /** Turns a key, a parameter or a path into a number, so that the value itself need not be kept. */
 export type HashValue = (value: string) => number;

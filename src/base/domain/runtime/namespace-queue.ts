@@ -11,7 +11,7 @@ import type { Clock, MonoMs } from './clock.ts';
 const SLICE_MS = 10;
 /** Most steps between two yields. A virtual clock does not move while we compute, so time alone would never yield. */
 const SLICE_STEPS = 64;
-/** How long other namespaces wait for an item before they go on beside it, in ms. */
+/** How long other namespaces wait for a slow item before they continue in parallel with it. */
 export const SLOW_ITEM_MS = 100;
 
 /** Lets a long loop give way to timers and I/O: `await pacer.step()` after each step. */
@@ -43,7 +43,7 @@ export interface Pass<Item> {
   readonly signal: AbortSignal;
 }
 
-/** What one namespace has left of a pass. */
+/** The items of a pass that one namespace has left. */
 interface Lane {
   readonly namespace: string;
   /** Works on the next item and resolves to whether another follows. Never rejects. */
@@ -53,8 +53,8 @@ interface Lane {
 
 /**
  * Serves namespaces round-robin, one item at a time. The items of a namespace keep their order and never overlap.
- * Keep one queue for each kind of work, and hand it a pass in every round without waiting for the previous one: a
- * namespace that is still busy is left out, and all others are served again.
+ * Keep one queue for each kind of work, and start each pass without waiting for the previous one. A namespace that is
+ * still busy is left out of the new pass, and all others are served again.
  */
 export class NamespaceQueue {
   readonly #clock: Clock;
@@ -109,9 +109,9 @@ export class NamespaceQueue {
     // A Set is iterated in the order of insertion, and visits what is added meanwhile.
     for (const lane of this.#ready) {
       this.#ready.delete(lane);
-      const over = new AbortController();
-      await Promise.race([this.#turn(lane), this.#clock.sleep(SLOW_ITEM_MS, over.signal)]);
-      over.abort('over');
+      const timeout = new AbortController();
+      await Promise.race([this.#turn(lane), this.#clock.sleep(SLOW_ITEM_MS, timeout.signal)]);
+      timeout.abort('over');
       if (this.#ready.size > 0) await pacer.step();
     }
     this.#isRunning = false;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Makes a pure function compute once for each object, which must never change. The result goes with the object. */
+/** Memoizes a pure function of an immutable object. A result is garbage-collected together with its object. */
 export const oncePer = <From extends object, To extends object | boolean>(
   compute: (from: From) => To,
 ): ((from: From) => To) => {

@@ -8,23 +8,26 @@ export class ReadCache<Value = unknown> {
   readonly #maxEntries: number;
   readonly #entries = new Map<string, { readonly result: Promise<Value>; untilMs: MonoMs }>();
 
-  /** @param maxEntries without it, the owner calls {@link sweep} */
+  /** @param maxEntries if omitted, the owner must call {@link sweep} to bound the cache */
   constructor(clock: Pick<Clock, 'monoMs'>, maxEntries = Number.POSITIVE_INFINITY) {
     this.#clock = clock;
     this.#maxEntries = maxEntries;
   }
 
-  /** Bounds the age of a result: `ttlMs` counts from the start of the read. A failure is not kept. */
+  /** Returns a result that is at most `ttlMs` old, counted from the start of its read. A failure is not cached. */
   get(key: string, ttlMs: number, read: () => Promise<Value>): Promise<Value> {
     const nowMs = this.#clock.monoMs();
     return this.#find(key) ?? this.#start(key, read, (isOk) => (isOk ? nowMs + ttlMs : nowMs));
   }
 
-  /** Bounds the load on a server: any outcome is kept for `pauseMs` after the read. A key must always have the same type. */
+  /**
+   * Limits the load on a server: a result or a failure is reused for `pauseMs` after the read has ended. All reads of
+   * one key must have the same type.
+   */
   throttle<T extends Value>(key: string, pauseMs: number, read: () => Promise<T>): Promise<T> {
-    const known = this.#find(key);
-    if (known === undefined) this.sweep();
-    return (known ?? this.#start(key, read, () => this.#clock.monoMs() + pauseMs)) as Promise<T>;
+    const cached = this.#find(key);
+    if (cached === undefined) this.sweep();
+    return (cached ?? this.#start(key, read, () => this.#clock.monoMs() + pauseMs)) as Promise<T>;
   }
 
   /** Removes expired entries. */

@@ -4,23 +4,23 @@ type Parts = Record<string, unknown>;
 
 const isParts = (value: unknown): value is Parts => typeof value === 'object' && value !== null;
 
-/** What is not there; no part is the same. */
-const NOTHING = Symbol('nothing');
+/** Stands for a missing property. It is equal to no value, not even to `undefined`. */
+const MISSING = Symbol('nothing');
 
 /**
- * Gives `now` made of the parts of `before` that say the same, or `before` itself when all do. What did not change is
- * then not kept twice, and is known by being the same object. Both are plain data; `now` must be nobody else's, as it
- * is changed.
+ * Structural sharing for plain data. Replaces each part of `now` that equals the same part of `before` with that
+ * older part, and returns `before` itself if everything is equal. Unchanged parts are then stored once, and can be
+ * compared by identity. `now` is modified, so nothing else may refer to it.
  */
 export const sharingParts = <T>(before: unknown, now: T): T => {
-  // Equal texts too are two in memory.
+  // Two equal strings can still be two copies in memory, so keep the older one.
   if (before === now) return before as T;
   if (!isParts(before) || !isParts(now) || Array.isArray(before) !== Array.isArray(now)) return now;
   const names = Object.keys(now);
   let isSame = names.length === Object.keys(before).length;
   for (const name of names) {
-    const known = Object.hasOwn(before, name) ? before[name] : NOTHING;
-    if (sharingParts(known, now[name]) === known) (now as Parts)[name] = known;
+    const previous = Object.hasOwn(before, name) ? before[name] : MISSING;
+    if (sharingParts(previous, now[name]) === previous) (now as Parts)[name] = previous;
     else isSame = false;
   }
   return isSame ? (before as T) : now;

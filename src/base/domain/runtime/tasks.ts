@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How controllers use a `NamespaceQueue`. */
+/** Helpers with which controllers run their work through a `NamespaceQueue`. */
 
 import type { Clock } from './clock.ts';
 import { NamespaceQueue } from './namespace-queue.ts';
 
-/** One piece of work for a namespace; empty: for the cluster. */
+/** One piece of work for a namespace. The namespace is empty for cluster-wide work. */
 export interface Task {
   readonly namespace: string;
   readonly run: () => Promise<unknown> | undefined;

@@ -2,7 +2,7 @@
 import { BoundedCache } from './bounded-cache.ts';
 import type { UnixMs } from './clock.ts';
 
-/** Room for every IANA name and alias, so that no choice of names evicts another. Each takes about 40 kB. */
+/** Large enough for every IANA name and alias, so that no valid name evicts another. Each entry takes about 40 kB. */
 const formats = new BoundedCache<Intl.DateTimeFormat>(640);
 
 const OFFSET = /GMT([-+])([0-9]{2}):([0-9]{2})(?::([0-9]{2}))?$/;
@@ -13,7 +13,7 @@ const OFFSET = /GMT([-+])([0-9]{2}):([0-9]{2})(?::([0-9]{2}))?$/;
  */
 export const zoneOffsetMs = (timeZone: string, atMs: UnixMs): number => {
   if (timeZone === 'UTC') return 0;
-  // Intl ignores the case of ASCII letters, which gives each name thousands of spellings.
+  // Intl ignores the case of ASCII letters. The key is in lower case, or the spellings of one name could fill the cache.
   const format = formats.get(
     timeZone.replaceAll(/[A-Z]+/g, (letters) => letters.toLowerCase()),
     () => new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }),

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * The TLS options with which Node trusts what a program in Go trusts: every certificate of the bundle, also an
- * intermediate without its root, and without a bundle the CAs of the operating system.
+ * Returns the TLS options with which Node trusts the same certificates as a Go program such as kubectl. With a CA
+ * bundle, that is every certificate in it, even an intermediate without its root. Without one, the CAs of the operating
+ * system are trusted too.
  * @param read `getCACertificates` of `node:tls`
  */
 export const trustOf = <Bundle>(

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** A value lies between these; `high` may be infinite. */
+/** The range in which a value is known to lie. `high` may be infinite. */
 export interface Bounds {
   readonly low: number;
   readonly high: number;
 }
 
-/** Writes bounds, such as `between 1ms and 20ms`. */
+/** Formats a range, for example `between 1ms and 20ms`. */
 export const boundsText = ({ low, high }: Bounds, write: (value: number) => string): string => {
   if (high === Number.POSITIVE_INFINITY) return low > 0 ? `at least ${write(low)}` : 'unknown';
   return low > 0 ? `between ${write(low)} and ${write(high)}` : `at most ${write(high)}`;

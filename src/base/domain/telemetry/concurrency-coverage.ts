@@ -3,6 +3,7 @@
 import type { WorkloadRef } from '../cluster/entity.ts';
 
 /**
+ * What a workload's telemetry can contain:
  * - `sql`: statements that read or write
  * - `keys`: the values by which they select rows
  * - `commits`, `acquisitions`: spans for the end of a transaction, and for taking a connection from a pool
@@ -25,12 +26,12 @@ export interface ConcurrencyCoverage {
   /** `telemetry.sdk.language` of its pods. */
   readonly languages: readonly string[];
   readonly sent: readonly Sent[];
-  /** Its spans say that they are sampled, or its metrics count more requests. */
+  /** The workload samples its spans: the spans say so, or its metrics count more requests. */
   readonly isSampledBySender: boolean;
-  /** It sends more spans than are kept. */
+  /** The workload sends more spans than the operator keeps. */
   readonly isSampledHere: boolean;
-  /** How often its request and thread metrics arrive; `null`: they do not. */
+  /** How often its request and thread metrics arrive. `null` if they do not. */
   readonly metricIntervalMs: number | null;
-  /** By how much each pod's clock is ahead of its callers' at most; negative: behind. */
+  /** The most by which each pod's clock is ahead of its callers' clocks. Negative if it is behind. */
   readonly clocks: readonly { readonly pod: string; readonly offsetMs: number }[];
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Telemetry coverage: which workloads say what about themselves. What is missing is reported, not
- * assumed: a workload without traces cannot be found guilty or innocent by traces.
+ * Telemetry coverage: which signals each workload sends. A missing signal is reported as missing, and nothing is
+ * concluded from it: without traces, traces can neither blame nor clear a workload.
  */
 
 import type { WorkloadRef } from '../cluster/entity.ts';
@@ -21,10 +21,10 @@ export type CoverageSignal = (typeof COVERAGE_SIGNALS)[number];
 export const SEND_MEMORY = 'kubectl apply -k examples/collector';
 
 /**
- * - `Present`: came lately.
- * - `Stale`: came once, and not lately: silence is not health.
- * - `Absent`: never came while it was listened to for long enough.
- * - `Unknown`: not listened to for long enough to tell.
+ * - `Present`: the signal has arrived recently.
+ * - `Stale`: it used to arrive, and has stopped. That says nothing about the workload's health.
+ * - `Absent`: it has never arrived, although the operator has listened for long enough.
+ * - `Unknown`: the operator has not listened for long enough to know.
  */
 export const COVERAGE_STATES = ['Present', 'Stale', 'Absent', 'Unknown'] as const;
 
@@ -34,9 +34,9 @@ export type CoverageState = (typeof COVERAGE_STATES)[number];
 /** One signal of one workload. */
 export interface SignalCoverage {
   readonly state: CoverageState;
-  /** Pods of the workload from which it came lately. */
+  /** How many pods of the workload have sent the signal recently. */
   readonly pods: number;
-  /** When it came last; `null`: never. */
+  /** When the signal last arrived, or `null` if never. */
   readonly newestMs: UnixMs | null;
 }
 
@@ -46,7 +46,7 @@ export interface WorkloadCoverage {
   /** Pods that exist. */
   readonly pods: number;
   readonly signals: Readonly<Record<CoverageSignal, SignalCoverage>>;
-  /** Others call it as a database, cache or broker. Their spans describe it, so it need send none. */
+  /** The workload is a database, cache or broker. Its callers' spans describe it, so it need not send any. */
   readonly isBackend?: true;
 }
 
@@ -59,9 +59,9 @@ export const whyInapplicable = (
   { lacks, subject }: Evidence,
   coverage: ReadonlyMap<string, WorkloadCoverage> | null,
 ): string | null => {
-  const found = coverage?.get(subject.workload?.uid ?? '');
-  if (lacks === undefined || found === undefined) return null;
-  const { workload, signals, isBackend } = found;
+  const entry = coverage?.get(subject.workload?.uid ?? '');
+  if (lacks === undefined || entry === undefined) return null;
+  const { workload, signals, isBackend } = entry;
   // Telemetry that came once and has stopped is a gap, whatever the workload is.
   if (isBackend && signals.red.newestMs === null)
     return `${workload.name}: a database, cache or broker, which is observed through its clients`;
@@ -81,7 +81,7 @@ export interface TriggerFinding {
 export interface TriggerCoverage {
   readonly total: number;
   readonly evaluated: number;
-  /** An earlier operator does not report them. */
+  /** Missing in the response of an older operator. */
   readonly findings?: readonly TriggerFinding[];
 }
 
@@ -90,13 +90,16 @@ export interface WatchedCoverage extends WorkloadCoverage {
   readonly triggers?: TriggerCoverage;
 }
 
-/** What spans arrive too fast for: to wait for their counterparts, or for the diagnosis to follow every trace. */
+/**
+ * What the analysis gives up when spans arrive too fast. `pairing`: matching each client span with its server span.
+ * `following`: following every trace for the diagnosis.
+ */
 export type SpanLimit = 'pairing' | 'following';
 
-/** So long a pod must have been listened to before silence means absence. */
+/** How long the operator must have listened to a pod before a missing signal counts as absent. */
 export const LISTEN_MS = 180_000;
 
-/** A time in which telemetry came without interruption. */
+/** A period in which telemetry arrived without interruption. */
 export interface HeardTime {
   readonly fromMs: UnixMs;
   readonly untilMs: UnixMs;

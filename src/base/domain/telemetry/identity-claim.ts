@@ -2,8 +2,8 @@
 import type { ClusterLabels } from './cluster-labels.ts';
 
 /**
- * Who a point claims to speak for, as its resource attributes say. A claim, not a fact: identity is
- * checked against the API server before a sample enters a window.
+ * The pod or service that telemetry claims to be about, according to its resource attributes. The claim is checked
+ * against the API server before the telemetry is used.
  */
 export interface IdentityClaim {
   readonly podUid?: string;
@@ -13,32 +13,32 @@ export interface IdentityClaim {
   readonly serviceName?: string;
   readonly serviceNamespace?: string;
   readonly nodeName?: string;
-  /** The exporter whose series the operator read from Prometheus; missing: it was sent over OTLP. */
+  /** The exporter whose series the operator read from Prometheus. Missing for telemetry that was sent over OTLP. */
   readonly polled?: string;
-  /** The labels that say which cluster it comes from; missing: it has none. */
+  /** The labels that say which cluster the telemetry comes from, if it has any. */
   readonly cluster?: ClusterLabels;
   /** `namespace/name` of the pod that counted for another object, such as an ingress controller. */
   readonly reporter?: string;
   /**
-   * Namespaces whose objects the sender may speak for, as it proved when it connected; missing: all.
-   * Checked against the namespace that the API server says, never against a claimed one.
+   * The namespaces that the sender may report on, as it proved when it connected. If missing, it may report on all.
+   * The list is compared with an object's namespace according to the API server, never with a claimed namespace.
    */
   readonly speaksFor?: readonly string[];
 }
 
 /** The resource attribute that carries {@link IdentityClaim.polled}. */
 export const POLLED_ATTRIBUTE = 'homeostat.polled';
-/** The one that carries {@link IdentityClaim.reporter}. */
+/** The resource attribute that carries {@link IdentityClaim.reporter}. */
 export const REPORTER_ATTRIBUTE = 'homeostat.reporter';
-/** Before the name of a Prometheus label, the one that carries it to {@link IdentityClaim.cluster}. */
+/** The prefix of the resource attributes that carry the Prometheus labels of {@link IdentityClaim.cluster}. */
 export const LABEL_ATTRIBUTE = 'homeostat.label.';
 
-/** Stands for the namespaces of a sender that has none; no namespace has this name. */
+/** A placeholder for a sender that may report on no namespace. It is not a valid namespace name. */
 const NO_NAMESPACE = '-';
 
 /**
- * Says whose word a name is that nothing but the claim backs, such as that of a service: the sender's
- * namespaces, joined by commas; `undefined` for a sender that may speak for all.
+ * Identifies who vouches for a name that cannot be verified, such as a service name. Returns the sender's namespaces,
+ * joined by commas, or `undefined` for a sender that may report on all namespaces.
  */
 export const saidByOf = ({ speaksFor }: IdentityClaim): string | undefined =>
   speaksFor === undefined ? undefined : speaksFor.join(',') || NO_NAMESPACE;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Counters in Prometheus whose growth is not what was served, and what to tell a user about them. */
+/** Counters in Prometheus that are ignored because they do not count requests correctly, and the advice for each case. */
 
-/** The gauge with which the poller reports such a target to the analysis, in place of its counts. */
+/** The gauge that the poller sends to the analysis in place of the counters of such a scrape target. */
 export const IGNORED_METRIC = 'homeostat.counters.ignored';
 
 const ADVICE = {
@@ -18,7 +18,7 @@ export type CounterFault = keyof typeof ADVICE;
 
 export const isCounterFault = (text = ''): text is CounterFault => Object.hasOwn(ADVICE, text);
 
-/** The counters that one exporter has of a workload are ignored. */
+/** Reports that one exporter's counters for a workload are ignored. */
 export interface IgnoredCounters {
   readonly namespace: string;
   /** As `Deployment/web`. */

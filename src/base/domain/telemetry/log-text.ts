@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Makes the log of a container fit to be shown. */
+/**
+ * Prepares a container's log for display: masks credentials, drops user data, and picks the lines that most likely say
+ * why the program ended. Pass a log through `maskedLines` first; the other functions take its result.
+ */
 
 import type { ErrorClass } from '../diagnosis/fault.ts';
 import { beginningOf, redact } from '../text/redact.ts';
@@ -12,18 +15,18 @@ export interface LogPlace {
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
-  /** Of the run before the present one. */
+  /** Selects the log of the previous container run. */
   readonly previous: boolean;
 }
 
 const MAX_LINE = 400;
-/** No credential, but a log has those of customers. */
+/** The part of an email address before the `@`. It is no credential, but logs contain the addresses of customers. */
 const MAILBOX = /(?<![\w.+/-])[\w.+-]+(?=@[a-z][\w-]*\.[a-z])/gi;
-/** Except for line breaks, and the parts of a terminal's sequences, which `redact` removes whole. */
+/** Control characters, except line breaks and the parts of terminal escape sequences, which `redact` removes whole. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: see above
 const CONTROL = /(?![\n\x07\x1b\x9b])[\p{Cc}\p{Cf}]/gu;
 
-const shown = (line: string, maxLength: number): string => {
+const cleanLine = (line: string, maxLength: number): string => {
   const text = line
     .replace(/\p{Cc}/gu, '')
     .replace(MAILBOX, MASK)
@@ -42,33 +45,35 @@ export const maskedLines = (log: string, maxLength = MAX_LINE): readonly string[
       .replace(CONTROL, ''),
   )
     .split('\n')
-    .map((line) => shown(line, maxLength))
+    .map((line) => cleanLine(line, maxLength))
     .filter((line) => line !== '');
 
-/** A supervisor or a package manager says only that its child has ended. */
-const WRAPPER_EXIT_LINE =
+/** A line in which a supervisor or a package manager says only that its child process has ended. */
+const OF_WRAPPER =
   /failed to boot|startup failed|command failed|exit(?:ed|ing)?(?: with)? (?:code|status)|non-zero exit|^npm (?:ERR!|error)|ELIFECYCLE|app crashed|^(?:aborting|exiting|shutting down)\b|entered FATAL state|^make\S*: \*\*\*/i;
-/** An exception further above is from a request that the program has survived. */
+/** Only the last few errors can have ended the program. It has survived any earlier exception. */
 const LAST_ERRORS = 3;
 
 /** Returns the lines that report an error, the one that most likely ended the program first. */
 const rankedErrors = (lines: readonly string[]): readonly string[] => {
-  const all = parseLog(lines).errors.toReversed();
-  const isOwn = ({ reason, classes }: ParsedError) =>
-    classes.length > 0 || !WRAPPER_EXIT_LINE.test(reason);
-  const own = all.filter(isOwn);
-  return [
-    ...own.filter(({ isFatal }) => isFatal),
-    ...own.slice(0, LAST_ERRORS).filter((each) => each.isException || each.classes.length > 0),
-    ...own,
-    ...all,
-  ].flatMap(({ line }) => lines[line] ?? []);
+  const newestFirst = parseLog(lines).errors.toReversed();
+  const isFromProgram = ({ reason, classes }: ParsedError) =>
+    classes.length > 0 || !OF_WRAPPER.test(reason);
+  const fromProgram = newestFirst.filter(isFromProgram);
+  const fatal = fromProgram.filter(({ isFatal }) => isFatal);
+  const recentAndSpecific = fromProgram
+    .slice(0, LAST_ERRORS)
+    .filter((error) => error.isException || error.classes.length > 0);
+  return [...fatal, ...recentAndSpecific, ...fromProgram, ...newestFirst].flatMap(
+    ({ line }) => lines[line] ?? [],
+  );
 };
 
-/** Dropping data can make a line a little longer. */
-export const quoteOf = (maskedLine: string): string => shown(withoutData(maskedLine), MAX_LINE + 1);
+/** Returns a line without its user data. Replacing the data can make the line longer, so it is shortened again. */
+export const quoteOf = (maskedLine: string): string =>
+  cleanLine(withoutData(maskedLine), MAX_LINE + 1);
 
-/** Quotes the lines that most likely say why a program has ended, in their order: the last errors, else the end. */
+/** Quotes the lines that most likely say why a program ended, in log order. Without any error, it quotes the last lines. */
 export const tellingLines = (lines: readonly string[], count: number): readonly string[] => {
   const errors = rankedErrors(lines);
   if (errors.length === 0) return lines.slice(-count).map(quoteOf);
@@ -83,10 +88,10 @@ export const tellingLines = (lines: readonly string[], count: number): readonly 
 export const errorLine = (lines: readonly string[]): string | undefined =>
   rankedErrors(lines).slice(0, 1).map(quoteOf)[0];
 
-/** Picks that line, or else the last one. It still has its data, so it must not be stored or shown. */
+/** Like {@link errorLine}, but falls back to the last line. The result still has user data: never store or show it. */
 export const endingLine = (lines: readonly string[]): string | undefined =>
   rankedErrors(lines)[0] ?? lines.at(-1);
 
-/** What is shown in place of a quote where a mark forbids one; `undefined`: the line has no class. */
+/** Returns the error class of a line, if any. It is shown instead of the line where quotes are forbidden. */
 export const classOfLine = (maskedLine: string): ErrorClass | undefined =>
   parseLog([maskedLine], 'error').errors[0]?.classes[0];

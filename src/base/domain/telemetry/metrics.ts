@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Metrics and counts of logs in canonical form: one name, one unit, one meaning for each measured
- * thing, whatever a sender called it. What is named here was claimed by a sender; knowledge says which
- * object it belongs to.
+ * Metrics and log counts in canonical form: each measured thing has one name, one unit and one meaning, whatever the
+ * sender called it. The identity of a series is only the sender's claim; the analysis matches it to an object.
  */
 import type { UnixMs } from '../runtime/clock.ts';
 import type { IdentityClaim } from './identity-claim.ts';
 
-/** What is counted of logs, each by one attribute, and which telemetry it is counted in. */
+/** The counts that are derived from logs. Each is grouped by one attribute, and counted in the listed signals. */
 export const LOG_COUNTS = {
   'log.records': { attribute: 'severity', signals: ['logs'] },
   'log.events': { attribute: 'event.name', signals: ['logs'] },
@@ -17,10 +16,9 @@ export const LOG_COUNTS = {
 /** One of {@link LOG_COUNTS}. */
 export type LogCount = keyof typeof LOG_COUNTS;
 
-/** Tells a count of logs from a metric. */
 export const isLogCount = (name: string): name is LogCount => Object.hasOwn(LOG_COUNTS, name);
 
-/** Log records by the name of their level, as the conventions number them. */
+/** The log levels of OpenTelemetry, in the order of their severity numbers. */
 export const SEVERITIES = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'] as const;
 
 /** The histogram of the calls that a workload makes, as a proxy or a connector counts them. */
@@ -29,14 +27,14 @@ export const CALL_METRIC = 'homeostat.call.duration';
 /** The requests that a proxy's pod has passed to the backend in the attribute `proxy.backend`. */
 export const PROXY_METRIC = 'proxy.request.duration';
 
-/** The name under which a declared gauge or counter is stored and bound. It has the type, so a rule can be checked without the chart. */
+/** Returns the name under which a declared gauge or counter is stored. It includes the type, so that a rule can be checked without the chart. */
 export const declaredQuantity = (type: string, name: string): string => `${type}:${name}`;
 
-/** `undefined`: it is no {@link declaredQuantity}. */
+/** Returns the type in a {@link declaredQuantity}, or `undefined` for any other quantity. */
 export const declaredTypeOf = (quantity: string): string | undefined =>
   /^(gauge|counter):[a-zA-Z_][\w:]*$/.exec(quantity)?.[1];
 
-/** What a quantity is measured of. */
+/** The kind of object that a quantity describes. */
 export type EntityScope = 'container' | 'pod' | 'node' | 'workload' | 'service';
 
 /** Buckets between given bounds: bucket `i` holds the values in (bounds[i-1], bounds[i]]. */
@@ -61,7 +59,7 @@ export interface ExponentialSide {
 export interface ExponentialBuckets {
   readonly kind: 'exponential';
   readonly scale: number;
-  /** What the values were multiplied by to be in the canonical unit. */
+  /** The factor that converts the sender's values to the canonical unit. */
   readonly factor: number;
   readonly zeroCount: number;
   /** Values up to this amount, before the factor, are in the zero bucket. */
@@ -75,7 +73,7 @@ export interface Distribution {
   readonly count: number;
   /** `null`: not known. */
   readonly sum: number | null;
-  /** No value lies beyond them. */
+  /** Bounds on the values, or `null` if unknown. */
   readonly min: number | null;
   readonly max: number | null;
   /** `null`: only the count is known. */
@@ -92,17 +90,17 @@ export interface MetricSeries {
   readonly quantity: string;
   /** Canonical names and values, sorted by name. */
   readonly attributes: readonly (readonly [key: string, value: string])[];
-  /** Who counted it in the program's place. Its requests are never added to those that another source counts. */
+  /** The source that counted on the program's behalf. Requests from different sources are never added up. */
   readonly via?: string;
-  /** It was counted for a Service, and this is one pod's even share. */
+  /** The value was counted for a Service, and this series is one pod's equal share. */
   readonly isShare?: true;
-  /** A proxy outside the pod counted it, which is used only until the pod reports itself. */
+  /** A proxy outside the pod counted the series. It is used only until the pod reports its own. */
   readonly isOfProxy?: true;
-  /** It may open Incidents and ask for approval. Scaling, gates and invariants ignore it. */
+  /** The series may open Incidents and lead to approval requests. Scaling, gates and invariants ignore it. */
   readonly isAdvisory?: boolean;
-  /** Tells reporting processes apart, and says nothing else. */
+  /** An opaque id that distinguishes the reporting processes. */
   readonly sender: string;
-  /** `service.instance.id`; empty: not said. */
+  /** `service.instance.id`, or empty. */
   readonly instance: string;
 }
 
@@ -143,7 +141,7 @@ export type MetricPoint =
       readonly timeMs: UnixMs;
       readonly quantiles: readonly (readonly [quantile: number, value: number])[];
     }
-  /** A counter whose first point is only what later ones are compared with: it is there, no more. */
+  /** The first point of a counter. It shows that the series exists, and later points are compared with it. */
   | { readonly kind: 'baseline'; readonly series: MetricSeries; readonly timeMs: UnixMs }
-  /** The sender has no value any more. */
+  /** The sender has stopped reporting the series. */
   | { readonly kind: 'closed'; readonly series: MetricSeries; readonly timeMs: UnixMs };

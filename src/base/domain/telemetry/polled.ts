@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the operator reads from Prometheus and Alertmanager, and how that goes. */
+/** What the operator reads from Prometheus and Alertmanager, and the status of that polling. */
 
 import type { WorkloadRef } from '../cluster/entity.ts';
 import type { Unevaluated } from '../evidence/alert.ts';
@@ -16,17 +16,17 @@ export interface SourceReading {
   readonly oversized: readonly string[];
   /** Some namespaces that fit only without the buckets of their histograms. Older operators do not send it. */
   readonly withoutBuckets?: readonly string[];
-  /** Some namespaces whose series are left out, because they speak for another one. */
+  /** Some namespaces whose series are left out, because the series claim to be about another namespace. */
   readonly untrusted: readonly string[];
 }
 
-/** A source that Prometheus has. */
+/** A source of metrics that was found in Prometheus. */
 export interface SourceStatus extends SourceReading {
   readonly id: string;
   readonly exporter: string;
   /** `memory`, `cpu`, `throttling`, `volumes`, `requests` or `calls`. */
   readonly provides: string;
-  /** Of requests: their histogram has buckets. */
+  /** For `requests`: whether the histogram has buckets. */
   readonly hasBuckets: boolean;
 }
 
@@ -43,16 +43,16 @@ export interface ProposedMetric {
   readonly fields: Readonly<Record<string, string | undefined>>;
 }
 
-/** How the polling of Prometheus goes. */
+/** The status of the polling of Prometheus. */
 export interface PrometheusStatus {
-  /** False: Prometheus has not said yet which sources it has. */
+  /** False until Prometheus has answered the query for which sources it has. */
   readonly isSurveyed: boolean;
-  /** Why the last attempt to ask that failed; `null`: it did not. */
+  /** Why that query failed the last time, or `null` if it succeeded. */
   readonly problem: string | null;
   readonly sources: readonly SourceStatus[];
   /** What the polls of this replica have returned lately. Absent: not known yet. */
   readonly rowsPerHour?: number;
-  /** Absent: the store does not say. */
+  /** Absent if the server does not report its build. */
   readonly build?: StoreBuild;
   /** Request metrics that Prometheus has, and that are not read. */
   readonly proposed?: readonly ProposedMetric[];
@@ -64,14 +64,14 @@ export interface PrometheusStatus {
 export const problemOf = (status: PrometheusStatus | null): string | null =>
   status?.sources.find(({ problem }) => problem !== null)?.problem ?? status?.problem ?? null;
 
-/** What `/telemetry/sources` serves. `null`: it is not configured. */
+/** The response of `/telemetry/sources`. A server that is not configured is `null`. */
 export interface PollingStatus {
   readonly prometheus: PrometheusStatus | null;
   /** `isRead`: the last attempt succeeded. `problem`: why it failed; `null` also before the first. */
   readonly alertmanager: { readonly isRead: boolean; readonly problem: string | null } | null;
 }
 
-/** An alert that fires. Its texts are those of whoever wrote its rule. */
+/** A firing alert. Its texts are untrusted: they come from whoever wrote the alerting rule. */
 export interface Alert {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -81,15 +81,15 @@ export interface Alert {
   readonly isSuppressed: boolean;
   /** Its condition holds in Prometheus, but not yet for as long as its `for` requires. */
   readonly isPending?: true;
-  /** It reports that the query of this alerting rule has no result, and not that its condition is true. */
+  /** Set if the alert only reports that the query of this alerting rule has no result. */
   readonly unevaluated?: { readonly rule: string; readonly why: Unevaluated };
   readonly runbookUrl?: string;
 }
 
-/** Stands for a namespace in a reading: the alerts of trusted proxies, which may be about any, and those without one. */
-export const PROXY_ALERTS_NAMESPACE = '';
+/** The key in `byNamespace` for the alerts of trusted proxies, which may be about any namespace, and for alerts without one. */
+export const OF_PROXIES = '';
 
-/** What Traefik, Envoy or HAProxy calls the backend of a series. */
+/** Returns the name that Traefik, Envoy or HAProxy gives to the backend of a series. */
 export const backendLabelOf = (labels: Alert['labels']): string | undefined =>
   [labels['exported_service'], labels['service']].find((each) => each?.includes('@')) ??
   labels['envoy_cluster_name'] ??
@@ -99,10 +99,10 @@ export const MAX_RUNBOOK_URL = 512;
 
 /** One poll of Alertmanager. */
 export interface AlertReading {
-  /** A namespace that is missing is unknown. */
+  /** The alerts of a namespace that is missing here are unknown. */
   readonly byNamespace: ReadonlyMap<string, readonly Alert[]>;
   readonly intervalMs: number;
-  /** Prometheus is away, so its alerts expire though their faults go on. */
+  /** Prometheus is unavailable, so its alerts expire even if their faults go on. */
   readonly mayLackAlerts: boolean;
 }
 
@@ -119,22 +119,24 @@ export interface WorkloadHistory {
   readonly lastDay: Course;
 }
 
-/** Whose history is wanted. */
+/** Asks the poller to read the history of a workload from Prometheus. */
 export interface HistoryRequest {
   readonly workload: WorkloadRef;
-  /** The one whose counts are those that the workload's triggers get now. */
+  /** The exporter from which the workload's triggers currently get their request counts. */
   readonly exporter: string;
-  /** Its durations are those that they get, too. */
+  /** The triggers get their durations from that exporter too. */
   readonly hasDurations: boolean;
-  /** The labels that its series have now; missing: none. */
+  /** The cluster labels that the workload's series have now, if any. */
   readonly cluster?: ClusterLabels;
-  /** When it began to wait for its turn. Baselines are read up to then; missing: up to now. */
+  /** When this request was queued. Baselines are read up to that time, or up to now if it is missing. */
   readonly queuedMs?: UnixMs;
 }
 
-/** Between the polls of requests after a deploy. */
+/** The shorter interval at which requests are polled after a deploy. */
 export const AFTER_DEPLOY_MS = 5_000;
 
-/** A longer interval than the default is set to save queries. */
+const DEFAULT_INTERVAL_MS = 15_000;
+
+/** Returns whether to poll faster after a deploy. A user who sets a longer interval than the default wants to save queries. */
 export const pollsAfterDeploys = (intervalMs: number): boolean =>
-  intervalMs > AFTER_DEPLOY_MS && intervalMs <= 15_000;
+  intervalMs > AFTER_DEPLOY_MS && intervalMs <= DEFAULT_INTERVAL_MS;

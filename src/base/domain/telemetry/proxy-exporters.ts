@@ -16,11 +16,11 @@ export const refusalsOf = (program: string): readonly number[] =>
   REFUSED[program.toLowerCase()] ?? [502, 503];
 
 interface ProxyExporter {
-  /** The exporter that counts the calls of the same proxy. */
+  /** The proxy. Its name is also that of the exporter that counts its `calls`. */
   readonly program: string;
   /**
    * - `calls`: the requests that were passed to a backend.
-   * - `routes`: also those that the proxy or a middleware has answered for it.
+   * - `routes`: those, and the requests that the proxy or a middleware has answered in the backend's place.
    * - `totals`: all requests, without their backend.
    */
   readonly counts: 'calls' | 'routes' | 'totals';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What spans say, added up: requests, errors and durations of operations (RED), and who calls whom.
- * Times in ms, durations in ms; a duration that is not known is `null`, never 0. Requests are adjusted
- * counts: a span that was sampled at one in four stands for four.
+ * The totals of spans: the requests, errors and durations (RED) of each operation, and the graph of which service calls
+ * which. All times are in ms, and an unknown duration is `null`, never 0. Request counts are adjusted for sampling: a
+ * span that was sampled at one in four counts as four.
  */
 import type { Bounds, Percentiles } from './bounds.ts';
 
@@ -19,7 +19,7 @@ export const NODE_KINDS = [
   'kubernetes-service',
   'database',
   'queue',
-  /** Outside, or not known to the API server; addresses that name nothing are one node. */
+  /** Outside the cluster, or unknown to the API server. All addresses without a name share one node. */
   'external',
   /** Whoever sends requests that have no parent. */
   'user',
@@ -30,12 +30,11 @@ export const NODE_KINDS = [
 /** One of {@link NODE_KINDS}. */
 export type NodeKind = (typeof NODE_KINDS)[number];
 
-/** Whose word the name of a service is. */
+/** Records which sender a service's name comes from, because the name itself cannot be verified. */
 export interface Said {
   /**
-   * Namespaces of a sender that may speak for no others. Its services are apart from those of the same
-   * name that others speak of, so that it cannot change what those say. Missing: a sender that may speak
-   * for all.
+   * The namespaces to which the sender is restricted. Its services are kept apart from services of the same name that
+   * other senders report, so that it cannot change their data. Missing if the sender may report on all namespaces.
    */
   readonly saidBy?: string;
 }
@@ -45,7 +44,7 @@ export interface GraphNode extends Said {
   readonly kind: NodeKind;
   /** `service.namespace`, or the namespace of a workload or Kubernetes Service; empty: none, or unknown. */
   readonly namespace: string;
-  /** Empty: a service that does not say its name, or addresses that name nothing. */
+  /** Empty for a service that sends no name, and for the addresses without a name. */
   readonly name: string;
   /** Name of the database's or messaging system's product; empty elsewhere. */
   readonly system: string;
@@ -61,20 +60,20 @@ export type ConnectionType = (typeof CONNECTION_TYPES)[number];
 export interface DurationQuantiles extends Percentiles<number | null> {
   /** Missing or `null`: not known. */
   readonly mean?: number | null;
-  /** Only of histograms: where the true percentiles lie, also those that are not known. */
+  /** Only for histograms: the range of each true percentile, even if its value is `null`. */
   readonly bounds?: Percentiles<Bounds>;
 }
 
 /** A service and one of its versions. */
 export interface ServiceId extends Said {
   readonly namespace: string;
-  /** Empty: it does not say. */
+  /** Empty if the service sends no name. */
   readonly name: string;
-  /** Empty: it does not say. */
+  /** Empty if the service sends no version. */
   readonly version: string;
 }
 
-/** A trace that stands for others. */
+/** A trace that serves as an example. */
 export interface Exemplar {
   readonly traceId: string;
   readonly spanId: string;
@@ -87,22 +86,22 @@ export interface RedRow {
   readonly operation: string;
   /** One of `SPAN_KIND`. */
   readonly spanKind: number;
-  /** It stands for all operations, or services, beyond the limit. */
+  /** The row sums up all operations or services beyond the limit. */
   readonly isOverflow: boolean;
   readonly requests: number;
   readonly errors: number;
   readonly duration: DurationQuantiles;
-  /** Mean time in which no child was running; `null`: not known. */
+  /** The mean time in which no child span was running, or `null` if unknown. */
   readonly selfMs: number | null;
   readonly slowest: (Exemplar & { readonly ms: number }) | null;
   readonly failed: Exemplar | null;
 }
 
-/** The requests that a service served, as one source tells them. */
+/** The requests that a service served, according to one source. */
 export interface Served {
   readonly service: Omit<ServiceId, 'version'>;
   readonly requests: number;
-  /** `null`: nothing in its metrics tells of failures. */
+  /** `null` if the service's metrics do not show which requests failed. */
   readonly errors: number | null;
   readonly duration: DurationQuantiles;
 }
@@ -110,29 +109,26 @@ export interface Served {
 /** Some requests, added up. */
 export type RequestTotals = Omit<Served, 'service'>;
 
-/** As the service's own metrics count them: every request, also where spans are sampled. */
+/** The requests according to the service's own metrics, which count every request even if spans are sampled. */
 export interface MetricRedRow extends Served {
-  /** Over the time that is known: idle times count, those in which nothing was heard do not. */
+  /** The rate over the observed time. Idle periods count, but periods without any telemetry do not. */
   readonly perSecond: number;
-  /** Containers and instances that report; and those of them that are silent now. */
+  /** How many containers or instances report, and how many of those are silent now. */
   readonly reporters: number;
   readonly silent: number;
 }
 
-/** As its server and consumer spans report them. */
+/** The requests according to the service's server and consumer spans. */
 export interface SpanRedRow extends Served {
-  /** More came, perhaps: some of its operations found no room and are not told apart by kind. */
+  /** There may have been more requests: some operations exceeded the limit, and their span kind is not kept. */
   readonly isPartial: boolean;
 }
 
-/**
- * RED of a service, each request once. Its metrics tell it while they are known, else its server spans;
- * the two are never added up.
- */
+/** The totals of a service. They come from its metrics if those are known, otherwise from its spans, never from both. */
 export type ServiceRedRow =
   | (MetricRedRow & {
       readonly countedBy: 'metrics';
-      /** What server spans tell of the same requests, for comparison; `null`: nothing. */
+      /** The number of the same requests according to server spans, for comparison. `null` if there are none. */
       readonly requestsBySpans: number | null;
     })
   | (SpanRedRow & { readonly countedBy: 'spans' });
@@ -149,23 +145,23 @@ export interface GraphEdge {
   readonly server: number;
   readonly connection: ConnectionType;
   readonly requests: number;
-  /** Either side says error. */
+  /** The requests for which either side reports an error. */
   readonly failed: number;
-  /** As the caller waited. */
+  /** How long the caller waited. */
   readonly clientDuration: DurationQuantiles;
-  /** As the callee worked. */
+  /** How long the callee worked. */
   readonly serverDuration: DurationQuantiles;
-  /** Caller's minus callee's duration: network and queues. Of messages: from sent to taken. */
+  /** The difference between the two, spent in the network and in queues. For a message: from sending to receiving. */
   readonly gap: DurationQuantiles;
 }
 
-/** How far the pairs of one service can be trusted. */
+/** How many spans of a service found their counterpart, which shows how complete the service's edges are. */
 export interface PairingRow {
   /** Index in the list of nodes. */
   readonly node: number;
   /** Spans that should have a counterpart in another service, in the last five to ten minutes. */
   readonly spans: number;
-  /** Part of them that found none, 0 to 1. */
+  /** The fraction of those spans that found none, from 0 to 1. */
   readonly unpairedRatio: number;
 }
 
@@ -183,8 +179,9 @@ export interface ServiceWorkload {
 }
 
 /**
- * Names a service by its Kubernetes namespace. The graph puts that before `service.namespace` only when another
- * namespace has used the name first, and `saidBy` may list others: a tenant must learn neither.
+ * Returns a service's name as a tenant may see it: always prefixed with `home`, its Kubernetes namespace, and without
+ * `saidBy`. The graph adds that prefix only if another namespace used the name first, and `saidBy` may list other
+ * namespaces. A tenant must learn neither.
  */
 export const serviceIn = (
   home: string,

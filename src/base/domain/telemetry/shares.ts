@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The tables that namespaces share, and what to tell a team that exceeds its share of one. */
+/** Namespaces share the bounded tables of the analysis. These are the messages for a namespace that exceeds its share. */
 
 /** The messages have no numbers: those depend on other namespaces, and change all the time. */
 const MESSAGES = {
@@ -18,7 +18,7 @@ const MESSAGES = {
     'the namespace has too many series in Prometheus, so its histograms are read without buckets, and percentiles are unknown: export fewer buckets or routes',
 } as const;
 
-/** `traces` has a condition of its own. */
+/** `traces` has no message here, because a separate condition reports it. */
 export type SharedTable = keyof typeof MESSAGES | 'traces';
 
 /** A namespace has exceeded its share lately. */

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../runtime/clock.ts';
+/**
+ * Telemetry in canonical form. Ingestion decodes each OTLP request into a {@link Batch} of gauges, metric points, spans
+ * and log lines, and offers it to the analysis through a {@link Sink}.
+ */
+import type { UnixMs } from './clock.ts';
 import type { CoverageSignal } from './coverage.ts';
 import type { IdentityClaim } from './identity-claim.ts';
 import type { MetricPoint } from './metrics.ts';
@@ -18,8 +22,8 @@ export type GaugeQuantity =
   | typeof RESOURCE_METRICS;
 
 /**
- * The working set as metrics.k8s.io says it, which we read ourselves. Where nobody sends a container's memory it
- * stands in: enough to watch and to rehearse, but then no second source is left to bear it out.
+ * The working set according to metrics.k8s.io, which the operator reads itself. It is the fallback for a container
+ * without memory telemetry. That is enough for detection and dry runs, but leaves no second source to confirm a leak.
  */
 export const RESOURCE_METRICS = 'metrics.k8s.io';
 
@@ -33,7 +37,7 @@ export interface ResourceReading {
   readonly cores?: number;
 }
 
-/** Timers and probes use less. */
+/** The CPU usage from which a container counts as busy. Timers and probes use less. */
 export const BUSY_CORES = 0.1;
 
 /** The newest measurement of a container's CPU. */
@@ -56,13 +60,13 @@ export interface CpuHistory {
   readonly seenMs: UnixMs;
   /** The newest sample in which its CPU time had grown. */
   readonly usedMs: UnixMs;
-  /** Until then it had grown all the time. A program without timers uses none while it has no work. */
+  /** The CPU time had grown in every sample until `usedMs`. A program without timers uses none while it is idle. */
   readonly wasSteady: boolean;
   /** In cores. `before` is `null` if the minutes before that moment were not measured. */
   readonly cores: { readonly before: number | null; readonly now: number };
 }
 
-/** That a sender sent something. */
+/** Records which signals a sender has sent. */
 export interface Presence {
   readonly claim: IdentityClaim;
   readonly signals: readonly CoverageSignal[];
@@ -75,7 +79,7 @@ export interface GaugePoint {
   readonly timeMs: UnixMs;
   /** Bytes; finite and not negative. */
   readonly value: number;
-  /** Tells reporting processes apart, and says nothing else; missing: the same as whoever spoke before. */
+  /** An opaque id that distinguishes the reporting processes. If missing, it is that of the previous point. */
   readonly sender?: string;
 }
 
@@ -93,8 +97,8 @@ export const SPAN_KIND = {
 export const SPAN_STATUS = { unset: 0, ok: 1, error: 2 } as const;
 
 /**
- * What a span calls, as far as its attributes say. `source` is a destination of messages too, but one that
- * a client span takes them from; without a name: it only says that it is done with them.
+ * What a span calls, according to its attributes. `source` is a queue or topic from which a client span receives
+ * messages. A `source` without a name means that the span only acknowledges messages.
  */
 export const PEER_KIND = {
   none: 0,
@@ -127,7 +131,7 @@ export const SPAN_TRAIT = {
   unconfirmed: 256,
 } as const;
 
-/** Who sent spans: one for each resource of a request. */
+/** The sender of spans. There is one for each resource of an OTLP request. */
 export interface SpanSender {
   readonly claim: IdentityClaim;
   /** `service.namespace` and `service.name`; empty: unknown. */
@@ -139,27 +143,28 @@ export interface SpanSender {
 }
 
 /**
- * Spans in canonical form, one row each, as columns: at hundreds of thousands of spans per second no
- * object is made for one. Valid only inside the call that got it; the arrays may be longer than `rows`.
+ * Spans in canonical form, stored as columns with one row per span. At hundreds of thousands of spans per second, an
+ * object per span would cost too much. The columns are valid only during the call that received them, and may be
+ * longer than `rows`.
  *
- * Names are symbols of one request's `name`: equal symbols of one `generation` are equal texts. 0 is
- * "none" for peers; for operations it means that the text must be asked for by row.
+ * Names are stored as symbols: numbers that `name()` turns into text. Within one `generation`, equal symbols mean
+ * equal texts. For a peer, symbol 0 means that there is none. For an operation, it means: call `operationText()`.
  */
 export interface SpanRows {
   readonly rows: number;
-  /** 0: refused by a rule of OTLP; not to be used. */
+  /** 0 if the span breaks a rule of OTLP, and must be skipped. */
   readonly isUsable: Uint8Array;
   /** Four words per row, first byte highest. */
   readonly traceId: Uint32Array;
   /** Two words per row. */
   readonly spanId: Uint32Array;
-  /** Two words per row; both zero: a root. */
+  /** Two words per row. Both are zero for a root span. */
   readonly parentId: Uint32Array;
   /** Flags of OTLP: bits 8 and 9 say whether the parent is known to be remote. */
   readonly flags: Uint32Array;
   /** One of {@link SPAN_KIND}. */
   readonly kind: Uint8Array;
-  /** Halves of nanoseconds since the epoch. */
+  /** The low and high 32 bits of the start time, in nanoseconds since the epoch. */
   readonly startLo: Uint32Array;
   readonly startHi: Uint32Array;
   /** Nanoseconds, exact below 2^53; negative when the span ends before it starts. */
@@ -186,9 +191,9 @@ export interface SpanRows {
   readonly peerAddress: Uint32Array;
   /** Symbol of the host that was called (`server.address`), whatever the peer is called; 0: none. */
   readonly peerHost: Uint32Array;
-  /** Spans that this one stands for, from the sampling threshold; 1 when it does not say. */
+  /** How many spans this one stands for, according to its sampling threshold. 1 if it has none. */
   readonly weight: Float64Array;
-  /** Links to spans of other traces; row numbers in `linkSpan`. */
+  /** The number of links to spans of other traces. `linkSpan` has the row that each link belongs to. */
   readonly links: number;
   readonly linkSpan: Uint32Array;
   readonly linkTraceId: Uint32Array;
@@ -205,7 +210,7 @@ export interface SpanRows {
   hasPath?(row: number, path: string): boolean;
   /** Why a row failed, in its own words with values masked: `HTTP 500, KeyError`. Slow: for failed and rejected spans only. */
   errorText?(row: number): string;
-  /** The exception and status message of a row, values and all: to be matched, never kept. */
+  /** The unmasked exception and status message of a row. Use it only for matching, and never store it. */
   exceptionText?(row: number): string;
   /** The first of some attributes that a row has, as text; empty: none, or no detector wants them. */
   attributeText?(row: number, names: readonly string[]): string;
@@ -217,14 +222,14 @@ export interface SpanRows {
 export interface Relayed {
   /** The time that it spent in the proxy. */
   readonly ownNs: number;
-  /** The proxy is suspected of the failures on its routes. */
+  /** The proxy itself is suspected of causing the failures on its routes. */
   readonly isAtFault: boolean;
 }
 
 /** Attributes of spans that hold a statement, the new name first. */
 export const STATEMENT_ATTRIBUTES: readonly string[] = ['db.query.text', 'db.statement'];
 
-/** A part of an export request. A view of its own would cost more than reading it. */
+/** A range of bytes in an export request. Creating a separate view for it would cost more than reading it. */
 export interface ByteRange {
   readonly view: DataView;
   readonly offset: number;
@@ -274,13 +279,13 @@ export const CONCURRENCY_ATTRIBUTES: readonly string[] = [
   ...new Set([...UNIQUE_ATTRIBUTES, ...Object.values(CONCURRENCY_ATTRIBUTE).flat()]),
 ];
 
-/** How grave a log record is; `info` is all below a warning. */
+/** The severity of a log record. `info` covers everything below a warning. */
 export type LogLevel = 'info' | 'warning' | 'error';
 
-/** What an event says of the configuration. */
+/** A change of a feature flag or of configuration, as a log event or a span event reports it. */
 export interface ToldChange {
   readonly flag?: string | undefined;
-  /** What the flag was evaluated to, or `#` and a hash if that may not be shown; missing: the event is the change. */
+  /** The flag's evaluated variant, or `#` and a hash if that may not be shown. Missing if the event itself is the change. */
   readonly variant?: string;
 }
 
@@ -289,24 +294,24 @@ export interface LogLine {
   readonly claim: IdentityClaim;
   readonly timeMs: UnixMs;
   readonly level: LogLevel;
-  /** Columns with its trace and span at `row`; `null`: it names none. */
+  /** The columns that have the record's trace and span id at `row`. `null` if the record has no such ids. */
   readonly ids: Pick<SpanRows, 'traceId' | 'spanId'> | null;
   readonly row: number;
-  /** The beginning of its body, decoded when it is asked for; empty: that is no text. */
+  /** Decodes the beginning of the record's body. Returns an empty string if the body is not text. */
   text(): string;
   /** The type of the exception that it reports, and the beginning of its message. */
   exception?(): string;
 }
 
-/** A change of a flag or of configuration, from a log event or a span event. */
+/** Such a change, with its sender and its time. */
 export interface ReportedChange extends ToldChange {
   readonly claim: IdentityClaim;
   readonly timeMs: UnixMs;
 }
 
 /**
- * What one OTLP request says, in canonical form. `Batch` is the value on the arrow from monitor to
- * knowledge. Rows that mean nothing to any detector are counted, not kept.
+ * The content of one OTLP request in canonical form, as ingestion passes it to the analysis. Rows that no detector
+ * needs are counted, but not kept.
  */
 export interface Batch {
   readonly signal: SignalKind;
@@ -314,15 +319,15 @@ export interface Batch {
   /** The operator has read it from Prometheus itself. */
   readonly isPolled?: true;
   readonly gauges: readonly GaugePoint[];
-  /** Points for which another sender spoke already; the store says whose figures stand, and if any do. */
+  /** Points for a container that another sender already reports on. The store decides whose values count, if any. */
   readonly rivals?: readonly GaugePoint[];
   /** Points of canonical series, of metrics and of counts of logs. */
   readonly metrics?: readonly MetricPoint[];
   /** The spans of a traces request. */
   readonly spans?: SpanRows;
-  /** By the row of their server span. */
+  /** The requests that a proxy has passed on, by the row of their server span. */
   readonly relayed?: ReadonlyMap<number, Relayed>;
-  /** The records of a logs request that have not come before. */
+  /** The records of a logs request, without those that were received before. */
   readonly lines?: readonly LogLine[];
   readonly changes?: readonly ReportedChange[];
   /** Which senders sent what, one row for each resource that sent anything usable. */
@@ -333,7 +338,7 @@ export interface Batch {
   readonly items: number;
   /** Items refused by a rule of OTLP (time 0, wrong id length, both values absent, ...). */
   readonly rejected: number;
-  /** Why, for `partial_success`; empty when nothing was refused. */
+  /** Why items were refused, for OTLP's `partial_success`. Empty if nothing was refused. */
   readonly rejectionMessage: string;
 }
 
@@ -343,7 +348,7 @@ export type SinkAnswer =
   | { readonly kind: 'partial'; readonly rejected: number; readonly message: string }
   | { readonly kind: 'busy'; readonly retryAfterMs: number };
 
-/** Takes batches in; bounded: it answers `busy` rather than grow. */
+/** Receives batches. Its buffer is bounded: when that is full, it answers `busy`. */
 export interface Sink {
   offer(batch: Batch): Promise<SinkAnswer>;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/** Parses and formats durations. */
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
-/** The pattern of a duration in our kinds, as the CRDs publish it, for example `1h30m` or `400ms`. */
+/** The pattern of a duration in our CRDs, for example `1h30m` or `400ms`. */
 export const DURATION_PATTERN = '^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$';
 
 const DURATION = new RegExp(DURATION_PATTERN);
@@ -25,7 +26,7 @@ export const durationMs = (text: string): number => {
   return total;
 };
 
-/** Writes whole milliseconds as our kinds carry durations, exactly: `1h30m`, `90s` becomes `1m30s`. */
+/** Formats whole milliseconds exactly, for a field of our CRDs. For example, 90,000 becomes `1m30s`. */
 export const durationText = (ms: number): string => {
   let left = ms;
   let text = '';
@@ -37,7 +38,7 @@ export const durationText = (ms: number): string => {
   return text === '' ? '0s' : text;
 };
 
-/** Writes milliseconds for a person: `2h 5m`, `90s`, `400ms`; not meant to be read back. */
+/** Formats a rounded duration for a message: `2h 5m`, `90s`, `400ms`. The result is not meant to be parsed. */
 export const humanDuration = (ms: number): string => {
   if (!Number.isFinite(ms)) return 'never';
   if (ms < 1_000) return `${Math.round(ms)}ms`;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Numbers in messages. Durations are in `duration.ts`, and moments in `clock.ts`. */
+/** Formats numbers for messages. Durations are in `duration.ts`, and times in `clock.ts`. */
 
 const MIB = 2 ** 20;
 
-/** Rounds to so many significant digits. */
+/** Rounds to a number of significant digits. */
 export const significant = (value: number, digits: number): number =>
   Number(value.toPrecision(digits));
 
@@ -21,7 +21,7 @@ export const percent = (share: number): string => `${significant(100 * share, 2)
 
 export const wholePercent = (share: number): string => `${Math.round(100 * share)} %`;
 
-/** @param decimals shown below 10 MiB */
+/** @param decimals how many decimals to show below 10 MiB */
 export const mib = (bytes: number, decimals: number): string =>
   `${(bytes / MIB).toFixed(bytes < 10 * MIB ? decimals : 0)} MiB`;
 
@@ -31,5 +31,5 @@ export const wholeMib = (bytes: number): string => `${Math.round(bytes / MIB)} M
 export const latencyText = (ms: number): string =>
   ms < 995 ? `${significant(ms, 2)} ms` : `${significant(ms / 1_000, 2)} s`;
 
-/** Drops the full stop. */
-export const asClause = (whole: string): string => whole.replace(/\.$/, '');
+/** Drops the full stop, so that a sentence can be part of another. */
+export const asClause = (sentence: string): string => sentence.replace(/\.$/, '');

@@ -19,16 +19,18 @@ const FACTORS: Readonly<Record<string, number>> = {
   Ei: 2 ** 60,
 };
 
+/** A number, followed by an exponent (`1e3`), a suffix (`256Mi`), or nothing. */
+const QUANTITY =
+  /^([+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+))(?:([eE][+-]?[0-9]{1,3})|([numkMGTPE]|[KMGTPE]i)?)$/;
+
 /**
  * Reads a Kubernetes quantity such as `256Mi`, `1e3` or `128974848`.
- * @returns the number in base units, or `null` when the text is no quantity
+ * @returns the number in base units, or `null` if the text is not a quantity
  */
 export const parseQuantity = (text: string): number | null => {
-  const match =
-    /^([+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+))(?:([eE][+-]?[0-9]{1,3})|([numkMGTPE]|[KMGTPE]i)?)$/.exec(
-      text,
-    );
+  const match = QUANTITY.exec(text);
   if (match === null) return null;
-  const value = Number(`${match[1]}${match[2] ?? ''}`) * (FACTORS[match[3] ?? ''] as number);
+  const [, digits, exponent = '', suffix = ''] = match;
+  const value = Number(`${digits}${exponent}`) * (FACTORS[suffix] as number);
   return Number.isFinite(value) ? value : null;
 };

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The one mask for text from outside: logs, spans, messages of Kubernetes, annotations, alerts, commits and the errors of
- * servers. Apply it before the text is split or shortened, because what marks a credential stands around it.
+ * Masks credentials in all text from outside: logs, spans, messages of Kubernetes, annotations, alerts, commits and the
+ * errors of servers. This is the only such mask, and its rules are in the folder `redaction`. Apply it before the text
+ * is split or shortened, because a credential is recognized by the text around it.
  */
 import { ARGUMENTS } from './redaction/arguments.ts';
 import { CREDENTIALS } from './redaction/credentials.ts';
@@ -12,20 +13,23 @@ import type { RedactionRule } from './redaction/rule.ts';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are a terminal's CSI and OSC sequences
 const ESCAPES = /(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\u200b/g;
-/** Colors and spaces without width could split a name. */
-const INVISIBLE: RedactionRule = {
-  hints: ['\x1b', NOT_ASCII],
-  apply: (text) => text.replace(ESCAPES, ''),
-};
+/** Removes color codes and zero-width spaces first, because they could split a name such as `password`. */
+const INVISIBLE: Rule = { hints: ['\x1b', NOT_ASCII], apply: (text) => text.replace(ESCAPES, '') };
 
 const RULES = [INVISIBLE, ...ARGUMENTS, ...CREDENTIALS, ...MISREAD_VALUES];
+/** Returns a bit set in which bit `i` says that the text has a hint of rule `i`, so that the rule may match. */
 const hintsIn = hintSearch(RULES.map(({ hints }) => hints));
+const FIRST_CREDENTIAL_RULE = 1 + ARGUMENTS.length;
 
-const applied = (whole: string, firstRule = 0): string => {
-  let text = whole;
-  for (let at = firstRule, bits = hintsIn(text); bits >>> at !== 0; at += 1) {
-    const masked = (bits >>> at) & 1 ? (RULES[at]?.apply(text) ?? text) : text;
-    if (masked !== text) bits = hintsIn(masked);
+/** Applies the rules in order. It skips each rule without a hint in the text, and stops when no later rule has one. */
+const applyRules = (original: string, firstRule = 0): string => {
+  let text = original;
+  let hintBits = hintsIn(text);
+  for (let index = firstRule; hintBits >>> index !== 0; index += 1) {
+    const hasHint = ((hintBits >>> index) & 1) === 1;
+    if (!hasHint) continue;
+    const masked = RULES[index]?.apply(text) ?? text;
+    if (masked !== text) hintBits = hintsIn(masked);
     text = masked;
   }
   return text;
@@ -33,18 +37,18 @@ const applied = (whole: string, firstRule = 0): string => {
 
 /**
  * Masks credentials, and the quoted arguments and queries that may be one. The names of objects, images and users stay.
- * @param secrets those of the request to which the text responds
+ * @param secrets the secrets of the request that the text responds to, in case the server repeats them
  */
 export const redact = (text: string, secrets: readonly string[] = []): string =>
-  applied(secrets.length === 0 ? text : withoutKnown(text, secrets));
+  applyRules(secrets.length === 0 ? text : withoutKnown(text, secrets));
 
-/** For a value that is shown whole or not at all. An argument or a query alone does not count. */
+/** Tests a value that is either shown whole or not at all. A quoted argument or a query alone does not count. */
 export const hasCredential = (text: string): boolean =>
-  applied(text, 1 + ARGUMENTS.length) !== text;
+  applyRules(text, FIRST_CREDENTIAL_RULE) !== text;
 
 const MAX_WORD = 128;
 
-/** For a text too long to be read whole. Its last word may be a credential that only the rest would give away. */
+/** Drops the last word of a truncated text. It may be the start of a credential that can no longer be recognized. */
 export const withoutCutWord = (start: string): string =>
   start.slice(0, -MAX_WORD) + start.slice(-MAX_WORD).replace(/(?<![^\s"])[^\s"]+$/, '');
 
@@ -74,7 +78,7 @@ export const redactFields = (
   );
 };
 
-/** The secrets in the value of a header: without its scheme, and for `Basic` also decoded. */
+/** Returns the secret in an authorization header, without its scheme. For `Basic`, the decoded password is added. */
 export const secretsOfHeader = (value = ''): readonly string[] => {
   const [, scheme = '', secret = value] = /^(bearer|basic|token) +(.*)$/i.exec(value) ?? [];
   if (scheme.toLowerCase() !== 'basic') return [secret];
@@ -84,6 +88,6 @@ export const secretsOfHeader = (value = ''): readonly string[] => {
   return [secret, password || user];
 };
 
-/** The user, password and query of a text that was meant as a URL. It need not be valid. */
+/** Returns the user, password and query of a URL, which need not be valid. */
 export const secretsOfUrl = (text: string): readonly string[] =>
   [/^(?:\w+:\/\/)?(.*)@/s, /[?#](.*)$/s].flatMap((pattern) => pattern.exec(text)?.[1] ?? []);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** What a YAML parser says of a fault. */
+/** An error of the YAML parser. */
 export interface YamlFault {
   readonly code: string;
   readonly linePos?: readonly { readonly line: number; readonly col: number }[] | undefined;
 }
 
-/** What people do, by the code that the parser has for it. */
+/** The likely mistake behind each error code of the parser. */
 const MISTAKES: Readonly<Record<string, string>> = {
   BAD_ALIAS: 'a string that begins with * must be quoted',
   BAD_INDENT: 'the indentation is inconsistent, or a bracket is not closed',
@@ -21,7 +21,7 @@ const MISTAKES: Readonly<Record<string, string>> = {
   TAB_AS_INDENT: 'tabs are not allowed for indentation: use spaces',
 };
 
-/** Says where a file is no YAML, and why. Never with its text, as the parser does: there may be a secret in it. */
+/** Says where a file is not valid YAML, and why. Unlike the parser's message, it never quotes the file, which may hold a secret. */
 export const yamlFaultText = (fault: YamlFault): string => {
   const { line, col } = fault.linePos?.[0] ?? { line: 1, col: 1 };
   const mistake = MISTAKES[fault.code];

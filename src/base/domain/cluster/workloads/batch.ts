@@ -18,7 +18,7 @@ export const isBatch = ({ apiVersion }: { readonly apiVersion: string }): boolea
 export interface Run {
   readonly name: string;
   readonly uid: string;
-  /** `Held`: it is suspended, or runs elsewhere. `Cancelled`: it was deleted before it had finished. */
+  /** `Held`: the Job is suspended, or runs elsewhere. `Cancelled`: it was deleted before it had finished. */
   readonly state: 'Active' | 'Held' | 'Succeeded' | 'Failed' | 'Cancelled';
   readonly startMs: UnixMs;
   /** 0 until it ends. */
@@ -28,17 +28,17 @@ export interface Run {
   readonly isDeleted?: true;
 }
 
-/** What a CronJob says of its runs. A time is 0 if there is none. */
+/** The schedule and status of a CronJob. A time is 0 if there is none. */
 export interface CronFacts {
   readonly schedule: string;
-  /** Empty: that of the controller manager. */
+  /** If empty, the time zone of the controller manager applies. */
   readonly timeZone: string;
   readonly isSuspended: boolean;
   readonly concurrencyPolicy: string;
   readonly isActive: boolean;
   /** Its Jobs are deleted so soon that its controller may not see them succeed. */
   readonly mayMissSuccess: boolean;
-  /** When it was created, resumed or given its schedule, at the latest. */
+  /** The latest time at which the CronJob may have been created, resumed or given its schedule. */
   readonly editedMs: UnixMs;
   readonly scheduledMs: UnixMs;
   readonly succeededMs: UnixMs;

@@ -9,13 +9,13 @@ export interface WorkloadKind {
   /** As kubectl accepts it. */
   readonly shortName?: string;
   readonly namespaced: true;
-  /** The path of each number of pods. */
+  /** Where the object has each count of pods, as a path of fields. */
   readonly counts: Readonly<Record<'desired' | 'present' | 'ready' | 'updated', readonly string[]>>;
-  /** Where it keeps its previous templates. Without ReplicaSets, it owns its pods directly. */
+  /** Where the kind keeps its previous templates. A kind without ReplicaSets owns its pods directly. */
   readonly revisions: 'replicasets' | 'controllerrevisions';
   /** What a replacement has in common with the pod that it replaces. */
   readonly podIdentity: 'none' | 'ordinal' | 'node';
-  /** `template`: the previous one is written back. `abort`: so too, but an update in progress is aborted. */
+  /** How a rollback works. `template` writes the previous template back. `abort` also aborts an update in progress. */
   readonly undo: 'template' | 'abort';
 }
 
