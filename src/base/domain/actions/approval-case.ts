@@ -3,7 +3,7 @@
  * The explanation in an approval request (its "case"). A case is a list of clauses. A clause may name a reason to ask
  * for approval, or only inform the approver. If no clause names a reason, mode Auto acts without asking.
  */
-import { type ApprovalReason, isWaivable } from './reasons/approval.ts';
+import { type ApprovalReason, isWaivable } from '../reasons/approval.ts';
 
 export interface Clause {
   /** Empty if another clause already describes the reason. */

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The data that healing works with: the `Plan` for an action, the facts about pods, nodes and workloads against which
+ * guards check a plan, and the summary of earlier HealingActions that limits and cooldowns count.
+ */
 
 import type { ContainerFacts, ContainerRef, WorkloadRef } from '../cluster/entity.ts';
 import type { RecognizedStore } from '../cluster/group-standing.ts';
@@ -14,16 +18,14 @@ import type { ServedRequests } from '../telemetry/measured.ts';
 import type { RevertProposal } from './revert.ts';
 import type { TrialSpec, TrialVerdict } from './trial.ts';
 
-/**
- * What is believed to be wrong, and why: one piece of evidence, with the incident that it belongs to.
- */
+/** What is believed to be wrong: one piece of evidence, with the Incident that it belongs to. */
 export interface Diagnosis {
   /** Name of the Incident. */
   readonly incident: string;
   readonly cause: string;
   readonly subject: ContainerRef;
   readonly evidence: Evidence;
-  /** Of a symptom whose cause lies in the same workload: how that has failed. */
+  /** For a symptom whose cause is in the same workload: how the workload has failed. */
   readonly fault?: Pick<Suspect, 'kind' | 'podUid' | 'release'> & {
     /** That pod is still starting, or the kubelet has restarted it since the fault began. Another start adds nothing. */
     readonly isProcessNew?: true;
@@ -38,7 +40,7 @@ export const diagnosisOf = (incident: string, evidence: Evidence): Diagnosis => 
   evidence,
 });
 
-/** The step of a policy's ladder that a plan stands for. */
+/** The step of a policy that a plan carries out. */
 export interface PlanStep {
   readonly index: number;
   readonly name: string;
@@ -46,34 +48,35 @@ export interface PlanStep {
   readonly action: string;
 }
 
+/** What an approved restart of a leaking pod may override: the default cooldowns and budget, or a rollout in progress. */
 export const RESTART_EXCEPTIONS = ['Cooldown', 'Rollout'] as const;
 export type RestartException = (typeof RESTART_EXCEPTIONS)[number];
 
-/** What is proposed for one target: judged by the guards, rehearsed, then recorded. */
+/** An action proposed for one target. It must pass the guards and a server-side dry run, and then becomes a HealingAction. */
 export interface Plan {
   readonly policyUid: string;
   readonly incident: string;
   readonly step: PlanStep;
   readonly target: ContainerRef & { readonly workload: WorkloadRef };
   readonly diagnosis: Diagnosis;
-  /** Live plans act; the others are rehearsed only and judged by simulated records. */
+  /** False in mode DryRun: nothing is changed, and the limits count only simulated HealingActions. */
   readonly live: boolean;
-  /** True: a live plan that acts only once a person has approved its record. */
+  /** The plan acts only after a user has approved its HealingAction. */
   readonly needsApproval?: boolean;
-  /** Why it needs approval, if neither the mode nor the action says so. */
+  /** Why the plan needs approval, if the reason is neither the mode nor the action. */
   readonly askedFor?: ApprovalReason;
-  /** It is refused if it turns out to need approval, because a better request exists or follows. */
+  /** The plan is refused if it turns out to need approval, because a better approval request exists or will follow. */
   readonly isOnlyAutomatic?: true;
   /**
    * The other pods of a call cycle, each with the plan of its own policy, or the further workloads of a revert. All of
    * them pass the guards and share one HealingAction, or nothing is done.
    */
   readonly together?: readonly Plan[];
-  /** What a revert is to restore, until it is recorded. */
+  /** What a revert is to restore. Present until the HealingAction is created. */
   readonly revert?: RevertProposal;
   /** Set if the action is tried on the target, and then applied to the other pods. */
   readonly trial?: TrialSpec;
-  /** Set if the step names the trigger, with the hash of the pod template. */
+  /** Set for a rule, which is a step that names its trigger. `revision` is the hash of the pod template. */
   readonly rule?: {
     readonly revision: string;
     readonly alert?: RuleAlert | undefined;
@@ -81,12 +84,13 @@ export interface Plan {
     readonly container?: string | undefined;
     readonly claim?: string | undefined;
   };
-  /** The HealingAction that it takes back, and whose cooldown and budget therefore do not hold it up. */
+  /** The HealingAction that this plan takes back. Its cooldown and budget do not delay this plan. */
   readonly takesBack?: string;
-  /** The default cooldowns or budget would last beyond the OOM kill, so it asks for an exception. */
+  /** The default cooldowns or budget would last beyond the OOM kill, so the plan asks for an exception. */
   readonly skipsCooldown?: true;
 }
 
+/** Returns the plan as one that needs approval. */
 export const asking = (plan: Plan, askedFor: ApprovalReason): Plan => ({
   ...plan,
   needsApproval: true,
@@ -97,7 +101,7 @@ export const asking = (plan: Plan, askedFor: ApprovalReason): Plan => ({
 export const isLeakPlan = ({ diagnosis }: Pick<Plan, 'diagnosis'>): boolean =>
   diagnosis.cause === 'MemoryLeak' && diagnosis.evidence.symptom === undefined;
 
-/** The mode that a plan is made for, as its record says it. */
+/** Returns the mode that the plan's HealingAction records. */
 export const modeOfPlan = ({
   live,
   needsApproval = false,
@@ -106,7 +110,7 @@ export const modeOfPlan = ({
   return needsApproval ? 'Approve' : 'Auto';
 };
 
-/** Which nodes a pod may go to, as its spec says; what is left out asks for nothing. */
+/** The constraints in a pod's spec on which nodes it may run on. A missing field allows any node. */
 export interface Placement {
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** One of them must match: `requiredDuringSchedulingIgnoredDuringExecution`. */
@@ -121,11 +125,11 @@ export interface NodeTerm {
     readonly operator: string;
     readonly values: readonly string[];
   }[];
-  /** It asks for more than labels. */
+  /** The term also has `matchFields`. */
   readonly hasFields: boolean;
 }
 
-/** A taint that a pod puts up with. An empty key stands for all, an empty effect too. */
+/** A toleration of a pod. An empty key or effect matches all taints. */
 export interface Toleration {
   readonly key: string;
   readonly operator: string;
@@ -133,7 +137,7 @@ export interface Toleration {
   readonly effect: string;
 }
 
-/** A node as the scheduler would look at it, without its room. */
+/** What the scheduler checks about a node, apart from its free capacity. */
 export interface NodeFacts {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -152,7 +156,7 @@ export interface NodeFacts {
 /** What a workload served in the last minutes. */
 export interface RequestFacts {
   readonly all: ServedRequests;
-  /** The same besides one pod; `null`: no pod is meant, or the requests are not told pod by pod. */
+  /** The same without the pod in `besides`. `null` if no pod is singled out, or if the requests are not counted per pod. */
   readonly others: { readonly besides: string; readonly served: ServedRequests } | null;
 }
 
@@ -164,7 +168,7 @@ export interface Controller {
   readonly uid: string;
 }
 
-/** A pod as the guards see it: a live read of the API server, reduced to what they judge. */
+/** A pod, read from the API server and reduced to what the guards check. */
 export interface PodFacts {
   readonly namespace: string;
   readonly name: string;
@@ -173,21 +177,21 @@ export interface PodFacts {
   readonly createdAtMs: UnixMs;
   readonly deleting: boolean;
   readonly ready: boolean;
-  /** Missing: it is Ready, or does not say since when it is not. */
+  /** Missing if the pod is Ready, or if its status has no such time. */
   readonly notReadySinceMs?: UnixMs;
-  /** While it is not Ready: until when its manifest lets it start. */
+  /** For an unready pod: until when its manifest allows it to be starting. */
   readonly startsUntilMs?: UnixMs;
-  /** While it is not Ready: when it got its node. Missing: at its creation, or not yet. */
+  /** For an unready pod: when it got its node. Missing if that was at its creation, or has not happened yet. */
   readonly scheduledAtMs?: UnixMs;
-  /** Only with Karpenter's protection, which counts from then. */
+  /** Present only with Karpenter's `do-not-disrupt` annotation, whose duration counts from this time. */
   readonly startTimeMs?: UnixMs | null;
-  /** Present if its containers are Ready and readiness gates are not: their condition types. */
+  /** The condition types of the readiness gates that are not met. Present only if the containers are Ready. */
   readonly closedGates?: readonly string[];
   readonly phase: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly nodeName: string | null;
-  /** True when a mirror annotation says that the kubelet made it from a file. */
+  /** True for a static pod, which the kubelet has made from a file. */
   readonly isStatic: boolean;
   readonly containers: readonly {
     readonly name: string;
@@ -198,20 +202,20 @@ export interface PodFacts {
     readonly cpuLimitCores?: number;
     readonly lastTermination: ContainerFacts['lastTermination'];
   }[];
-  /** For `runningImages`; missing: the kubelet has reported no digest. */
+  /** The input of `runningImages`. Missing if the kubelet has reported no digest. */
   readonly images?: string;
   readonly templateHash: string;
-  /** `null`: nobody controls it. */
+  /** `null` if the pod has no controlling owner. */
   readonly controller: Controller | null;
   /** Names of its volume claims. */
   readonly claims: readonly string[];
-  /** The first of its volumes that is a claim to which it can write; missing: it has none. */
+  /** The first volume that is a writable claim, if any. */
   readonly writableVolume?: string;
-  /** It has files that outlast a restart of its containers, and end with the pod. */
+  /** The pod has files that survive a restart of its containers, but are lost with the pod. */
   readonly hasEmptyDir?: true;
-  /** What no second pod can have at the same time, in words: `host port 80`. Volume claims are told apart. */
+  /** What a second pod cannot have at the same time, in words: `host port 80`. Volume claims are listed in `claims`. */
   readonly exclusive: readonly string[];
-  /** Missing: any node will do. */
+  /** Missing if the pod can run on any node. */
   readonly placement?: Placement;
 }
 
@@ -237,15 +241,15 @@ export interface RolloutFacts {
 
 /** How a workload brings a new template to its pods. */
 export interface UpdateFacts {
-  /** `Rolling`: by itself. `OnDelete`: to a pod that somebody deletes. `Paused`: not now. */
+  /** `Rolling`: automatically. `OnDelete`: only when a pod is deleted. `Paused`: not at present. */
   readonly mode: 'Rolling' | 'OnDelete' | 'Paused';
-  /** Only of an Argo Rollout. */
+  /** Only for an Argo Rollout. */
   readonly isAborted?: true;
-  /** Only of a DaemonSet. */
+  /** Only for a DaemonSet. */
   readonly maxUnavailable?: string;
-  /** How many pods are to keep the old one: `partition` of a StatefulSet. */
+  /** How many pods are to keep the old template: the `partition` of a StatefulSet. */
   readonly partition: number;
-  /** Hash of a template: of a StatefulSet the newest (see {@link REVISION_LABEL}), of an Argo Rollout the stable one. */
+  /** The hash of a StatefulSet's newest template (see {@link REVISION_LABEL}), or of an Argo Rollout's stable one. */
   readonly revision: string;
 }
 
@@ -270,38 +274,38 @@ export const REVISION_LABEL = 'controller-revision-hash';
 export interface WorkloadFacts {
   readonly ref: WorkloadRef;
   readonly resourceVersion: string;
-  /** Missing: the object does not say. */
+  /** Missing if the object has no creation time. */
   readonly createdAtMs?: UnixMs | undefined;
   readonly desiredReplicas: number;
-  /** Pods that there are, of any template. */
+  /** How many pods exist, of any template. */
   readonly presentReplicas: number;
   readonly readyReplicas: number;
   /** Pods with the newest template. */
   readonly updatedReplicas: number;
   readonly update: UpdateFacts;
-  /** Of a DaemonSet: its template is privileged, or uses the host's network. */
+  /** For a DaemonSet: its template is privileged, or uses the host's network. */
   readonly hasHostAccess?: true;
-  /** Of a DaemonSet: its template has a host port or a critical priority. */
+  /** For a DaemonSet: its template has a host port or a critical priority. */
   readonly isCritical?: true;
   readonly generation: number;
   readonly observedGeneration: number;
   readonly labels: Readonly<Record<string, string>>;
-  /** Labels that each of its pods has; its selector may ask for more. */
+  /** The labels that each of its pods has. Its selector may require more. */
   readonly podLabels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
-  /** `null`: it has no ReplicaSets. */
+  /** `null` for a kind without ReplicaSets. */
   readonly rollout: RolloutFacts | null;
   readonly argo?: ArgoFacts;
-  /** Why the API server refuses its pods; missing: no condition says so. */
+  /** Why the API server refuses to create its pods, if a condition reports that. */
   readonly createFailure?: string;
-  /** Missing: its manifest has none. */
+  /** Missing if the manifest sets no deadline. */
   readonly progressDeadlineMs?: number;
   /** Only if it is below the default. */
   readonly revisionHistoryLimit?: number;
   readonly cron?: CronFacts;
-  /** Of a watched StatefulSet. */
+  /** For a watched StatefulSet: the database that it runs, if recognized. */
   readonly store?: RecognizedStore;
-  /** Its object is not read: all of this follows from its pods. */
+  /** The workload's object is not read. All these facts are inferred from its pods. */
   readonly isInferred?: true;
 }
 
@@ -309,50 +313,50 @@ export interface WorkloadFacts {
 export const getsTraffic = ({ argo }: WorkloadFacts, { templateHash }: PodFacts): boolean =>
   (argo?.active ?? templateHash) === templateHash;
 
-/** What else in the namespace goes by the labels of pods, and the volume claims of one of them. */
+/** The objects in a namespace that select pods by their labels, and the volume claims of one pod. */
 export interface PodSurroundings {
   /** Services, NetworkPolicies and PodDisruptionBudgets. */
   readonly selecting: readonly {
     readonly kind: string;
     readonly name: string;
     readonly selector: Selector;
-    /** Of a PodDisruptionBudget: false when fewer pods are healthy than it demands, or it cannot be judged. */
+    /** For a PodDisruptionBudget: false if fewer pods are healthy than it requires, or if that is unknown. */
     readonly isMet: boolean;
-    /** Of a PodDisruptionBudget: how many Ready pods may be evicted now. */
+    /** For a PodDisruptionBudget: how many Ready pods may be evicted now. */
     readonly disruptionsAllowed?: number;
-    /** Of a PodDisruptionBudget: it is computed from the replicas of the pods' owners. */
+    /** For a PodDisruptionBudget: it is computed from the replicas of the pods' owners. */
     readonly isRelative?: true;
   }[];
   /** Access modes of each volume claim by name. */
   readonly claims: Readonly<Record<string, readonly string[]>>;
 }
 
-/** A state of the workload, now or to come; guards judge each, not only the last. */
+/** The present state of a workload, or one that an action will pass through. Guards check each, not only the last. */
 export interface PredictedState {
   /** A pod that does not exist yet has no name, no uid and no node. */
   readonly pods: readonly PodFacts[];
   readonly desiredReplicas: number;
-  /** Of the present state: the policy lets an approver accept that one of two pods, or the only one, stops first. */
+  /** In the present state: an approver may accept that one of two pods, or the only one, stops before its replacement runs. */
   readonly mayStopOne?: boolean;
-  /** Of the present state: the stricter default limits apply, even if every replica stays Ready. */
+  /** In the present state: the stricter default limits apply, even if every replica stays Ready. */
   readonly countsAsDisruptive?: true;
 }
 
-/** Most pods that are predicted to come: anybody who may edit a workload can ask for two billion replicas. */
+/** The most new pods that a prediction has. Anyone who may edit a workload can ask for two billion replicas. */
 export const MAX_PODS_TO_COME = 10_000;
 
 /** Counts the replicas that serve in a state. */
 export const readyReplicasIn = ({ pods }: PredictedState): number =>
   pods.filter(({ ready, deleting }) => ready && !deleting).length;
 
-/** Tells whether fewer replicas serve in any state than in the first, the present one. */
+/** Returns whether fewer replicas serve in any later state than in the first, which is the present one. */
 export const isDisruptive = ([present, ...later]: readonly PredictedState[]): boolean =>
-  // Without a present state nobody knows.
+  // Without a present state, assume the worst.
   present === undefined ||
   present.countsAsDisruptive === true ||
   later.some((state) => readyReplicasIn(state) < readyReplicasIn(present));
 
-/** A record as the limits see it. */
+/** A HealingAction, reduced to what cooldowns, budgets and the circuit breaker need. */
 export interface ActionSummary {
   readonly name: string;
   readonly policyUid: string;
@@ -365,27 +369,27 @@ export interface ActionSummary {
   readonly live: boolean;
   readonly phase: string;
   readonly reason: string | null;
-  /** It has not ended, and does not merely wait for a person: it acts, or may at any moment. */
+  /** The action is acting, or may at any moment. It has not ended, and is not waiting for approval. */
   readonly open: boolean;
   readonly lineageGeneration: number;
   readonly attempt: number;
-  /** False: at no moment are fewer replicas ready than before. */
+  /** False if the number of Ready replicas never drops during the action. */
   readonly disrupts: boolean;
   readonly createdAtMs: UnixMs;
-  /** When the effect was first known or sent; `null`: nothing was ever sent. */
+  /** When the first request was sent or seen to take effect. `null` if none was ever sent. */
   readonly actedAtMs: UnixMs | null;
-  /** When the replacement was Ready; `null`: there is none yet. */
+  /** When the replacement was Ready. `null` if there is none yet. */
   readonly replacedAtMs: UnixMs | null;
   readonly finishedAtMs: UnixMs | null;
-  /** For a rollback that suspended Argo CD or Flux: why that ended; `null` while it lasts. */
+  /** For a rollback that suspended Argo CD or Flux: why the suspension ended, or `null` while it lasts. */
   readonly resumedFor?: string | null;
-  /** Says who has restored the values that it replaced. */
+  /** Set if someone has restored the values that the action replaced: says who. */
   readonly overwritten?: string;
   /** For a rule: the name of its step. */
   readonly rule?: string;
   /** For a revert: the digest of its values. */
   readonly digest?: string;
-  /** What a new pod of this revision ran in the place of the previous images. */
+  /** Set if a new pod of this revision ran other images than its predecessor. */
   readonly newImage?: {
     readonly revision: string;
     readonly digests: readonly string[];
@@ -399,10 +403,10 @@ export interface ActionSummary {
     readonly incident: string;
     readonly onsetMs: UnixMs;
     readonly verdict: TrialVerdict | undefined;
-    /** When its last pod was done; `null`: not yet. */
+    /** When the action was done on its last pod, or `null` until then. */
     readonly appliedMs: UnixMs | null;
   };
-  /** The other pods of a call cycle that it replaces. */
+  /** The other pods of a call cycle that the action replaces. */
   readonly together?: readonly Pick<ActionSummary, 'policyUid' | 'workloadUid' | 'container'>[];
 }
 
@@ -426,7 +430,10 @@ export interface RivalPolicy {
   readonly priority: number;
 }
 
-/** If others fail too, or a new process did, the cause is not in this process. */
+/**
+ * Returns whether a pod has lost its readiness while all other pods of its template are Ready. If others fail too, or a
+ * new process did, the cause is not in this pod's process.
+ */
 export const isOnlyUnready = (pod: PodFacts, peers: readonly PodFacts[]): boolean => {
   const others = peers.filter(
     ({ uid, deleting, phase }) =>

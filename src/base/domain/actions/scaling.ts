@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The types of autoscaling: the demand on a workload, and the object that controls its number of replicas. */
-import type { UnixMs } from './clock.ts';
-import type { ApiRequest } from './cluster.ts';
-import { FLOOR, HELD } from './marks.ts';
-import type { Course } from './polled.ts';
+
+import type { ApiRequest } from '../cluster/cluster.ts';
+import { FLOOR, HELD } from '../cluster/marks.ts';
+import type { UnixMs } from '../runtime/clock.ts';
+import type { Course } from '../telemetry/polled.ts';
 
 /** The time between two measurements of demand. */
 export const DEMAND_STEP_MS = 10_000;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A trial applies a remedy to one pod, and compares that pod with the others. */
+/**
+ * A trial applies a remedy to one pod, and compares that pod with the others. Only if the pod does better is the remedy
+ * applied to the rest. This file has the types and thresholds that planning, execution and the analysis share.
+ */
 import type { UnixMs } from '../runtime/clock.ts';
 
 export const TRIAL_MEASURES = ['Errors', 'Latency', 'Readiness', 'Survival'] as const;
@@ -15,32 +18,35 @@ export type TrialVerdict = (typeof TRIAL_VERDICTS)[number];
 
 export const MIN_TRIAL_SECONDS = 30;
 
-/** From this share of failed requests on, a Ready pod is no loss. */
+/** A pod that fails at least this share of its requests can be stopped without loss, even if it is Ready. */
 export const FAILS_ALL = 0.9;
-/** A measure of evidence whose pod fails that share, while the other pods serve. */
+/** The name of a measure in evidence: the pod fails that share of its requests, while the other pods serve. */
 export const FAILS_ALONE = 'failsAlone';
 
-/** A measure of evidence whose requests are counted for all pods together, as by an ingress. */
+/** The name of a measure in evidence: the requests are counted for all pods together, as by an ingress. */
 export const NOT_BY_POD = 'notByPod';
 
-/** Load is not spread evenly, so the line is halfway between the requests of one pod and of two. */
+/** Returns whether more requests fail than one pod gets. Load is uneven, so the threshold is the share of 1.5 pods. */
 export const failsMoreThanOnePod = (errorShare: number, pods: number): boolean =>
   errorShare * pods >= 1.5;
 
-/** From this share on, an approver may stop the pod in which the fault was found, although it is Ready. */
+/** From this share of failed requests on, an approver may stop the faulty pod although it is Ready. */
 export const WORTH_A_RESTART = 0.25;
 
-/** Such a trial replaces no further pod. An error that names a login or a connection may reach the others later. */
+/** Returns whether a trial stops after its first pod. */
 export const replacesOnePod = (
   trial: Pick<TrialSpec, 'suspicion' | 'callerUid'> | undefined,
   { measures }: { readonly measures: object },
-): boolean =>
-  trial?.suspicion === 'OneReplica' ||
-  (trial?.suspicion === 'Failing' && trial.callerUid === undefined && FAILS_ALONE in measures);
+): boolean => {
+  if (trial?.suspicion === 'OneReplica') return true;
+  // Other suspicions, such as an error about a login or a connection, may reach the other pods later.
+  if (trial?.suspicion !== 'Failing') return false;
+  return trial.callerUid === undefined && FAILS_ALONE in measures;
+};
 
 /**
- * A client keeps its connections to an old pod, and an ingress does not say which pod has served. So such a trial
- * replaces its pods first, and then compares with the time before.
+ * Returns whether a trial replaces its pods first, and then compares with the time before. That is needed where pods
+ * cannot be compared: a client keeps its connections to an old pod, and an ingress does not say which pod has served.
  */
 export const comparesAfterwards = (trial: Pick<TrialSpec, 'suspicion' | 'client'>): boolean =>
   trial.client !== undefined || trial.suspicion === 'OneReplica';
@@ -59,7 +65,7 @@ export interface TrialSpec {
   readonly helped?: { readonly times: number; readonly meanSeconds: number } | undefined;
 }
 
-/** Otherwise the kubelet's reports decide. */
+/** Returns whether requests decide the trial. Otherwise the kubelet's reports do. */
 export const isByRequests = ({ measure }: Pick<TrialSpec, 'measure'>): boolean =>
   measure === 'Errors' || measure === 'Latency';
 
@@ -75,7 +81,7 @@ export interface ComparedStep {
   readonly toMs: UnixMs;
   readonly trial: Outcomes;
   readonly others: Outcomes;
-  /** Those that no pod has reported itself, but a caller or an ingress. */
+  /** The requests that only a caller or an ingress has reported, so that their pod is unknown. */
   readonly unassigned: Outcomes;
 }
 

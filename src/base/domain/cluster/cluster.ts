@@ -4,7 +4,7 @@
  * requests go through the Kubernetes client; in tests on a virtual clock, a model answers them. Every request ends in
  * one of four replies, including `unknown`, so callers never have to catch an exception.
  */
-import type { EventReason } from './reasons/events.ts';
+import type { EventReason } from '../reasons/events.ts';
 
 /** The name under which the API server lists our writes in `metadata.managedFields`. */
 export const FIELD_MANAGER = 'homeostat';

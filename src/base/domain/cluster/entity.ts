@@ -3,7 +3,7 @@
  * References to pods, workloads, containers and Services, and the facts about them that the main thread sends to the
  * analysis worker.
  */
-import type { UnixMs } from './clock.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 import type { HeapCeiling } from './heap-ceiling.ts';
 
 /** A pod. The uid distinguishes it from an earlier pod of the same name. */

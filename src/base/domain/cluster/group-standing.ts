@@ -3,7 +3,7 @@
  * What the quorum controller shares with the rest of the operator about a group: a StatefulSet whose pods elect a
  * leader, such as etcd, Patroni or Redis with Sentinel. Also the telemetry about the links between its members.
  */
-import type { UnixMs } from './clock.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 
 /** The database that was recognized in the pod template of a StatefulSet. */
 export interface RecognizedStore {

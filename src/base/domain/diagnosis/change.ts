@@ -3,8 +3,9 @@
  * A change to an object that a workload depends on, and the tests and texts for it. A change never contains the value
  * of a ConfigMap key or of an environment variable.
  */
-import type { UnixMs } from './clock.ts';
-import { FIELD_MANAGER } from './cluster.ts';
+
+import { FIELD_MANAGER } from '../cluster/cluster.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 
 /** Each kind, with what it covers. */
 export const CHANGE_KINDS = {

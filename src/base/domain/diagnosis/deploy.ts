@@ -3,6 +3,7 @@
  * Groups changes into deploys. A deploy is what one Helm release, Kustomization, Application or `kubectl apply` changed
  * together in a namespace. Kubernetes does not record that, so it is inferred from field managers, labels and times.
  */
+import type { UnixMs } from '../runtime/clock.ts';
 import {
   isEdit,
   isOwnChange,
@@ -72,7 +73,7 @@ export const changesSamePart = (a: ObservedChange, b: ObservedChange): boolean =
   a.kind === b.kind && a.object.kind === b.object.kind && a.object.name === b.object.name;
 
 const writeSameObject = (a: Deploy, b: Deploy): boolean =>
-  a.changes.some((first) => b.changes.some((second) => isOfSamePart(first, second)));
+  a.changes.some((first) => b.changes.some((second) => changesSamePart(first, second)));
 
 /**
  * Appends each part to the previous deploy of the same deployer, if the pause between them is short enough. A deploy

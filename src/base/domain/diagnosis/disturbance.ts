@@ -4,7 +4,8 @@
  * victims that suffer from it. Each of those is a "party": a workload, or another node of the service graph. Plain
  * data: it crosses threads.
  */
-import type { UnixMs } from './clock.ts';
+import { type Observation, stated } from '../evidence/observation.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 import {
   type ErrorClass,
   type FaultKind,

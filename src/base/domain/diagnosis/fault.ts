@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The terms in which a fault is described, by the ranking and by the cause that is decided from it. */
+/** The terms for describing a fault. The analysis uses them to rank suspects, and the diagnosis to name the cause. */
 
 import type { WorkloadRef } from '../cluster/entity.ts';
 import type { UnixMs } from '../runtime/clock.ts';
 
-/** A node of the service graph. */
+/** A node of the service graph: a workload, a database or an external service. */
 export interface Party {
   readonly name: string;
-  /** `null`: it runs outside the cluster, or nobody knows where. */
+  /** `null` if it runs outside the cluster, or its workload is unknown. */
   readonly workload: WorkloadRef | null;
   /** For a database without a workload, the namespace of its callers: every team has one called `postgres`. */
   readonly namespace?: string;
 }
 
-/** `ServerState`: the server answers that it cannot do the work now, as a primary that has become a replica does. */
+/** What an error in a span or a log says. The phrases of each class are in telemetry/logs/error-classes.ts. */
 export type ErrorClass =
   | 'LoginRefused'
   | 'Unreachable'
   | 'Timeout'
   /** The other side has closed a connection that was in use. */
   | 'ConnectionLost'
+  /** The server answers that it cannot do the work now, as a primary that has become a replica does. */
   | 'ServerState'
   /** A database that this caller used to reach refuses connections. */
   | 'StoppedListening'
@@ -29,7 +30,7 @@ export type ErrorClass =
   | 'CertificateExpired'
   | 'TlsFailure'
   | 'NoSpace'
-  /** Of a file system or a database. For a server that may have become a replica, `ServerState` comes with it. */
+  /** A file system or a database is read-only. For a server that may have become a replica, `ServerState` applies too. */
   | 'ReadOnly'
   | 'PermissionDenied'
   /** The server refuses the account, whatever its password. */
@@ -46,7 +47,7 @@ export type ErrorClass =
   | 'UnknownDatabase'
   | 'BadSetting';
 
-/** In which way something has failed. `Rollout`: whatever it is, it came with a new template. */
+/** How something has failed. `Rollout` is any fault that came with a new pod template. */
 export type FaultKind =
   | 'Rollout'
   | 'Configuration'
@@ -72,7 +73,7 @@ export type FaultKind =
 /** Faults that many workloads share. */
 const SHARED: readonly FaultKind[] = ['Dns', 'Node', 'Zone'];
 
-/** Returns whether a kind of fault is of the infrastructure that workloads share. */
+/** Returns whether a kind of fault is in the infrastructure that workloads share. */
 export const isShared = (kind: string | undefined): boolean => SHARED.some((each) => each === kind);
 
 /** Returns whether a kind of fault came with a release or a setting. */
@@ -89,58 +90,61 @@ export const LOAD_FAULT_KINDS: readonly FaultKind[] = [
   'Silent',
 ];
 
-/** What no change is blamed for by its time alone. */
+/** Kinds that come from outside a workload. No change is blamed for them because of its timing alone. */
 export const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge', ...SHARED];
 
-/** What speaks for and against a release as the cause of a fault. Its texts are about the release's own namespace. */
+/**
+ * The evidence for and against a release as the cause of a fault. "The new pods" are those of the release. The texts
+ * are about the release's own namespace.
+ */
 export interface ReleaseEvidence {
   /** Hash of its pod template. */
   readonly template: string;
   /**
-   * - `Contrast`: its pods have the fault in a way that the previous ones do not.
-   * - `NotReady`: none of its pods has been Ready. Whether the template explains that is decided from the manifests.
+   * - `Contrast`: the new pods have the fault, and the previous ones do not.
+   * - `NotReady`: no new pod has been Ready. Whether the template explains that is decided from the manifests.
    * - `Pending`: the telemetry that will decide is due within a minute or two.
-   * - `None`: only the time points to it.
-   * - `Cleared`: the fault is not its own. No suspect has this.
+   * - `None`: only the timing points to the release.
+   * - `Cleared`: the release did not cause the fault. A suspect never has this kind.
    */
   readonly kind: 'Contrast' | 'NotReady' | 'Pending' | 'None' | 'Cleared';
-  /** What is wrong with its own pods; missing: nothing that was compared. */
+  /** What is wrong with the new pods. Missing if no comparison showed anything. */
   readonly fault?: 'crashes' | 'readiness' | 'errors' | 'latency';
-  /** The workloads of its namespace that it is known to call. */
+  /** The workloads in the same namespace that the workload is known to call. */
   readonly dependencies?: readonly WorkloadRef[];
-  /** Requests are harmed, and without traces any workload of its namespace may be a callee that explains it. */
+  /** Requests are harmed and there are no traces, so any workload in the namespace may be a callee that explains it. */
   readonly hasUnknownCallees?: true;
-  /** Its pods exit before they are Ready, which might be a slow start if requests did not fail meanwhile. */
+  /** The new pods exit before they are Ready, and requests fail meanwhile, so this is more than a slow start. */
   readonly failsDuringStartup?: true;
   /** What was observed, as a clause. */
   readonly text: string;
-  /** Its pods are only slow, and so new that they may be warming up. */
+  /** The new pods are only slow, and so young that they may still be warming up. */
   readonly isCold?: true;
-  /** Of its own requests and calls. What its callers report is left out. */
+  /** The error classes of the new pods' own requests and calls. What their callers report is left out. */
   readonly errors?: readonly ErrorClass[];
-  /** One of its pods has been Ready. */
+  /** At least one new pod has been Ready. */
   readonly hasBeenReady?: true;
-  /** What became of its pods' requests. `AllFailed` needs them all to be seen, from the first on. Missing: not known. */
+  /** The outcome of the new pods' requests, if known. `AllFailed` requires that all were seen, from the first on. */
   readonly requests?: 'AllFailed' | 'SomeSucceeded';
-  /** The previous pods served well while its own had the fault. */
+  /** The previous pods served well while the new ones had the fault. */
   readonly isSideBySide?: true;
-  /** Its rollout stopped all previous pods first, so its own may only suffer from the requests that have piled up. */
+  /** The rollout stopped all previous pods first, so the new ones may only suffer from the requests that have piled up. */
   readonly followsGap?: true;
-  /** Present if its pods have exited only before they were first Ready, and no request is seen to suffer. */
+  /** Present if the new pods have exited only before they were first Ready, and no request is seen to suffer. */
   readonly startupExits?: {
     /** The latest start and the latest end of the runs that have ended. */
     readonly lastStartMs: UnixMs;
     readonly lastEndMs: UnixMs;
-    /** When its first pod became Ready after all. */
+    /** When the first new pod became Ready after all. */
     readonly firstReadyMs?: UnixMs;
   };
-  /** The last pull that was seen to fail has found no such image. */
+  /** The last failed pull reported that the image does not exist. */
   readonly isImageMissing?: true;
-  /** How much longer than the previous ones its containers take to become Ready, if that is clear. */
+  /** How much longer the new containers take to become Ready than the previous ones, if the difference is clear. */
   readonly slowerStartMs?: number;
-  /** The longest run of its containers that has ended. A pod's status keeps only the last. */
+  /** The longest finished run of a new container. A pod's status keeps only the last run. */
   readonly longestRunMs?: number;
-  /** The containers of the last pod that it replaced, if they had higher limits than its own. */
+  /** The containers of the last replaced pod, if they had higher limits than the new ones. */
   readonly previousLimits?: readonly {
     readonly name: string;
     readonly memoryLimitBytes: number;
@@ -148,11 +152,11 @@ export interface ReleaseEvidence {
   }[];
   /** Other changes that could explain the fault as well, each as a clause. */
   readonly alternatives: readonly string[];
-  /** Present if all of them are edits of its own ConfigMaps. */
+  /** Present if all alternatives are edits of the workload's own ConfigMaps. */
   readonly editedConfigMaps?: readonly string[];
-  /** One of them is a failure or a load, which cannot have been deployed with the release. */
+  /** One alternative is a failure or a rise in load, which cannot have been deployed with the release. */
   readonly hasOtherFault?: boolean;
 }
 
-/** Nothing is done about a cause that is less likely than this. */
+/** The probability that a cause must reach before any action relies on it. */
 export const SURE = 0.9;

@@ -3,7 +3,7 @@
  * Finds the Job that may have migrated a database as part of a deploy. After a migration, the previous code may not
  * work with the data, or may damage it, so a rollback is risky.
  */
-import type { UnixMs } from './clock.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 
 /** A Job that no CronJob has started. */
 export interface SeenJob {
@@ -66,11 +66,17 @@ export const migrationAmong = (
   return jobs.findLast((job) => {
     const { name, images, releases } = job;
     const hasMigrationName = isNamedMigration([name, ...images].join());
-    const isOfBuild = (others: readonly string[]): boolean =>
+    const sharesBuildWith = (others: readonly string[]): boolean =>
       images.some((image) => others.map(buildOf).includes(buildOf(image)));
     if (!hasMigrationName && TEST_JOB_NAME.test(name)) return false;
-    if (isOfBuild(newImages)) return hasMigrationName || isRecentAt(job, beganMs);
-    const isOfOther = release !== undefined && releases.length > 0 && !releases.includes(release);
-    return hasMigrationName && isRecentAt(job, beganMs) && !isOfOther && !isOfBuild(oldImages);
+    if (sharesBuildWith(newImages)) return hasMigrationName || isRecentAt(job, beganMs);
+    const belongsToOtherRelease =
+      release !== undefined && releases.length > 0 && !releases.includes(release);
+    return (
+      hasMigrationName &&
+      isRecentAt(job, beganMs) &&
+      !belongsToOtherRelease &&
+      !sharesBuildWith(oldImages)
+    );
   });
 };

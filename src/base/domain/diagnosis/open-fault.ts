@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The faults that open Incidents record. They let a restarted operator check whether each fault still goes on. */
-import type { UnixMs } from './clock.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 
 /** The maximum length of {@link RecordedFault.key}. */
 export const MAX_FAULT_KEY = 512;

@@ -3,7 +3,7 @@
  * Recognizes pods that wait for something outside their program: a node, or a readiness gate. Such a wait says nothing
  * about the program, so it counts against neither a release nor a remedy.
  */
-import type { PodFacts } from './healing.ts';
+import type { PodFacts } from '../actions/healing.ts';
 
 export interface ExternalWait {
   readonly for: 'Node' | 'ReadinessGate';

@@ -66,7 +66,7 @@ export interface CauseVerdict<Check extends string = string> {
 }
 
 /** The evidence against a release, and the symptom that the release may have caused. */
-export interface Suspicion extends Pick<Evidence, 'measures'> {
+export interface ReleaseSuspicion extends Pick<Evidence, 'measures'> {
   readonly workload: WorkloadRef;
   readonly release: ReleaseEvidence;
   readonly sinceMs: UnixMs;
@@ -80,7 +80,7 @@ export interface Suspicion extends Pick<Evidence, 'measures'> {
 export const suspicionOf = (
   disturbance: Disturbance | null | undefined,
   firing: readonly Evidence[],
-): Suspicion | undefined => {
+): ReleaseSuspicion | undefined => {
   if (!disturbance || !isSure(disturbance)) return undefined;
   const [{ party, release, podUid }] = disturbance.suspects;
   const { workload } = party;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What an `alert` trigger reports about each alert, so that a rule can track the alert that started the rule. */
-import type { UnixMs } from './clock.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 
 export const ALERT = 'Alert';
 /**

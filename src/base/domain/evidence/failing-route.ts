@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the analysis reports about the requests at an ingress controller or another proxy. */
-import type { UnixMs } from './clock.ts';
-import type { RouteRule, WorkloadRef } from './entity.ts';
+
+import type { RouteRule, WorkloadRef } from '../cluster/entity.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 
 /** Where the requests that a proxy has counted went, as far as that is known. */
 export type Destination =

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Traced requests as the command `analyze WORKLOAD` reads them: their database steps and calls, without statements, keys or paths. */
-import type { UnixMs } from './clock.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 
 interface Timed {
   readonly startMs: UnixMs;

@@ -4,7 +4,7 @@
 export interface Row {
   readonly when: string;
   readonly example: string;
-  /** The fields of a step that decide one case of it. */
+  /** The fields of a policy step that decide whether the reason applies in some cases. */
   readonly fields?: readonly string[];
 }
 
@@ -178,7 +178,7 @@ export type WaivableReason = (typeof WAIVABLE_REASONS)[number];
 export const isWaivable = (reason: string): boolean =>
   WAIVABLE_REASONS.some((each) => each === reason);
 
-/** The waivers that have added no wrong action in the soak. */
+/** The waivers that have led to no wrong action in the soak test (docs/soak.md). */
 export const RECOMMENDED_WAIVERS: readonly WaivableReason[] = [
   'UndoesDeploy',
   'TrialRestart',

@@ -93,7 +93,7 @@ export type ControllerReason =
   | keyof typeof SCALING_REASONS
   | keyof typeof QUORUM_REASONS;
 
-/** Why something is so: a word for programs, and a message for users. */
+/** Explains a status: a reason for programs, and a message for users. */
 export interface Why {
   readonly reason: ControllerReason;
   readonly message: string;

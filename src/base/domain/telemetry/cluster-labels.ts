@@ -71,7 +71,7 @@ export const TELEMETRY_IGNORED = 'TelemetryIgnored';
 /** Says what was ignored and what to set. */
 export const otherClusterText = ({ source, label, own }: OtherCluster): string => {
   if (source === 'otlp')
-    return `OTLP telemetry has several values of \`${label}\`, so ignored may be from another cluster is ignored: send only this cluster's telemetry to Homeostat, or add \`k8s.pod.uid\` to it`;
+    return `OTLP telemetry has several values of \`${label}\`, so what may be from another cluster is ignored: send only this cluster's telemetry to Homeostat, or add \`k8s.pod.uid\` to it`;
   const setting = `set the chart value ${source}.matchLabels (--${source}-match-labels) to`;
   const ignored = source === 'prometheus' ? 'series in Prometheus' : 'alerts';
   if (label === ADDRESS || label === REPORTER || label === 'pod')

@@ -49,7 +49,7 @@ export const maskedLines = (log: string, maxLength = MAX_LINE): readonly string[
     .filter((line) => line !== '');
 
 /** A line in which a supervisor or a package manager says only that its child process has ended. */
-const OF_WRAPPER =
+const WRAPPER_EXIT_LINE =
   /failed to boot|startup failed|command failed|exit(?:ed|ing)?(?: with)? (?:code|status)|non-zero exit|^npm (?:ERR!|error)|ELIFECYCLE|app crashed|^(?:aborting|exiting|shutting down)\b|entered FATAL state|^make\S*: \*\*\*/i;
 /** Only the last few errors can have ended the program. It has survived any earlier exception. */
 const LAST_ERRORS = 3;
@@ -58,7 +58,7 @@ const LAST_ERRORS = 3;
 const rankedErrors = (lines: readonly string[]): readonly string[] => {
   const newestFirst = parseLog(lines).errors.toReversed();
   const isFromProgram = ({ reason, classes }: ParsedError) =>
-    classes.length > 0 || !OF_WRAPPER.test(reason);
+    classes.length > 0 || !WRAPPER_EXIT_LINE.test(reason);
   const fromProgram = newestFirst.filter(isFromProgram);
   const fatal = fromProgram.filter(({ isFatal }) => isFatal);
   const recentAndSpecific = fromProgram

@@ -87,7 +87,7 @@ export interface Alert {
 }
 
 /** The key in `byNamespace` for the alerts of trusted proxies, which may be about any namespace, and for alerts without one. */
-export const OF_PROXIES = '';
+export const PROXY_ALERTS_NAMESPACE = '';
 
 /** Returns the name that Traefik, Envoy or HAProxy gives to the backend of a series. */
 export const backendLabelOf = (labels: Alert['labels']): string | undefined =>

@@ -3,7 +3,7 @@
  * Telemetry in canonical form. Ingestion decodes each OTLP request into a {@link Batch} of gauges, metric points, spans
  * and log lines, and offers it to the analysis through a {@link Sink}.
  */
-import type { UnixMs } from './clock.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 import type { CoverageSignal } from './coverage.ts';
 import type { IdentityClaim } from './identity-claim.ts';
 import type { MetricPoint } from './metrics.ts';

@@ -14,7 +14,10 @@ import type { RedactionRule } from './redaction/rule.ts';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are a terminal's CSI and OSC sequences
 const ESCAPES = /(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\u200b/g;
 /** Removes color codes and zero-width spaces first, because they could split a name such as `password`. */
-const INVISIBLE: Rule = { hints: ['\x1b', NOT_ASCII], apply: (text) => text.replace(ESCAPES, '') };
+const INVISIBLE: RedactionRule = {
+  hints: ['\x1b', NOT_ASCII],
+  apply: (text) => text.replace(ESCAPES, ''),
+};
 
 const RULES = [INVISIBLE, ...ARGUMENTS, ...CREDENTIALS, ...MISREAD_VALUES];
 /** Returns a bit set in which bit `i` says that the text has a hint of rule `i`, so that the rule may match. */

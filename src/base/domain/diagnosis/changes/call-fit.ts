@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How a change can keep calls from arriving. Pure. */
+/**
+ * Tests whether a change can keep calls from arriving: a removed workload, a changed Service, a NetworkPolicy or a
+ * route. verdict.ts puts these tests in order. Those named `may...` only make a change a possible cause.
+ */
 import { isEdit, isPlainRestart, isRemoval } from '../change.ts';
 import type { ErrorClass, FaultKind } from '../fault.ts';
-import type { Candidate, FaultFacts, Question } from './facts.ts';
+import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
 import { touches } from './outage-fit.ts';
 import { AFTER_MS, AT_ONCE_MS, BEFORE_MS } from './timing.ts';
 
@@ -12,154 +15,165 @@ export const isKind = ({ kind }: FaultFacts, ...kinds: readonly FaultKind[]): bo
 export const hasError = ({ errors = [] }: FaultFacts, error: ErrorClass): boolean =>
   errors.includes(error);
 
-/** The cause is known only by the calls to it. */
+/** The cause is a server that is known only from the calls to it. */
 export const isKnownOnlyByCalls = (fault: FaultFacts): boolean =>
   isKind(fault, 'Database', 'Upstream', 'Silent');
 
-/** Calls do not arrive, though nothing says that the callee is down. */
+/** Calls do not arrive, although Kubernetes reports no outage of the callee. */
 export const failsToConnect = (fault: FaultFacts): boolean => {
   const { outage, detectors = [] } = fault;
   if (outage !== undefined) return false;
   if (isKind(fault, 'Database')) return hasError(fault, 'Unreachable');
-  // These are also the kinds of calls that are only slow.
+  // Calls that are only slow have these kinds too, so there must also be errors.
   if (isKind(fault, 'Upstream', 'Network'))
     return hasError(fault, 'Unreachable') || detectors.includes('ErrorRate');
   return isKind(fault, 'Silent', 'Dns');
 };
 
-/** The program fails, and nothing shows why: it may be on a call that has no span. */
-export const isUnexplained = (fault: FaultFacts): boolean =>
-  fault.outage?.reason !== 'OOMKilled' &&
-  (!fault.isConfirmed ||
-    fault.outage !== undefined ||
-    isKind(fault, 'Code', 'Crash', 'Slow', 'Unavailable'));
+/** The program fails and nothing shows why, so the cause may be a call that has no span. */
+export const isUnexplained = (fault: FaultFacts): boolean => {
+  if (fault.outage?.reason === 'OOMKilled') return false;
+  if (!fault.isConfirmed || fault.outage !== undefined) return true;
+  return isKind(fault, 'Code', 'Crash', 'Slow', 'Unavailable');
+};
 
-/** Without traces, what a workload depends on is unknown. A program that cannot reach it may exit, or fail its probe. */
+/**
+ * The cause may be in any workload. Without traces, a workload's dependencies are unknown, and a program that cannot
+ * reach one may exit or fail its probe.
+ */
 const mayBeAnywhere = ({ isConfirmed, outage }: FaultFacts): boolean =>
   !isConfirmed ||
   outage?.isUnexplained === true ||
   ['Crashing', 'KilledByProbe', 'NotReady'].includes(outage?.reason ?? '');
 
 /** A caller with a wrong address or password makes its callee look broken. */
-export const mayMisdial = ({ role, fault }: Question): boolean =>
+export const mayMisdial = ({ role, fault }: ChangeCheckInput): boolean =>
   role === 'caller' && (failsToConnect(fault) || hasError(fault, 'LoginRefused'));
 
-/** A workload may have several Services, and calls to it do not say which one they used. */
+/** The failing calls go to the changed object. Calls do not say which Service of a workload they used, so its name must match. */
 const isCalled = ({
-  change: { object },
+  change,
   role,
   workload,
   fault: { called = [] },
-}: Question): boolean =>
-  role === 'cause'
-    ? object.name === workload?.name
-    : role !== 'caller' && role !== 'affected' && called.includes(object.name);
+}: ChangeCheckInput): boolean => {
+  if (role === 'cause') return change.object.name === workload?.name;
+  if (role === 'caller' || role === 'affected') return false;
+  return called.includes(change.object.name);
+};
 
-/** The analysis blames a recent release for missing pods too. */
-const lacksPods = ({ change, role, fault }: Question): boolean =>
-  role === 'cause' &&
-  fault.outage === undefined &&
-  (isKind(fault, 'Unavailable', 'Scaling') ||
-    (isKind(fault, 'Rollout') && change.kind === 'Replicas'));
+/** The cause has too few pods. */
+const lacksPods = ({ change, role, fault }: ChangeCheckInput): boolean => {
+  if (role !== 'cause' || fault.outage !== undefined) return false;
+  // The analysis may also have blamed a recent release for the missing pods.
+  if (isKind(fault, 'Rollout')) return change.kind === 'Replicas';
+  return isKind(fault, 'Unavailable', 'Scaling');
+};
 
 /** The analysis blames a caller's recent setting for calls that do not arrive. */
 const blamesCallerSetting = (fault: FaultFacts): boolean =>
   isKind(fault, 'Configuration') && hasError(fault, 'Unreachable');
 
-const isUnanswered = (asked: Question): boolean =>
-  failsToConnect(asked.fault) ||
-  lacksPods(asked) ||
-  (asked.role !== 'cause' && blamesCallerSetting(asked.fault));
+/** The fault consists of calls that get no response. */
+const isUnanswered = (input: ChangeCheckInput): boolean =>
+  failsToConnect(input.fault) ||
+  lacksPods(input) ||
+  (input.role !== 'cause' && blamesCallerSetting(input.fault));
 
-const reroutes = ({ change }: Question): boolean =>
+/** The change alters where calls end up, or removes their target. */
+const reroutes = ({ change }: ChangeCheckInput): boolean =>
   isRemoval(change) ||
   (change.kind === 'Service' && touches(change, /selector|ports|type|externalName|TrafficPolicy/));
 
-export const removesCallee = (asked: Question): boolean =>
-  isRemoval(asked.change) && isUnanswered(asked) && isCalled(asked);
+export const removesCallee = (input: ChangeCheckInput): boolean =>
+  isRemoval(input.change) && isUnanswered(input) && isCalled(input);
 
-/** An ingress counts the requests that cannot reach a workload as its errors, for which the analysis guesses at a release. */
-const isGuessedRelease = ({ fault }: Question): boolean =>
+/**
+ * The analysis has blamed a release only because of errors. Those may come from an ingress, which counts requests that
+ * cannot reach a workload as errors of that workload.
+ */
+const isGuessedRelease = ({ fault }: ChangeCheckInput): boolean =>
   isKind(fault, 'Rollout') &&
   !fault.isConfirmed &&
-  fault.detectors?.every((each) => each === 'ErrorRate') === true;
+  fault.detectors?.every((detector) => detector === 'ErrorRate') === true;
 
+/** Comparing the failing pods with the healthy ones rules the change out. */
 export const isClearedByPods = ({ pods }: Candidate): boolean =>
   pods === 'FailingLackIt' || pods === 'HealthyHaveIt' || pods === 'ServedWell';
 
-/** A change of the workload itself, which a weak link must not displace. People restart what fails. */
-export const competes = (each: Candidate): boolean =>
-  each.role === 'cause' && !isPlainRestart(each.change) && !isClearedByPods(each);
+/**
+ * The change is to the failing workload itself, so a change to a weakly linked workload must not displace it. A plain
+ * restart does not count, because users restart what already fails.
+ */
+export const competes = (candidate: Candidate): boolean =>
+  candidate.role === 'cause' && !isPlainRestart(candidate.change) && !isClearedByPods(candidate);
 
-/** No trace shows the calls, but the settings of the cause name the workload, and the fault began as that stopped. */
-export const stopsDependency = ({
-  change,
-  role,
-  isAddressed,
-  isLinked,
-  fault,
-  recent,
-}: Question): boolean =>
-  role === 'other' &&
-  (isAddressed === true || (isLinked === true && !recent.some(competes))) &&
-  isRemoval(change) &&
-  (mayBeAnywhere(fault) || isKind(fault, 'Silent')) &&
-  Math.abs(fault.onsetMs - change.atMs) <= AFTER_MS.reported;
-
-export const cutsOffCalls = (asked: Question): boolean =>
-  reroutes(asked) &&
-  (asked.role === 'cause'
-    ? isUnanswered(asked) || (isCalled(asked) && isGuessedRelease(asked))
-    : isCalled(asked) && (isUnanswered(asked) || isUnexplained(asked.fault)));
-
-/** Calls went on after the setting had changed, and stopped once their callee was cut off. */
-export const precedesCutOff = (asked: Question): boolean => {
-  const { change, role, fault, recent } = asked;
-  if (
-    role !== 'cause' ||
-    !['ConfigMap', 'Flag'].includes(change.kind) ||
-    !blamesCallerSetting(fault)
-  )
-    return false;
-  return recent
-    .filter(
-      (each) =>
-        each.role !== 'cause' && Math.abs(fault.onsetMs - each.change.atMs) <= AFTER_MS.steps,
-    )
-    .filter((each) => each.change.atMs > (change.loadedMs ?? change.atMs) + AT_ONCE_MS)
-    .some((each) => cutsOffCalls({ ...asked, ...each }));
+/** The change removed a workload that the cause seems to call, though no trace shows it, and the fault began just then. */
+export const stopsDependency = (input: ChangeCheckInput): boolean => {
+  const { change, role, isAddressed, isLinked, fault, recent } = input;
+  if (role !== 'other' || !isRemoval(change)) return false;
+  const isDependency = isAddressed === true || (isLinked === true && !recent.some(competes));
+  const mayBeInDependency = mayBeAnywhere(fault) || isKind(fault, 'Silent');
+  const beganWithChange = Math.abs(fault.onsetMs - change.atMs) <= AFTER_MS.reported;
+  return isDependency && mayBeInDependency && beganWithChange;
 };
 
-/** Calls that are cut off fail or hang. Requests that were slow before a change, and still succeed, have not noticed it. */
-const wasOnlySlowBefore = ({ change, fault }: Question): boolean =>
-  fault.detectors?.every((each) => each === 'Latency') === true &&
+/** The change reroutes the very calls that fail. */
+export const cutsOffCalls = (input: ChangeCheckInput): boolean => {
+  if (!reroutes(input)) return false;
+  if (input.role === 'cause')
+    return isUnanswered(input) || (isCalled(input) && isGuessedRelease(input));
+  return isCalled(input) && (isUnanswered(input) || isUnexplained(input.fault));
+};
+
+/** Clears a changed setting: calls still worked after it, and stopped only when a later change cut off their callee. */
+export const precedesCutOff = (input: ChangeCheckInput): boolean => {
+  const { change, role, fault, recent } = input;
+  const isSetting = change.kind === 'ConfigMap' || change.kind === 'Flag';
+  if (role !== 'cause' || !isSetting || !blamesCallerSetting(fault)) return false;
+  const workedUntilMs = (change.loadedMs ?? change.atMs) + AT_ONCE_MS;
+  return recent
+    .filter((other) => other.role !== 'cause' && other.change.atMs > workedUntilMs)
+    .filter((other) => Math.abs(fault.onsetMs - other.change.atMs) <= AFTER_MS.steps)
+    .some((other) => cutsOffCalls({ ...input, ...other }));
+};
+
+/** Requests were already slow before the change, and still succeed. Calls that are cut off would fail or hang. */
+const wasOnlySlowBefore = ({ change, fault }: ChangeCheckInput): boolean =>
+  fault.detectors?.every((detector) => detector === 'Latency') === true &&
   (change.earliestMs ?? change.atMs) > fault.onsetMs + AFTER_MS.steps;
 
-export const mayCutOffCalls = (asked: Question): boolean => {
-  const { role, fault } = asked;
-  if (!reroutes(asked) || role === 'caller') return false;
-  if (role === 'other' && wasOnlySlowBefore(asked)) return false;
+export const mayCutOffCalls = (input: ChangeCheckInput): boolean => {
+  const { role, fault } = input;
+  if (!reroutes(input) || role === 'caller') return false;
+  if (role === 'other' && wasOnlySlowBefore(input)) return false;
   if (role === 'cause') return !fault.isConfirmed;
-  return role === 'callee' ? isUnanswered(asked) || isUnexplained(fault) : mayBeAnywhere(fault);
+  if (role === 'callee') return isUnanswered(input) || isUnexplained(fault);
+  return mayBeAnywhere(fault);
 };
 
-export const blocksCalls = ({ change, role, fault }: Question): boolean =>
+/** A NetworkPolicy at either end of the failing connections changed just before the fault. */
+export const blocksCalls = ({ change, role, fault }: ChangeCheckInput): boolean =>
   change.kind === 'NetworkPolicy' &&
   (role === 'cause' || role === 'caller') &&
   failsToConnect(fault) &&
   change.atMs >= fault.onsetMs - BEFORE_MS.usual;
 
-export const mayBlockCalls = ({ change, role, fault }: Question): boolean => {
+export const mayBlockCalls = ({ change, role, fault }: ChangeCheckInput): boolean => {
+  if (change.kind !== 'NetworkPolicy') return false;
+  if (mayBeAnywhere(fault)) return true;
+  const isNearCause = role !== 'other' && role !== 'affected';
   const showsInCalls =
     failsToConnect(fault) ||
     hasError(fault, 'Unreachable') ||
     isKind(fault, 'Database', 'Slow', 'PoolExhausted');
-  const isNear = role !== 'other' && role !== 'affected';
-  return change.kind === 'NetworkPolicy' && (mayBeAnywhere(fault) || (isNear && showsInCalls));
+  return isNearCause && showsInCalls;
 };
 
-export const mayMisroute = ({ change, role, fault }: Question): boolean => {
+/** An edited Ingress or HTTPRoute may send requests to the wrong place. */
+export const mayMisroute = ({ change, role, fault }: ChangeCheckInput): boolean => {
   if (change.kind !== 'Route' || !isEdit(change) || fault.outage !== undefined) return false;
+  if (!fault.isConfirmed) return true;
   const hasLostRequests = fault.detectors?.includes('RequestRate') || failsToConnect(fault);
-  return !fault.isConfirmed || (role !== 'other' && hasLostRequests);
+  return role !== 'other' && hasLostRequests;
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the verdict on a change is made from. None of it is text. */
+/**
+ * The input of the checks in verdict.ts: the facts about a fault, and the changes that may have caused it. "The cause"
+ * is the workload in which the diagnosis has located the fault, and "the onset" is when the fault began.
+ */
 
 import type { WorkloadRef } from '../../cluster/entity.ts';
 import type { Outage } from '../../evidence/outage.ts';
@@ -13,55 +16,55 @@ import type { CAUSE_VERDICTS } from '../release.ts';
 /** What is known of a fault. A missing field rules nothing out. */
 export interface FaultFacts {
   readonly onsetMs: UnixMs;
-  /** The latest time at which a change counts as made before it. */
+  /** The latest time at which a change still counts as made before the fault. */
   readonly untilMs: UnixMs;
-  /** Whatever ended before this time cannot explain that it goes on. */
+  /** Whatever ended before this time cannot explain why the fault goes on. */
   readonly outlastedMs?: UnixMs;
   /** A comparison of pods has dated the onset, so fewer changes are near it. */
   readonly isOnsetExact?: boolean;
   /** What was observed, before any change was blamed. `transit`: calls are only slow on their way. */
   readonly symptom?: FaultKind | ReleaseEvidence['fault'] | 'deadlock' | 'transit';
-  /** What the diagnosis says. */
+  /** The kind of fault according to the diagnosis. */
   readonly kind?: FaultKind | undefined;
-  /** It is confirmed where the fault is. */
+  /** The workload in which the fault lies is confirmed. */
   readonly isConfirmed?: boolean;
-  /** What comparing its pods says of the release of its cause, if that is a suspect. */
+  /** The verdict from comparing old and new pods, if the cause's last release is a suspect. */
   readonly release?: (typeof CAUSE_VERDICTS)[number] | undefined;
   /** That release is a suspect, and no previous pod is left. */
   readonly isRolledOut?: boolean;
-  /** It shows in one of several replicas. */
+  /** The fault shows in only one of several replicas. */
   readonly affectsOnePod?: boolean;
-  /** A pod of its cause is on a node that is not Ready. */
+  /** A pod of the cause is on a node that is not Ready. */
   readonly hasLostPod?: boolean;
-  /** Nothing is wrong with the pods of its cause but that they wait for this. */
+  /** The only thing wrong with the cause's pods is that they wait for this. */
   readonly waitsFor?: ExternalWait['for'] | undefined;
-  /** Every pod of its cause was OOM-killed, so none is left to compare with. */
+  /** Every pod of the cause was OOM-killed, so none is left to compare with. */
   readonly isOutOfMemory?: boolean;
-  /** Why Kubernetes says that its cause is unavailable. */
+  /** Why the cause is unavailable, according to Kubernetes. */
   readonly outage?: Pick<Outage, 'reason' | 'service' | 'object' | 'isUnexplained'> | undefined;
   readonly detectors?: readonly string[];
   readonly errors?: readonly ErrorClass[];
-  /** Those of `errors` that only logs show. They clear no change. */
+  /** The classes in `errors` that only logs show. They never clear a change. */
   readonly loggedErrors?: readonly ErrorClass[];
   /** The Services and workloads of the namespace that the affected calls go to. */
   readonly called?: readonly string[];
-  /** The key of a flag that changed in the namespace as it began. */
+  /** The key of a feature flag that changed in the namespace at the onset. */
   readonly flag?: string | undefined;
-  /** The Jobs of the namespace that ran shortly before it. */
+  /** The Jobs of the namespace that ran shortly before the onset. */
   readonly jobs?: readonly SeenJob[] | undefined;
 }
 
 /**
- * Where a workload is in a fault. `caller` and `callee` are next to the cause, `affected` has a symptom further up, and
- * nothing is known to connect `other` with it.
+ * How a workload relates to a fault. `caller` and `callee` are direct neighbors of the cause. `affected` has a symptom
+ * further up the call chain. `other` has no known connection to the fault.
  */
 export type Role = 'cause' | 'caller' | 'callee' | 'affected' | 'other';
 
-/** A change that reaches a workload. */
+/** A change that reaches a workload, and so is a candidate for having caused the fault. */
 export interface Candidate {
   readonly change: WorkloadChange;
   readonly role: Role;
-  /** What sets the failing pods apart from the healthy ones; missing: nothing that is known. */
+  /** What a comparison of failing and healthy pods says about the change ("it"). Missing if nothing is known. */
   readonly pods?:
     | 'FailingLackIt'
     | 'HealthyHaveIt'
@@ -71,23 +74,23 @@ export interface Candidate {
     | undefined;
   /** Traces show who calls the workload, and no workload with the fault is among them. */
   readonly isUnrelated?: boolean;
-  /** The settings of the cause name one of its Services, which suggests calls that have no span. */
+  /** The cause's settings name one of the workload's Services, which suggests calls that have no span. */
   readonly isAddressed?: boolean;
   /** A Secret, a Helm release or an error suggests the same, but less surely. */
   readonly isLinked?: boolean;
-  /** When the first pod that started with it became Ready. */
+  /** When the first pod that started with the change became Ready. */
   readonly servingMs?: UnixMs | undefined;
-  /** It was undone, and that had reached every pod by this time. */
+  /** Set if the change was undone: the time by which the undo had reached every pod. */
   readonly undoneMs?: UnixMs | undefined;
-  /** Only the name is left of a deleted one. */
+  /** The workload that the change reaches. A deleted workload has only its name. */
   readonly workload?: WorkloadRef | (ObjectName & { readonly uid?: undefined });
 }
 
-/** The input of one check. */
-export interface Question extends Candidate {
+/** The input of one check: a candidate, with the fault and the other candidates. */
+export interface ChangeCheckInput extends Candidate {
   readonly fault: FaultFacts;
   /** Every candidate, this one among them. */
   readonly all: readonly Candidate[];
-  /** Those that took effect just before the fault, and were neither replaced nor made by Homeostat. */
+  /** The candidates that took effect just before the fault, and were neither replaced nor made by Homeostat. */
   readonly recent: readonly Candidate[];
 }

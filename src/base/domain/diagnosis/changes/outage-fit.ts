@@ -1,50 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which changes lead to which of the reasons that Kubernetes gives for an outage. Pure. */
+/** Lists which changes can lead to each reason that Kubernetes gives for an outage. */
 
 import { isProgramFailure, type OutageReason } from '../../evidence/outage.ts';
 import { isEdit, isRemoval, type WorkloadChange } from '../change.ts';
-import type { FaultFacts, Question } from './facts.ts';
+import type { ChangeCheckInput, FaultFacts } from './facts.ts';
 
+/** Returns whether a change has a field whose path matches. */
 export const touches = ({ fields }: WorkloadChange, paths: RegExp): boolean =>
   fields.some(({ path }) => paths.test(path));
 
+/** Returns by how much a change of replicas scales up. Negative if it scales down, and NaN if that is unknown. */
 export const addedReplicas = ({ fields: [field] }: Pick<WorkloadChange, 'fields'>): number =>
   Number(field?.to) - Number(field?.from);
 
+/** Tests whether a change explains an outage. */
 type Explains = ((change: WorkloadChange, fault: FaultFacts) => boolean) & {
-  /** The fields of a pod template that it is about. */
+  /** For a test of the pod template: the fields that it looks for. */
   readonly paths?: RegExp;
 };
 
+/** The pod template changed in one of these fields. */
 const template = (paths: RegExp): Explains =>
   Object.assign((change: WorkloadChange) => change.kind === 'Template' && touches(change, paths), {
     paths,
   });
+
+/** A node got a taint or a cordon that matches. */
 const node =
   (paths: RegExp): Explains =>
   ({ kind, fields }) =>
     kind === 'Node' && fields.some(({ path, how }) => how !== 'removed' && paths.test(path));
-const quota: Explains = ({ kind, operation, object }, { outage }) =>
-  kind === 'Quota' &&
-  operation !== 'Deleted' &&
-  (object.kind === 'LimitRange'
-    ? outage?.reason !== 'QuotaExceeded'
-    : outage?.reason === 'QuotaExceeded' && (outage.object ?? object).name === object.name);
+
+const quota: Explains = ({ kind, operation, object }, { outage }) => {
+  if (kind !== 'Quota' || operation === 'Deleted') return false;
+  if (object.kind === 'LimitRange') return outage?.reason !== 'QuotaExceeded';
+  if (outage?.reason !== 'QuotaExceeded') return false;
+  return outage.object === undefined || outage.object.name === object.name;
+};
+
 const scaledUp: Explains = (change) => change.kind === 'Replicas' && addedReplicas(change) > 0;
+
 const service: Explains = (change, { outage }) =>
   change.kind === 'Service' && change.object.name === outage?.service && isEdit(change);
-/** For a missing key of a volume, the kubelet does not name the ConfigMap. */
-const missingConfigMap: Explains = (change, { outage }) =>
-  change.kind === 'ConfigMap' &&
-  isEdit(change) &&
-  (outage?.object === undefined
-    ? change.fields.length === 0 || change.fields.some(({ how }) => how === 'removed')
-    : outage.object.kind === 'ConfigMap' && outage.object.name === change.object.name);
-const named: Explains = (change, { outage }) =>
+
+const missingConfigMap: Explains = (change, { outage }) => {
+  if (change.kind !== 'ConfigMap' || !isEdit(change)) return false;
+  if (outage?.object !== undefined)
+    return outage.object.kind === 'ConfigMap' && outage.object.name === change.object.name;
+  // For a missing key of a volume, the kubelet does not name the ConfigMap. So any edit that may remove a key counts.
+  return change.fields.length === 0 || change.fields.some(({ how }) => how === 'removed');
+};
+
+/** The change is to the object that the outage names. */
+const namedObject: Explains = (change, { outage }) =>
   change.kind !== 'Replicas' &&
   isEdit(change) &&
   change.object.kind === outage?.object?.kind &&
   change.object.name === outage.object.name;
+
 const placement = template(
   /nodeSelector|nodeName|affinity|tolerations|topology|scheduler|resources|ports|volumes/,
 );
@@ -64,7 +77,7 @@ const EXPLANATIONS_BY_OUTAGE: Readonly<Record<string, readonly Explains[]>> = {
   VolumeUnavailable: [template(/volume/)],
   ServiceProtocol: [service, template(/ports/)],
   RouteBackend: [service, (change) => change.kind === 'Route' && touches(change, /backends/)],
-  ResponsesStopped: [named],
+  ResponsesStopped: [namedObject],
   ScaledToZero: [(change) => change.kind === 'Replicas' && isRemoval(change)],
   ImageUnavailable: [template(/image/)],
   ConfigMissing: [missingConfigMap, template(/\.env|volume/)],
@@ -76,15 +89,18 @@ const EXPLANATIONS_BY_OUTAGE: Readonly<Record<string, readonly Explains[]>> = {
   ServicePort: [service, template(/ports/)],
 } satisfies Partial<Record<OutageReason, readonly Explains[]>>;
 
-/** Kubernetes says more than that the program fails. */
+/** Returns whether Kubernetes gives a more exact reason than that the program fails. */
 export const hasExactReason = ({ outage }: FaultFacts): boolean =>
   outage !== undefined && !isProgramFailure(outage.reason) && !outage.isUnexplained;
 
-export const leadsToReason = ({ change, role, fault }: Question): boolean =>
+/** Returns whether a change to the cause can lead to the reason of its outage. */
+export const leadsToReason = ({ change, role, fault }: ChangeCheckInput): boolean =>
   role === 'cause' &&
-  (EXPLANATIONS_BY_OUTAGE[fault.outage?.reason ?? ''] ?? []).some((each) => each(change, fault));
+  (EXPLANATIONS_BY_OUTAGE[fault.outage?.reason ?? ''] ?? []).some((explains) =>
+    explains(change, fault),
+  );
 
-/** Any field could lead to these, so none stands out. */
+/** Any field of a template could lead to these reasons, so none stands out. */
 const UNSPECIFIC: readonly string[] = ['PodsNotCreated', 'ContainerNotCreated', 'JobFailed'];
 
 /** Returns whether a field of a pod template is among the few that can lead to a reason. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How a release or a setting can make a program fail. Pure. */
+/**
+ * Tests whether a release, a ConfigMap or a feature flag can make a program fail. verdict.ts puts these tests in order.
+ * In this file, "own" means a change to the failing workload itself, except that `isOwnChange` is a write by Homeostat.
+ */
 
 import { errorHas } from '../../telemetry/logs/error-traits.ts';
 import {
@@ -23,7 +26,7 @@ import {
   isUnexplained,
   mayMisdial,
 } from './call-fit.ts';
-import type { Candidate, FaultFacts, Question } from './facts.ts';
+import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
 import { touches } from './outage-fit.ts';
 import {
   AFTER_MS,
@@ -43,233 +46,265 @@ const isRelease = ({ change }: Candidate): boolean =>
 const isConfigMapEdit = ({ change }: Candidate): boolean =>
   change.kind === 'ConfigMap' && isEdit(change);
 
-export const isSuspectedRelease = (asked: Question): boolean =>
-  isOwnTemplate(asked) && (isKind(asked.fault, 'Rollout') || asked.fault.release !== undefined);
+/** The change is a template of the cause, and the analysis suspects a release. */
+export const isSuspectedRelease = (input: ChangeCheckInput): boolean =>
+  isOwnTemplate(input) && (isKind(input.fault, 'Rollout') || input.fault.release !== undefined);
 
-const templatesWithin = (ms: number, { all, fault }: Question) =>
+/** Returns the cause's template changes from `ms` before the onset on. */
+const templatesWithin = (ms: number, { all, fault }: ChangeCheckInput) =>
   all
     .filter(isOwnTemplate)
     .map(({ change }) => change)
     .filter(({ atMs }) => atMs >= fault.onsetMs - ms);
 
-/** Someone has tried a restart. If the fault came well after the release, it says something only once it has not helped. */
-const isRestartAfter = (restart: ObservedChange, { change, fault }: Question): boolean =>
-  isRestartOnly(restart) &&
-  restart.atMs > Math.max(change.atMs, fault.onsetMs - AFTER_MS.clocks) &&
-  (fault.onsetMs - change.atMs <= AFTER_MS.reported || restart.atMs < (fault.outlastedMs ?? 0));
+/** Someone has restarted the pods to fix the fault, so the restart is no release of its own. */
+const isRestartAttempt = (
+  restart: ObservedChange,
+  { change, fault }: ChangeCheckInput,
+): boolean => {
+  if (!isRestartOnly(restart)) return false;
+  const followsFault = restart.atMs > Math.max(change.atMs, fault.onsetMs - AFTER_MS.clocks);
+  const faultCameWithRelease = fault.onsetMs - change.atMs <= AFTER_MS.reported;
+  // If the fault came well after the release, the restart counts only once it has not helped.
+  const hasNotHelped = restart.atMs < (fault.outlastedMs ?? 0);
+  return followsFault && (faultCameWithRelease || hasNotHelped);
+};
 
 /** A pipeline may restart what it has just deployed, before telemetry shows the fault. */
-const isRestartOf = (restart: ObservedChange, { change, fault }: Question): boolean =>
+const isPipelineRestart = (restart: ObservedChange, { change, fault }: ChangeCheckInput): boolean =>
   isRestartOnly(restart) &&
   restart.atMs > change.atMs &&
   restart.atMs - change.atMs < AFTER_MS.reported &&
   fault.onsetMs - change.atMs <= AFTER_MS.counted;
 
-/** After another recent release, this one may be its fix. */
-export const isOnlyRelease = (asked: Question): boolean =>
-  isOwnTemplate(asked) &&
-  asked.change.operation === 'Updated' &&
-  templatesWithin(BEFORE_MS.listed, asked).every(
-    (each) =>
-      each === asked.change ||
-      isAfterOnset(each, asked.fault) ||
-      isRestartAfter(each, asked) ||
-      isRestartOf(each, asked),
+/** The change is the cause's only recent release. If there were another, this one might be the fix for it. */
+export const isOnlyRelease = (input: ChangeCheckInput): boolean =>
+  isOwnTemplate(input) &&
+  input.change.operation === 'Updated' &&
+  templatesWithin(BEFORE_MS.listed, input).every(
+    (template) =>
+      template === input.change ||
+      isAfterOnset(template, input.fault) ||
+      isRestartAttempt(template, input) ||
+      isPipelineRestart(template, input),
   );
 
-/** Once all pods were restarted with an edited ConfigMap, a rollback would only restart them with it again. */
-export const isRestartForEdit = (asked: Question): boolean => {
-  if (!asked.fault.isRolledOut || !isOwnTemplate(asked)) return false;
-  const templates = templatesWithin(BEFORE_MS.connections, asked);
+/** The new template only restarted all pods with an edited ConfigMap. A rollback would restart them with that edit again. */
+export const isRestartForEdit = (input: ChangeCheckInput): boolean => {
+  if (!input.fault.isRolledOut || !isOwnTemplate(input)) return false;
+  const templates = templatesWithin(BEFORE_MS.connections, input);
+  if (!templates.every(isRestartOnly)) return false;
   const restartedMs = (templates[0]?.atMs ?? Infinity) - POD_CLOCK_MS;
-  return (
-    templates.every(isRestartOnly) &&
-    asked.all
-      .filter((each) => each.role === 'cause' && isConfigMapEdit(each) && !isClearedByPods(each))
-      .some(({ change: { loadedMs = 0 } }) => loadedMs >= restartedMs)
-  );
+  return input.all
+    .filter((other) => other.role === 'cause' && isConfigMapEdit(other) && !isClearedByPods(other))
+    .some(({ change: { loadedMs = 0 } }) => loadedMs >= restartedMs);
 };
 
+/** Returns whether one change takes back a field of the other. */
 export const isInverse = (one: ObservedChange, other: ObservedChange): boolean =>
   one.fields.some(
     ({ path, from, to }) =>
       from !== undefined &&
-      other.fields.some((each) => each.path === path && each.to === from && each.from === to),
+      other.fields.some((field) => field.path === path && field.to === from && field.from === to),
   );
 
-/** Only the last two templates are compared. If both are bad, the last is cleared, and nothing has cleared the first. */
-export const isOneOfReleases = (asked: Question): boolean => {
-  const { change, fault } = asked;
-  if (!isOwnTemplate(asked) || !isRelease(asked) || change.operation !== 'Updated') return false;
-  // A rollout whose first pod crashes gets no further.
+/**
+ * The change is one of several releases in quick succession. Only the last two templates are compared, so if both are
+ * bad, the comparison clears the last one and says nothing about the first.
+ */
+export const isOneOfReleases = (input: ChangeCheckInput): boolean => {
+  const { change, fault } = input;
+  if (!isOwnTemplate(input) || !isRelease(input) || change.operation !== 'Updated') return false;
+  // A crash counts even in one pod, because a rollout whose first pod crashes gets no further.
   const isCrash = isKind(fault, 'Crash');
-  if (!fault.isConfirmed || !(isCrash || (isKind(fault, 'Code', 'Slow') && !fault.affectsOnePod)))
-    return false;
-  return templatesWithin(BEFORE_MS.usual, asked)
-    .filter((each) => each !== change && each.operation === 'Updated')
-    .filter((each) => !isOwnChange(each) && (!isRestartOnly(each) || isRestartAfter(each, asked)))
-    .filter((each) => !isInverse(each, change))
-    .some(
-      ({ atMs }) =>
-        atMs > Math.max(change.atMs, fault.onsetMs) ||
-        (!isCrash &&
-          Math.abs(atMs - change.atMs) <= AFTER_MS.reported &&
-          beganWithPods(asked, fault)),
-    );
+  const failsInAllPods = isKind(fault, 'Code', 'Slow') && !fault.affectsOnePod;
+  if (!fault.isConfirmed || !(isCrash || failsInAllPods)) return false;
+
+  const otherReleases = templatesWithin(BEFORE_MS.usual, input)
+    .filter((other) => other !== change && other.operation === 'Updated' && !isOwnChange(other))
+    .filter((other) => !isRestartOnly(other) || isRestartAttempt(other, input))
+    .filter((other) => !isInverse(other, change));
+  return otherReleases.some(({ atMs }) => {
+    if (atMs > Math.max(change.atMs, fault.onsetMs)) return true;
+    const isBackToBack = Math.abs(atMs - change.atMs) <= AFTER_MS.reported;
+    return !isCrash && isBackToBack && beganWithPods(input, fault);
+  });
 };
 
-/** Where only a weak link shows the calls, they may as well go to something that was removed. */
-const displacesWeakLink = (each: Candidate): boolean =>
-  isRemoval(each.change) || (competes(each) && each.change.kind !== 'Replicas');
+/** A change that explains the fault better than a weakly linked backend does: a removal, or a change to the cause. */
+const displacesWeakLink = (candidate: Candidate): boolean =>
+  isRemoval(candidate.change) || (competes(candidate) && candidate.change.kind !== 'Replicas');
 
-const isUntracedBackend = ({ role, isAddressed, isLinked, recent }: Question): boolean =>
-  role === 'other' &&
-  (isAddressed === true || (isLinked === true && !recent.some(displacesWeakLink)));
+/** The changed workload seems to be a backend of the cause, although no trace shows the calls. */
+const isUntracedBackend = ({ role, isAddressed, isLinked, recent }: ChangeCheckInput): boolean => {
+  if (role !== 'other') return false;
+  return isAddressed === true || (isLinked === true && !recent.some(displacesWeakLink));
+};
 
 /** A client may hang, exit or fail its probe because of its backend. */
-const mayBeOfBackend = (fault: FaultFacts): boolean =>
+const mayComeFromBackend = (fault: FaultFacts): boolean =>
   isKind(fault, 'Silent', 'Crash', 'Unavailable', 'Upstream') && !fault.isOutOfMemory;
 
-/** A changed response can break its caller, and still have the status 200. It would not spare the other replicas. */
-export const mayChangeResponses = (asked: Question): boolean => {
-  const { change, role, fault, recent, servingMs = Infinity } = asked;
-  // The analysis has cleared the caller's part of the same deploy only if that is still its newest template.
-  const isReplaced = asked.all.some(
-    (each) => isOwnTemplate(each) && each.change.atMs > change.atMs + DEPLOY_MS.usual,
-  );
-  const isUntraced = isUntracedBackend(asked);
-  // A single pod stops before the next one starts, so its callers fail from then on. In counts of requests, that
-  // shows from the start of the scrape.
-  const beganInRollout =
-    isUntraced &&
-    change.atMs <= fault.onsetMs + (fault.isOnsetExact ? AFTER_MS.steps : AFTER_MS.reported) &&
-    fault.onsetMs <= servingMs &&
-    servingMs < Infinity;
+/**
+ * The fault began between the change and its first Ready pod. A single pod stops before the next one starts, so its
+ * callers fail from then on. In request counts, that shows from the start of the scrape.
+ */
+const beganInRollout = ({ change, fault, servingMs = Infinity }: ChangeCheckInput): boolean => {
+  const slackMs = fault.isOnsetExact ? AFTER_MS.steps : AFTER_MS.reported;
   return (
-    (role === 'callee' || isUntraced) &&
-    (isRelease(asked) || isConfigMapEdit(asked)) &&
-    (isKind(fault, 'Code') || (isUntraced && mayBeOfBackend(fault))) &&
-    !fault.affectsOnePod &&
-    (beganWithPods(asked, fault) || beganInRollout) &&
-    !recent.some(
-      (each) =>
-        each.role === 'cause' &&
-        !isPlainRestart(each.change) &&
-        (isSameDeploy(each.change, change, DEPLOY_MS.usual)
-          ? isReplaced
-          : beganWithPods(each, fault)),
-    )
+    change.atMs <= fault.onsetMs + slackMs && fault.onsetMs <= servingMs && servingMs < Infinity
   );
+};
+
+/** The cause has a recent change of its own that explains the fault at least as well as its backend's change. */
+const hasOwnExplanation = ({ change, fault, all, recent }: ChangeCheckInput): boolean => {
+  // The analysis has cleared the cause's part of the same deploy only if that is still its newest template.
+  const hasNewerTemplate = all.some(
+    (other) => isOwnTemplate(other) && other.change.atMs > change.atMs + DEPLOY_MS.usual,
+  );
+  return recent.some((other) => {
+    if (other.role !== 'cause' || isPlainRestart(other.change)) return false;
+    if (isSameDeploy(other.change, change, DEPLOY_MS.usual)) return hasNewerTemplate;
+    return beganWithPods(other, fault);
+  });
+};
+
+/** A backend's release or setting may have changed its responses, which can break a caller even with status 200. */
+export const mayChangeResponses = (input: ChangeCheckInput): boolean => {
+  const { role, fault } = input;
+  const isUntraced = isUntracedBackend(input);
+  if (role !== 'callee' && !isUntraced) return false;
+  if (!isRelease(input) && !isConfigMapEdit(input)) return false;
+  // Changed responses would break all replicas of the caller.
+  if (fault.affectsOnePod) return false;
+  const fitsKind = isKind(fault, 'Code') || (isUntraced && mayComeFromBackend(fault));
+  const fitsTime = beganWithPods(input, fault) || (isUntraced && beganInRollout(input));
+  return fitsKind && fitsTime && !hasOwnExplanation(input);
 };
 
 export const hasBadStatements = (fault: FaultFacts): boolean =>
   isKind(fault, 'Database') && hasError(fault, 'BadStatement');
 
-/** The database answers, and finds fault with what the new pods ask of it. */
-export const sendsBadStatements = (asked: Question): boolean =>
-  asked.role === 'caller' &&
-  (isRelease(asked) || isConfigMapEdit(asked)) &&
-  hasBadStatements(asked.fault) &&
-  asked.fault.onsetMs <= (asked.servingMs ?? Infinity) + AFTER_MS.reported &&
-  Number.isFinite(asked.servingMs);
+/** The database works, but rejects the statements of its caller's new pods. */
+export const sendsBadStatements = (input: ChangeCheckInput): boolean => {
+  const { role, fault, servingMs = Infinity } = input;
+  if (role !== 'caller' || !hasBadStatements(fault)) return false;
+  if (!isRelease(input) && !isConfigMapEdit(input)) return false;
+  return Number.isFinite(servingMs) && fault.onsetMs <= servingMs + AFTER_MS.reported;
+};
 
-/** A hook changes the schema before its release is written, so the fault may be older than the release. */
-export const migrationOf = ({ change }: Candidate, fault: FaultFacts): SeenJob | undefined =>
-  change.atMs >= fault.onsetMs - BEFORE_MS.usual
-    ? migrationAmong(fault.jobs ?? [], {
-        newImages: imagesIn([change], 'to'),
-        oldImages: imagesIn([change], 'from'),
-        fromMs: change.atMs,
-        release: change.origin?.name,
-      })
-    : undefined;
+/**
+ * Returns the Job that may have migrated data for a recent release. A hook changes the schema before its release is
+ * written, so the fault may be older than the release.
+ */
+export const migrationOf = ({ change }: Candidate, fault: FaultFacts): SeenJob | undefined => {
+  const isRecent = change.atMs >= fault.onsetMs - BEFORE_MS.usual;
+  if (!isRecent) return undefined;
+  return migrationAmong(fault.jobs ?? [], {
+    newImages: imagesIn([change], 'to'),
+    oldImages: imagesIn([change], 'from'),
+    fromMs: change.atMs,
+    release: change.origin?.name,
+  });
+};
 
-export const cameWithMigration = (asked: Question): boolean =>
-  asked.role === 'caller' &&
-  hasBadStatements(asked.fault) &&
-  migrationOf(asked, asked.fault) !== undefined;
+/** The database rejects statements, and its caller's release came with a migration. */
+export const cameWithMigration = (input: ChangeCheckInput): boolean =>
+  input.role === 'caller' &&
+  hasBadStatements(input.fault) &&
+  migrationOf(input, input.fault) !== undefined;
 
-/** Migrated data can break the previous pods too, or new ones that had served well, so comparing them clears nothing. */
-export const failsSinceMigration = (asked: Question): boolean => {
-  const { change, fault } = asked;
-  if (!isOwnTemplate(asked) || !isKind(fault, 'Code') || !fault.isConfirmed) return false;
-  if (fault.affectsOnePod || fault.release !== undefined || asked.undoneMs !== undefined)
+/**
+ * The cause has failed since the migration of its release. Migrated data can break the previous pods too, or new pods
+ * that had served well, so comparing the pods does not clear the release.
+ */
+export const failsSinceMigration = (input: ChangeCheckInput): boolean => {
+  const { change, fault } = input;
+  if (!isOwnTemplate(input) || !isKind(fault, 'Code') || !fault.isConfirmed) return false;
+  if (fault.affectsOnePod || fault.release !== undefined || input.undoneMs !== undefined)
     return false;
-  if (fault.errors?.some((each) => !errorHas(each, 'mayFollowMigration'))) return false;
-  const job = migrationOf(asked, fault);
+  if (fault.errors?.some((error) => !errorHas(error, 'mayFollowMigration'))) return false;
+  const job = migrationOf(input, fault);
   if (job === undefined) return false;
   const { endedMs = Infinity } = job;
   return fault.onsetMs <= endedMs + AFTER_MS.reported && change.atMs <= endedMs + BEFORE_MS.usual;
 };
 
-export const isReleaseBeforeOutage = (asked: Question): boolean =>
-  isOwnTemplate(asked) && isRelease(asked) && asked.fault.outage !== undefined;
+export const isReleaseBeforeOutage = (input: ChangeCheckInput): boolean =>
+  isOwnTemplate(input) && isRelease(input) && input.fault.outage !== undefined;
 
-/** No comparison of pods points to this release. But there is none in a new workload, or of a caller. */
-export const mayBeBadRelease = (asked: Question): boolean => {
-  const { change, role, fault } = asked;
-  // A rollback returns to what has worked, and may be written under the field manager of the release.
-  const isRollback = asked.all.some(
+/** The change takes back an earlier one. Only the fields show that, as both may have the same field manager. */
+const isRollback = ({ change, all }: ChangeCheckInput): boolean =>
+  all.some(
     ({ change: earlier }) =>
       earlier.object.name === change.object.name &&
       earlier.atMs < change.atMs &&
       earlier.atMs >= change.atMs - BEFORE_MS.listed &&
       isInverse(earlier, change),
   );
-  if (!isRelease(asked) || isRollback) return false;
-  if (role !== 'cause')
-    return mayMisdial(asked) && touches(change, /\.env|args|command|dns|host|labels/);
-  return (
-    (!fault.isConfirmed && (!isKind(fault, 'Slow') || touches(change, /resources|\.env/))) ||
-    change.operation === 'Recreated' ||
-    (failsToConnect(fault) && touches(change, /\.env|args|dns|host|ports/))
-  );
-};
 
 /**
- * A setting that leads to the wrong server gets the same answer, but from its first request. A wrong port is refused too,
- * but a program seldom reads the address of its database again while it runs.
+ * No comparison of pods points to this release, but its fields fit the fault. A new workload and the release of a caller
+ * have no such comparison at all.
  */
-export const isExplainedByServer = ({ change, role, pods, fault }: Question): boolean =>
-  (change.kind === 'ConfigMap' || change.kind === 'Flag') &&
-  ((hasError(fault, 'ServerState') && !fault.loggedErrors?.includes('ServerState')) ||
-    (hasError(fault, 'StoppedListening') &&
-      change.kind === 'ConfigMap' &&
-      change.loadedMs === undefined)) &&
-  (isKnownOnlyByCalls(fault) ? role === 'caller' : role === 'cause') &&
-  pods !== 'FailedAtOnce' &&
-  !isKind(fault, 'Rollout', 'Configuration');
-
-export const isOwnSetting = (asked: Question): boolean => {
-  const { change, role, fault, recent } = asked;
-  if (role !== 'cause') return false;
-  if (isKind(fault, 'Configuration')) return change.kind === 'Flag' || isConfigMapEdit(asked);
-  const isReadByNewPods = isLoadedJustBefore(change, fault) && recent.some(isOwnTemplate);
-  // A container that crashes reads an old edit too, after the fault has begun.
-  const isRecent = change.atMs >= fault.onsetMs - BEFORE_MS.usual;
-  return isConfigMapEdit(asked) && (isReadByNewPods || (fault.outage !== undefined && isRecent));
+export const mayBeBadRelease = (input: ChangeCheckInput): boolean => {
+  const { change, role, fault } = input;
+  // A rollback returns to what has worked.
+  if (!isRelease(input) || isRollback(input)) return false;
+  if (role !== 'cause')
+    return mayMisdial(input) && touches(change, /\.env|args|command|dns|host|labels/);
+  if (change.operation === 'Recreated') return true;
+  if (failsToConnect(fault) && touches(change, /\.env|args|dns|host|ports/)) return true;
+  if (fault.isConfirmed) return false;
+  return !isKind(fault, 'Slow') || touches(change, /resources|\.env/);
 };
 
-/** A flag server has no fault itself, and nothing but a name says that a file has flags. */
-const isFlagFile = (asked: Question): boolean => {
-  const { change, workload, role } = asked;
-  if (role === 'cause' || !isConfigMapEdit(asked) || mayMisdial(asked)) return false;
+/** Clears a client's changed setting, because the state of its server explains the errors. */
+export const isExplainedByServer = ({ change, role, pods, fault }: ChangeCheckInput): boolean => {
+  if (change.kind !== 'ConfigMap' && change.kind !== 'Flag') return false;
+  const clientRole = isKnownOnlyByCalls(fault) ? 'caller' : 'cause';
+  if (role !== clientRole || isKind(fault, 'Rollout', 'Configuration')) return false;
+  // A setting that leads to the wrong server gets the same errors, but from the first request on.
+  if (pods === 'FailedAtOnce') return false;
+  if (hasError(fault, 'ServerState') && !fault.loggedErrors?.includes('ServerState')) return true;
+  // A wrong port is refused too, but a running program seldom reads the address of its database again.
+  const isNotLoaded = change.kind === 'ConfigMap' && change.loadedMs === undefined;
+  return hasError(fault, 'StoppedListening') && isNotLoaded;
+};
+
+/** The change is a ConfigMap or a flag of the cause, and took effect with the fault. */
+export const isOwnSetting = (input: ChangeCheckInput): boolean => {
+  const { change, role, fault, recent } = input;
+  if (role !== 'cause') return false;
+  if (isKind(fault, 'Configuration')) return change.kind === 'Flag' || isConfigMapEdit(input);
+  if (!isConfigMapEdit(input)) return false;
+  const isReadByNewPods = isLoadedJustBefore(change, fault) && recent.some(isOwnTemplate);
+  // In an outage the edit must be recent, because a crashing container also loads old edits, after the fault has begun.
+  const isRecent = change.atMs >= fault.onsetMs - BEFORE_MS.usual;
+  return isReadByNewPods || (fault.outage !== undefined && isRecent);
+};
+
+/** The change edits the file of a flag server. Such a server has no fault itself, and only names show that a file has flags. */
+const isFlagFile = (input: ChangeCheckInput): boolean => {
+  const { change, workload, role } = input;
+  if (role === 'cause' || !isConfigMapEdit(input) || mayMisdial(input)) return false;
   const names = [change.object.name, workload?.name, ...change.fields.map(({ path }) => path)];
   return /flag|feature|toggle/i.test(names.join());
 };
 
-export const holdsOwnFlag = (asked: Question): boolean =>
-  isKind(asked.fault, 'Configuration') &&
-  isFlagFile(asked) &&
-  asked.recent.some(({ change, role }) => change.kind === 'Flag' && role === 'cause');
+/** The change edits a file of flags, and the cause has just seen one of its flags change. */
+export const holdsOwnFlag = (input: ChangeCheckInput): boolean =>
+  isKind(input.fault, 'Configuration') &&
+  isFlagFile(input) &&
+  input.recent.some(({ change, role }) => change.kind === 'Flag' && role === 'cause');
 
-export const mayBeBadSetting = (asked: Question): boolean => {
-  const { role, fault, recent } = asked;
+export const mayBeBadSetting = (input: ChangeCheckInput): boolean => {
+  const { role, fault, recent } = input;
   const isNamedFlag = ({ change }: Candidate): boolean =>
     change.kind === 'Flag' && change.object.name === fault.flag;
-  if (!isConfigMapEdit(asked)) return isNamedFlag(asked);
+  if (!isConfigMapEdit(input)) return isNamedFlag(input);
   if (role === 'cause') return isUnexplained(fault) || isKind(fault, 'Rollout');
-  return isFlagFile(asked)
-    ? role === 'callee' || isUnexplained(fault) || recent.some(isNamedFlag)
-    : mayMisdial(asked) || (role !== 'other' && !fault.isConfirmed);
+  if (isFlagFile(input))
+    return role === 'callee' || isUnexplained(fault) || recent.some(isNamedFlag);
+  return mayMisdial(input) || (role !== 'other' && !fault.isConfirmed);
 };

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which kinds of changes can cause which symptoms at all. Pure. */
+/** Rules out the kinds of changes that cannot cause an observed symptom at all. */
 import { type ChangeKind, isRemoval } from '../change.ts';
 import { FROM_OUTSIDE, LOAD_FAULT_KINDS } from '../fault.ts';
-import type { Question } from './facts.ts';
+import type { ChangeCheckInput } from './facts.ts';
 
 const PROGRAM_CHANGE_KINDS: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
 /** These decide whether a call arrives. */
 const NETWORK_CHANGE_KINDS: readonly ChangeKind[] = ['Service', 'NetworkPolicy'];
 
-/** What else of a workload can give its pods a symptom. */
+/** Besides a change of the program: the kinds of changes that can give a workload's pods each symptom. */
 const CHANGE_KINDS_BY_SYMPTOM: Readonly<Record<string, readonly ChangeKind[]>> = {
   deadlock: [],
   crashes: ['NetworkPolicy'],
@@ -17,15 +17,20 @@ const CHANGE_KINDS_BY_SYMPTOM: Readonly<Record<string, readonly ChangeKind[]>> =
   latency: [...NETWORK_CHANGE_KINDS, 'Route'],
 };
 
-export const canCauseSymptom = ({ change, role, fault: { symptom } }: Question): boolean => {
+export const canCauseSymptom = ({
+  change,
+  role,
+  fault: { symptom },
+}: ChangeCheckInput): boolean => {
   const { kind, operation, manager } = change;
   if (symptom === undefined) return true;
   // A new Service or route takes nothing away, and the weights that Argo Rollouts sets are part of the release.
   if ((operation === 'Created' && kind !== 'NetworkPolicy') || manager === 'rollouts-controller')
     return false;
-  // Too few pods make requests queue, but no release increases the transit time.
+  // A change of the program cannot cause a fault outside of it, or slow down calls in transit.
   if (PROGRAM_CHANGE_KINDS.includes(kind)) return ![...FROM_OUTSIDE, 'transit'].includes(symptom);
   if (role !== 'cause') return NETWORK_CHANGE_KINDS.includes(kind) || isRemoval(change);
+  // Too few pods make requests queue, which also shows as transit time.
   if (kind === 'Replicas') return [...LOAD_FAULT_KINDS, 'Unavailable', 'transit'].includes(symptom);
   return CHANGE_KINDS_BY_SYMPTOM[symptom]?.includes(kind) ?? true;
 };

@@ -1,30 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When a change is near enough to a fault to be weighed. Pure. */
+/** Decides whether a change is close enough in time to the onset of a fault to have caused it. */
 
 import type { UnixMs } from '../../runtime/clock.ts';
 import { isEdit, type WorkloadChange } from '../change.ts';
 import type { Candidate, FaultFacts } from './facts.ts';
 
-/** How long before the onset a change counts. Open connections outlive a Service, and the rule that allowed them. */
+/** How long before the onset a change still counts. */
 export const BEFORE_MS = {
+  /** If a comparison of pods has dated the onset. */
   exact: 90_000,
   usual: 180_000,
+  /** For a Service or a NetworkPolicy, because open connections outlive both. */
   connections: 600_000,
+  /** How far back an Incident lists changes. */
   listed: 1_800_000,
 } as const;
-/**
- * How long after it. Clocks differ, and pods and requests are counted in steps. An onset in metrics is the start of an
- * export, or of a rate's window, which may span two scrapes of a minute.
- */
+
+/** How far the estimated onset may be off, so that a change that seems to come later still counts. */
 export const AFTER_MS = {
+  /** Clocks differ. */
   clocks: 5_000,
+  /** Pods and requests are counted in steps. */
   steps: 15_000,
+  /** An onset in metrics is the start of an export. */
   reported: 60_000,
+  /** An onset in a rate is the start of its window, which may span two scrapes of a minute each. */
   counted: 150_000,
 } as const;
-/** A fault within this time after a change took effect came with it. */
+
+/** A fault that begins within this time after a change took effect has begun together with it. */
 export const AT_ONCE_MS = 10_000;
-/** Pods have their times in whole seconds, so they may seem older than their template. */
+/** The timestamps of pods are whole seconds, so a pod may seem older than its template. */
 export const POD_CLOCK_MS = 2_000;
 
 /** The latest time at which a change counts as made before a detected fault. */
@@ -34,19 +40,20 @@ export const latestMs = (
   detectors: readonly string[],
 ): UnixMs => {
   if (detectedMs < onsetMs) return onsetMs + AFTER_MS.clocks;
-  const isCounted = detectors.every((each) => each === 'ErrorRate' || each === 'Latency');
+  const isCounted = detectors.every(
+    (detector) => detector === 'ErrorRate' || detector === 'Latency',
+  );
   return Math.min(onsetMs + (isCounted ? AFTER_MS.counted : AFTER_MS.reported), detectedMs);
 };
 
+/** Returns the earliest time at which a change of this kind can have caused the fault. */
 export const earliestOf = (
   { kind }: WorkloadChange,
   { onsetMs, isOnsetExact }: FaultFacts,
 ): UnixMs => {
   if (isOnsetExact) return onsetMs - BEFORE_MS.exact;
-  return (
-    onsetMs -
-    (kind === 'Service' || kind === 'NetworkPolicy' ? BEFORE_MS.connections : BEFORE_MS.usual)
-  );
+  const keepsConnections = kind === 'Service' || kind === 'NetworkPolicy';
+  return onsetMs - (keepsConnections ? BEFORE_MS.connections : BEFORE_MS.usual);
 };
 
 export const isAfterOnset = (
@@ -54,37 +61,55 @@ export const isAfterOnset = (
   fault: FaultFacts,
 ): boolean => earliestMs > fault.untilMs;
 
+/** A container first started with the change just before the fault, however old the change is. */
 export const isLoadedJustBefore = (change: WorkloadChange, fault: FaultFacts): boolean => {
   const { loadedMs = Infinity } = change;
   return loadedMs >= earliestOf(change, fault) && loadedMs <= fault.untilMs;
 };
 
+/** The change took effect shortly before the fault, or later. */
 export const isJustBefore = (change: WorkloadChange, fault: FaultFacts): boolean => {
+  if (isLoadedJustBefore(change, fault)) return true;
   const { kind, atMs, lagMs } = change;
-  const needsStart = kind === 'ConfigMap' && lagMs === undefined;
-  return (
-    isLoadedJustBefore(change, fault) ||
-    (!needsStart && atMs + (lagMs ?? 0) >= earliestOf(change, fault))
-  );
+  // A ConfigMap without a lag is not mounted, so it takes effect only when a container starts.
+  if (kind === 'ConfigMap' && lagMs === undefined) return false;
+  return atMs + (lagMs ?? 0) >= earliestOf(change, fault);
 };
 
-/** The fault began as the pods with a change took their first requests. Pooled connections move to them late. */
+/** The fault began when the pods with the change took their first requests. Pooled connections move to new pods late. */
 export const beganWithPods = (
   { servingMs = Infinity }: Candidate,
   { onsetMs }: FaultFacts,
 ): boolean => servingMs <= onsetMs + AFTER_MS.steps && onsetMs <= servingMs + AFTER_MS.reported;
 
+/** The fault began between the change and shortly after a container loaded it. */
 export const cameWith = (
   { atMs, loadedMs = atMs }: WorkloadChange,
   { onsetMs }: FaultFacts,
 ): boolean => onsetMs >= atMs - AFTER_MS.clocks && onsetMs <= loadedMs + AFTER_MS.reported;
 
-/** A quick fix may come before the detection. But the gap in a recreation is not the fault that lasts. */
-const isSettled = (change: WorkloadChange, fault: FaultFacts): boolean =>
+/**
+ * The change was in place when the fault began. A later change may be a quick fix, so it does not count, except for a
+ * recreation: the gap between deleting and creating an object is not the fault that lasts.
+ */
+const wasInPlace = (change: WorkloadChange, fault: FaultFacts): boolean =>
   change.atMs <= fault.onsetMs ||
   (change.operation === 'Recreated' && isEdit(change) && !isAfterOnset(change, fault));
 
-/** A deletion is replaced by a recreation, a field by its next change, and a release that has served for a while by the next. */
+/** Returns whether a later change of the same object leaves nothing of an earlier one to blame. */
+const replaces = (later: WorkloadChange, earlier: WorkloadChange): boolean => {
+  const isSameObject =
+    later.kind === earlier.kind &&
+    later.object.kind === earlier.object.kind &&
+    later.object.name === earlier.object.name;
+  if (!isSameObject) return false;
+  if (earlier.operation === 'Created' && later.operation !== 'Deleted') return false;
+  // A release that has served for a while is replaced by the next, whatever their fields.
+  if (earlier.kind === 'Template' && later.atMs - earlier.atMs > BEFORE_MS.usual) return true;
+  return earlier.fields.every(({ path }) => later.fields.some((field) => field.path === path));
+};
+
+/** Returns whether another change had replaced this one when the fault began. */
 export const isSuperseded = (
   { change }: Candidate,
   all: readonly Candidate[],
@@ -92,12 +117,5 @@ export const isSuperseded = (
 ): boolean =>
   all.some(
     ({ change: later }) =>
-      later.atMs > change.atMs &&
-      later.kind === change.kind &&
-      isSettled(later, fault) &&
-      later.object.kind === change.object.kind &&
-      later.object.name === change.object.name &&
-      (change.operation !== 'Created' || later.operation === 'Deleted') &&
-      ((change.kind === 'Template' && later.atMs - change.atMs > BEFORE_MS.usual) ||
-        change.fields.every(({ path }) => later.fields.some((each) => each.path === path))),
+      later.atMs > change.atMs && wasInPlace(later, fault) && replaces(later, change),
   );

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Did a change cause a fault? Something has always changed recently, so the time alone proves nothing. The analysis,
- * the Incident, the rollback and `scan` each gather what they know, and take the answer from here. It is documented in
- * docs/reference/changes.md. Pure.
+ * Decides whether a change caused a fault. Something has always changed recently, so the time alone proves nothing.
+ * Each change goes through `CHECKS` from top to bottom, and the first check that applies gives its verdict. The tests
+ * behind the checks are in the other files of this folder.
+ *
+ * The analysis, the diagnosis of an Incident, the rollback and `scan` each gather their facts and call `verdictsOn`.
+ * The verdicts are documented in docs/reference/changes.md.
  */
 
 import { isOwnChange, isRemoval, isRestartOnly } from '../change.ts';
@@ -19,7 +22,7 @@ import {
   removesCallee,
   stopsDependency,
 } from './call-fit.ts';
-import type { Candidate, FaultFacts, Question } from './facts.ts';
+import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
 import { addedReplicas, hasExactReason, leadsToReason, touches } from './outage-fit.ts';
 import {
   cameWithMigration,
@@ -52,133 +55,180 @@ type Verdict = (typeof SUSPECT_VERDICTS)[number] | 'Unproven' | 'Cleared';
 const SUSPECT_VERDICTS = ['Certain', 'Likely', 'Possible'] as const;
 const MAX_SUSPECTS = 3;
 
-/** A release during a stop often comes with a migration, and no previous pod has run since to compare with. */
-const isStartFromZero = ({ change, role, fault }: Question): boolean =>
+/**
+ * The workload was scaled up from zero. A release during such a stop often comes with a migration, and no previous pod
+ * has run since then to compare with.
+ */
+const isStartFromZero = ({ change, role, fault }: ChangeCheckInput): boolean =>
   role === 'cause' &&
   change.kind === 'Replicas' &&
   change.fields[0]?.from === '0' &&
   change.atMs >= earliestOf(change, fault) &&
   fault.outage === undefined;
 
-/** A quota or a taint does nothing until a pod is replaced, and the fault of a release may build up. */
-const isLongBefore = (asked: Question): boolean =>
-  !isJustBefore(asked.change, asked.fault) &&
-  asked.pods !== 'OnlyFailingHaveIt' &&
-  !isSuspectedRelease(asked) &&
-  !(leadsToReason(asked) && asked.change.kind !== 'Replicas');
+/**
+ * The change is too old to matter. There are exceptions, because a quota or a taint does nothing until a pod is
+ * replaced, and the fault of a release may build up slowly.
+ */
+const isLongBefore = (input: ChangeCheckInput): boolean =>
+  !isJustBefore(input.change, input.fault) &&
+  input.pods !== 'OnlyFailingHaveIt' &&
+  !isSuspectedRelease(input) &&
+  !(leadsToReason(input) && input.change.kind !== 'Replicas');
 
 /** A change of replicas without a field comes from counting pods, whose number varies during a rollout. */
-const isPartOfRollout = ({ change, recent, fault }: Question): boolean =>
+const isPartOfRollout = ({ change, recent, fault }: ChangeCheckInput): boolean =>
   change.kind === 'Replicas' &&
   change.fields.length === 0 &&
   fault.symptom !== 'transit' &&
-  recent.some((each) => each.change.kind === 'Template' && !isClearedByPods(each));
+  recent.some((other) => other.change.kind === 'Template' && !isClearedByPods(other));
 
-const isScaledDown = ({ change, role, fault }: Question): boolean =>
+const isScaledDown = ({ change, role, fault }: ChangeCheckInput): boolean =>
   role === 'cause' &&
   change.kind === 'Replicas' &&
   !isRemoval(change) &&
   addedReplicas(change) < 0 &&
   isKind(fault, 'Scaling');
 
-/** The defaults of a LimitRange become the limits of new pods. */
-const mayLimitPods = ({ change, role, fault }: Question): boolean =>
-  role === 'cause' &&
-  (change.kind === 'Node'
-    ? isKind(fault, 'Unavailable') && change.fields.some(({ how }) => how !== 'removed')
-    : change.object.kind === 'LimitRange' && isKind(fault, 'Memory', 'Cpu'));
+/** A new taint or cordon can keep pods from running, and the defaults of a LimitRange become the limits of new pods. */
+const mayLimitPods = ({ change, role, fault }: ChangeCheckInput): boolean => {
+  if (role !== 'cause') return false;
+  if (change.kind === 'Node')
+    return isKind(fault, 'Unavailable') && change.fields.some(({ how }) => how !== 'removed');
+  return change.object.kind === 'LimitRange' && isKind(fault, 'Memory', 'Cpu');
+};
 
+/** The change was undone, and the fault has gone on since. */
 const isOutlasted = (
   { undoneMs = Infinity }: Candidate,
   { outlastedMs = -Infinity }: FaultFacts,
 ): boolean => undoneMs < outlastedMs;
 
-/** The pods wait for something that the change has not touched, or the verdict on their release has another explanation. */
-const isOutsideDeploy = ({ change, role, fault: { release, waitsFor } }: Question): boolean =>
-  role === 'cause' &&
-  (change.kind === 'Template' || change.kind === 'ConfigMap') &&
-  (release === 'Cleared' ||
-    (waitsFor !== undefined &&
-      !(change.kind === 'Template' && touches(change, FIELDS_BEHIND[waitsFor]))));
+/** The deploy is not to blame: its release was cleared, or the pods wait for something that it has not touched. */
+const isOutsideDeploy = ({
+  change,
+  role,
+  fault: { release, waitsFor },
+}: ChangeCheckInput): boolean => {
+  const isDeployed = change.kind === 'Template' || change.kind === 'ConfigMap';
+  if (role !== 'cause' || !isDeployed) return false;
+  if (release === 'Cleared') return true;
+  if (waitsFor === undefined) return false;
+  const mayCauseWait = change.kind === 'Template' && touches(change, FIELDS_BEHIND[waitsFor]);
+  return !mayCauseWait;
+};
 
-/** The first that applies decides. */
+interface ChangeCheck {
+  readonly name: string;
+  readonly verdict: Verdict;
+  readonly applies: (input: ChangeCheckInput) => boolean;
+}
+
+/** The first check that applies decides. If none does, the verdict is `Unproven`, by `OnlyTime`. */
 const CHECKS = [
-  ['StartFromZero', 'Unproven', isStartFromZero],
-  ['OwnChange', 'Cleared', ({ change }) => isOwnChange(change)],
-  ['BadStatements', 'Likely', cameWithMigration],
-  ['SinceMigration', 'Likely', failsSinceMigration],
-  ['AfterOnset', 'Cleared', ({ change, fault }) => isAfterOnset(change, fault)],
-  ['Outlasted', 'Cleared', (asked) => isOutlasted(asked, asked.fault)],
-  ['LongBefore', 'Cleared', isLongBefore],
-  ['OtherSymptom', 'Cleared', (asked) => !canCauseSymptom(asked)],
-  ['PartOfRollout', 'Cleared', isPartOfRollout],
-  ['NotWhatPodsDifferIn', 'Cleared', (asked) => isClearedByPods(asked) && !leadsToReason(asked)],
-  ['OutsideDeploy', 'Cleared', isOutsideDeploy],
-  ['ServerState', 'Cleared', isExplainedByServer],
-  ['PrecedesCutOff', 'Cleared', precedesCutOff],
-  ['Superseded', 'Unproven', (asked) => isSuperseded(asked, asked.all, asked.fault)],
-  [
-    'FromOutside',
-    'Unproven',
-    ({ fault }) => isKind(fault, 'Node', 'Zone', 'Surge') || fault.outage?.reason === 'NodeLost',
-  ],
-  ['RestartForEdit', 'Unproven', isRestartForEdit],
-  [
-    'ReleaseContrast',
-    'Certain',
-    (asked) => isSuspectedRelease(asked) && asked.fault.release === 'Cause',
-  ],
-  ['OnlyRestart', 'Unproven', (asked) => isSuspectedRelease(asked) && isRestartOnly(asked.change)],
+  { name: 'StartFromZero', verdict: 'Unproven', applies: isStartFromZero },
+  { name: 'OwnChange', verdict: 'Cleared', applies: ({ change }) => isOwnChange(change) },
+  { name: 'BadStatements', verdict: 'Likely', applies: cameWithMigration },
+  { name: 'SinceMigration', verdict: 'Likely', applies: failsSinceMigration },
+  {
+    name: 'AfterOnset',
+    verdict: 'Cleared',
+    applies: ({ change, fault }) => isAfterOnset(change, fault),
+  },
+  { name: 'Outlasted', verdict: 'Cleared', applies: (input) => isOutlasted(input, input.fault) },
+  { name: 'LongBefore', verdict: 'Cleared', applies: isLongBefore },
+  { name: 'OtherSymptom', verdict: 'Cleared', applies: (input) => !canCauseSymptom(input) },
+  { name: 'PartOfRollout', verdict: 'Cleared', applies: isPartOfRollout },
+  {
+    name: 'NotWhatPodsDifferIn',
+    verdict: 'Cleared',
+    applies: (input) => isClearedByPods(input) && !leadsToReason(input),
+  },
+  { name: 'OutsideDeploy', verdict: 'Cleared', applies: isOutsideDeploy },
+  { name: 'ServerState', verdict: 'Cleared', applies: isExplainedByServer },
+  { name: 'PrecedesCutOff', verdict: 'Cleared', applies: precedesCutOff },
+  {
+    name: 'Superseded',
+    verdict: 'Unproven',
+    applies: (input) => isSuperseded(input, input.all, input.fault),
+  },
+  {
+    name: 'FromOutside',
+    verdict: 'Unproven',
+    applies: ({ fault }) =>
+      isKind(fault, 'Node', 'Zone', 'Surge') || fault.outage?.reason === 'NodeLost',
+  },
+  { name: 'RestartForEdit', verdict: 'Unproven', applies: isRestartForEdit },
+  {
+    name: 'ReleaseContrast',
+    verdict: 'Certain',
+    applies: (input) => isSuspectedRelease(input) && input.fault.release === 'Cause',
+  },
+  {
+    name: 'OnlyRestart',
+    verdict: 'Unproven',
+    applies: (input) => isSuspectedRelease(input) && isRestartOnly(input.change),
+  },
   // What Kubernetes says of a pod comes before a guess. More replicas may only show what another change has broken.
-  ['MoreReplicas', 'Likely', (asked) => leadsToReason(asked) && asked.change.kind === 'Replicas'],
-  [
-    'LeadsToReason',
-    'Certain',
-    (asked) => leadsToReason(asked) && isJustBefore(asked.change, asked.fault),
-  ],
-  [
-    'SuspectedRelease',
-    'Likely',
-    (asked) => isSuspectedRelease(asked) && (leadsToReason(asked) || !hasExactReason(asked.fault)),
-  ],
-  ['LedToReasonEarlier', 'Possible', leadsToReason],
-  ['ReleaseMetReason', 'Possible', isSuspectedRelease],
-  ['OtherReason', 'Unproven', ({ fault }) => hasExactReason(fault)],
-  ['RemovesCallee', 'Certain', removesCallee],
-  ['CutsOffCalls', 'Likely', (asked) => cutsOffCalls(asked) || stopsDependency(asked)],
-  ['BlocksCalls', 'Likely', blocksCalls],
-  ['ScaledDown', 'Likely', isScaledDown],
-  ['ReleaseBeforeOutage', 'Likely', isReleaseBeforeOutage],
-  ['OneOfReleases', 'Likely', isOneOfReleases],
-  ['OwnSetting', 'Likely', isOwnSetting],
-  ['HoldsOwnFlag', 'Likely', holdsOwnFlag],
-  ['BadStatements', 'Likely', sendsBadStatements],
-  ['CalleeChanged', 'Likely', mayChangeResponses],
-  [
-    'NotCalled',
-    'Unproven',
-    ({ isUnrelated, change }) =>
+  {
+    name: 'MoreReplicas',
+    verdict: 'Likely',
+    applies: (input) => leadsToReason(input) && input.change.kind === 'Replicas',
+  },
+  {
+    name: 'LeadsToReason',
+    verdict: 'Certain',
+    applies: (input) => leadsToReason(input) && isJustBefore(input.change, input.fault),
+  },
+  {
+    name: 'SuspectedRelease',
+    verdict: 'Likely',
+    applies: (input) =>
+      isSuspectedRelease(input) && (leadsToReason(input) || !hasExactReason(input.fault)),
+  },
+  { name: 'LedToReasonEarlier', verdict: 'Possible', applies: leadsToReason },
+  { name: 'ReleaseMetReason', verdict: 'Possible', applies: isSuspectedRelease },
+  { name: 'OtherReason', verdict: 'Unproven', applies: ({ fault }) => hasExactReason(fault) },
+  { name: 'RemovesCallee', verdict: 'Certain', applies: removesCallee },
+  {
+    name: 'CutsOffCalls',
+    verdict: 'Likely',
+    applies: (input) => cutsOffCalls(input) || stopsDependency(input),
+  },
+  { name: 'BlocksCalls', verdict: 'Likely', applies: blocksCalls },
+  { name: 'ScaledDown', verdict: 'Likely', applies: isScaledDown },
+  { name: 'ReleaseBeforeOutage', verdict: 'Likely', applies: isReleaseBeforeOutage },
+  { name: 'OneOfReleases', verdict: 'Likely', applies: isOneOfReleases },
+  { name: 'OwnSetting', verdict: 'Likely', applies: isOwnSetting },
+  { name: 'HoldsOwnFlag', verdict: 'Likely', applies: holdsOwnFlag },
+  { name: 'BadStatements', verdict: 'Likely', applies: sendsBadStatements },
+  { name: 'CalleeChanged', verdict: 'Likely', applies: mayChangeResponses },
+  {
+    name: 'NotCalled',
+    verdict: 'Unproven',
+    applies: ({ isUnrelated, change }) =>
       isUnrelated === true && change.kind !== 'ConfigMap' && change.kind !== 'Flag',
-  ],
-  ['MayCutOffCalls', 'Possible', mayCutOffCalls],
-  ['MayBlockCalls', 'Possible', mayBlockCalls],
-  ['MayMisroute', 'Possible', mayMisroute],
-  ['MayLimitPods', 'Possible', mayLimitPods],
-  ['MayBeBadRelease', 'Possible', mayBeBadRelease],
-  ['MayBeBadSetting', 'Possible', mayBeBadSetting],
-] as const satisfies readonly (readonly [string, Verdict, (asked: Question) => boolean])[];
+  },
+  { name: 'MayCutOffCalls', verdict: 'Possible', applies: mayCutOffCalls },
+  { name: 'MayBlockCalls', verdict: 'Possible', applies: mayBlockCalls },
+  { name: 'MayMisroute', verdict: 'Possible', applies: mayMisroute },
+  { name: 'MayLimitPods', verdict: 'Possible', applies: mayLimitPods },
+  { name: 'MayBeBadRelease', verdict: 'Possible', applies: mayBeBadRelease },
+  { name: 'MayBeBadSetting', verdict: 'Possible', applies: mayBeBadSetting },
+] as const satisfies readonly ChangeCheck[];
 
 /** A verdict, and the check that gave it. */
 interface ChangeVerdict {
   readonly verdict: Verdict;
-  readonly check: (typeof CHECKS)[number][0] | 'OnlyTime';
-  /** It is a new template of the cause, and the only recent one. */
+  readonly check: (typeof CHECKS)[number]['name'] | 'OnlyTime';
+  /** The change is a new template of the cause, and the only recent one. */
   readonly isOnlyRelease: boolean;
 }
 
 /** A logged change with its verdict. */
 export type WeighedChange = Candidate & Required<Pick<Candidate, 'workload'>> & ChangeVerdict;
 
+/** Returns each candidate with its verdict. */
 export const verdictsOn = <Own extends Candidate>(
   all: readonly Own[],
   fault: FaultFacts,
@@ -186,43 +236,49 @@ export const verdictsOn = <Own extends Candidate>(
   const recent = all
     .filter(({ change }) => !isAfterOnset(change, fault) && isJustBefore(change, fault))
     .filter(
-      (each) =>
-        !isOwnChange(each.change) && !isSuperseded(each, all, fault) && !isOutlasted(each, fault),
+      (candidate) =>
+        !isOwnChange(candidate.change) &&
+        !isSuperseded(candidate, all, fault) &&
+        !isOutlasted(candidate, fault),
     );
   return all.map((candidate) => {
-    const asked = { ...candidate, fault, all, recent };
-    const [check = 'OnlyTime', verdict = 'Unproven'] =
-      CHECKS.find(([, , applies]) => applies(asked)) ?? [];
-    return { ...candidate, verdict, check, isOnlyRelease: isOnlyRelease(asked) };
+    const input = { ...candidate, fault, all, recent };
+    const deciding = CHECKS.find(({ applies }) => applies(input));
+    const verdict = deciding?.verdict ?? 'Unproven';
+    const check = deciding?.name ?? 'OnlyTime';
+    return { ...candidate, verdict, check, isOnlyRelease: isOnlyRelease(input) };
   });
 };
 
 export const isNotCleared = ({ verdict }: ChangeVerdict): boolean => verdict !== 'Cleared';
 
-/** Evidence has cleared it, and not an estimate of the onset, which may move. */
+/** Returns whether evidence has cleared the change, and not just the estimate of the onset, which may still move. */
 export const isRefuted = ({ check }: ChangeVerdict): boolean =>
   ['NotWhatPodsDifferIn', 'OutsideDeploy', 'ServerState', 'PrecedesCutOff', 'Outlasted'].includes(
     check,
   );
 
-/** It was replaced before the fault, or is Homeostat's own revert. */
+/** Returns whether the change was replaced before the fault, or is Homeostat's own revert. */
 export const isUndone = ({ check }: ChangeVerdict): boolean =>
   check === 'Superseded' || check === 'OwnChange';
 
-/** Returns the changes with the strongest verdict, one of each object, the last before the onset first. */
+/** Returns the changes with the strongest verdict, one for each object, the nearest to the onset first. */
 export const suspectsAmong = <Own extends Candidate & ChangeVerdict>(
   weighed: readonly Own[],
   { onsetMs }: FaultFacts,
 ): readonly Own[] => {
-  const best = SUSPECT_VERDICTS.find((each) => weighed.some(({ verdict }) => verdict === each));
+  const strongest = SUSPECT_VERDICTS.find((level) =>
+    weighed.some(({ verdict }) => verdict === level),
+  );
+  // A change after the onset ranks behind those before it.
   const distance = ({ change }: Candidate): number =>
     Math.abs(change.atMs - onsetMs) + (change.atMs > onsetMs ? BEFORE_MS.usual : 0);
-  const fitting = weighed
-    .filter(({ verdict }) => verdict === best)
+  const nearestFirst = weighed
+    .filter(({ verdict }) => verdict === strongest)
     .sort((a, b) => distance(a) - distance(b));
-  return [
-    ...Map.groupBy(fitting, ({ change: { object } }) => `${object.kind}/${object.name}`).values(),
-  ]
-    .flatMap((same) => same.slice(0, 1))
-    .slice(0, MAX_SUSPECTS);
+  const byObject = Map.groupBy(
+    nearestFirst,
+    ({ change: { object } }) => `${object.kind}/${object.name}`,
+  );
+  return [...byObject.values()].flatMap((changes) => changes.slice(0, 1)).slice(0, MAX_SUSPECTS);
 };

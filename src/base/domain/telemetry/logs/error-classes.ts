@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The one table of error classes, for spans, OTLP logs and the logs of pods. Its phrases and codes are those of the C
- * library, the common databases and brokers, and their drivers.
+ * Classifies the text of an error from a span, an OTLP log or a pod's log. The phrases and codes in the table are those
+ * of the C library, the common databases and brokers, and their drivers.
  */
 
 import type { ErrorClass } from '../../diagnosis/fault.ts';
 import { NAME_UNKNOWN, NOT_RESOLVED, RESOLVER_FAILED } from './lookup-errors.ts';
 
-/** Five digits alone may be a port. */
+/** Matches an SQLSTATE code only after a word that announces it, because five digits alone may be a port. */
 const sqlState = (...codes: readonly string[]): RegExp =>
   new RegExp(String.raw`\b(?:SQL ?STATE|code)\W{1,4}(?:${codes.join('|')})\b`);
 
@@ -67,7 +67,7 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
     /auth(?:entication)? ?(?:fail|required|error)|access denied for user|login failed|login was refused|logon denied|no password supplied/,
     /invalid (?:password|credentials|username|api key)|(?:wrong|bad|incorrect) (?:password|credentials)|requires authentication/,
     /password (?:is |are )?(?:incorrect|does not match)|unable to authenticate|no such user|authorization violation|missing authentication|status code 401/,
-    // MySQL calls every connection so until it has logged in.
+    // MySQL calls every connection unauthenticated until it has logged in.
     /(?<!user: ')\bunauthenticated\b(?! user)/,
     /\b(?:WRONGPASS|NOAUTH|28P01|ER_ACCESS_DENIED_ERROR|ACCESS_REFUSED|unauthorized|HTTP 401)\b/,
     /\b(?:InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|ORA-01017)\b/,
@@ -132,7 +132,7 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
   Unreachable: [
     /\bE(?:CONNREFUSED|HOSTUNREACH|NETUNREACH|TIMEDOUT)\b|connection ?refused|no route to host|(?:network|host) is unreachable/,
     /timeout expired|(?:connect(?:ion)?|read|command|i\/o) time(?:d )?out|no (?:live|healthy) upstream|has no server available|no reachable servers/,
-    // A pooler that says so has been reached.
+    // If a pooler reports this, the pooler itself has been reached.
     /(?<!bouncer |pooler )(?:can't|cannot|could not|couldn't|unable to) (?:connect to|reach) (?:\S+ ){0,2}(?:server|host)|communications link failure|actively refused/,
     /server ?selection ?(?:error|time)|could not be established|connection attempt failed|unknown (?:\w+ )?server host|upstream connect error/,
     // A socket file is missing while its server is down.
@@ -177,13 +177,13 @@ const ROWS = Object.entries(TABLE).map(([name, forms]) => ({
 
 export const isErrorClass = (name: string): name is ErrorClass => Object.hasOwn(TABLE, name);
 
-/** Lower for a class that says more. */
+/** Returns a class's position in the table. A more specific class has a lower rank. */
 export const rankOfClass = (errorClass: ErrorClass): number =>
   ROWS.findIndex(({ name }) => name === errorClass);
 
 /** Linux reports the limit of file watchers as a full disk. */
 const FILE_WATCHER_LIMIT = /inotify|file watchers|\bwatch /i;
-/** A parser repeats its input, which a client chose. */
+/** Phrases after which a parser repeats its input. A client chose that input, so it must not decide the class. */
 const ECHO =
   /\b(invalid input (?:syntax|value)|invalid literal|incorrect \w+ value|for input string|duplicate entry|failing row|at or near|to use near|strconv\.\w+:|Key \().*/gi;
 const PATH_OR_URL = /(?:\b[a-z]{2,12}:\/|(?<![\w/]))\/[^\s"',;)]+/gi;
@@ -192,19 +192,19 @@ const withoutInput = (text: string): string => text.replace(ECHO, '$1').replace(
 
 /** Returns the classes of an error's text, the most specific first, each with the words that show it. */
 export const errorPhrases = (text: string): readonly (readonly [ErrorClass, string])[] => {
-  const own = withoutInput(text);
-  const found = ROWS.flatMap(({ name, pattern }) => {
-    const phrase = pattern.exec(own)?.[0];
+  const message = withoutInput(text);
+  const matches = ROWS.flatMap(({ name, pattern }) => {
+    const phrase = pattern.exec(message)?.[0];
     if (phrase === undefined) return [];
-    return [
-      [name === 'NoSpace' && FILE_WATCHER_LIMIT.test(own) ? 'TooManyFiles' : name, phrase] as const,
-    ];
+    const isWatcherLimit = name === 'NoSpace' && FILE_WATCHER_LIMIT.test(message);
+    return [[isWatcherLimit ? 'TooManyFiles' : name, phrase] as const];
   });
-  const vague = found.length === 0 ? NOT_CONNECTED.exec(own)?.[0] : undefined;
-  return vague === undefined ? found : [['Unreachable', vague]];
+  if (matches.length > 0) return matches;
+  const vaguePhrase = NOT_CONNECTED.exec(message)?.[0];
+  return vaguePhrase === undefined ? [] : [['Unreachable', vaguePhrase]];
 };
 
-/** Returns the classes of an error's text, the most specific first. Do not pass it a line that may be no error. */
+/** Returns the classes of an error's text, the most specific first. Pass it only text that is known to be an error. */
 export const classifyError = (text: string): readonly ErrorClass[] => [
   ...new Set(errorPhrases(text).map(([name]) => name)),
 ];

@@ -2,14 +2,14 @@
 /** Finds the server or the file that an error names. Pass it masked text, and never connect to what it returns. */
 
 const NAME = String.raw`[a-z\d][a-z\d.-]{0,126}`;
-/** Node writes no brackets, even before a port. */
+/** The brackets are optional, because Node.js writes none, even before a port. */
 const IPV6 = String.raw`\[?(?:[a-f\d]{0,4}:){2,7}[a-f\d]{1,4}\]?`;
 const WITH_PORT = String.raw`(?:${NAME}|${IPV6}):\d{1,5}`;
-/** What goes on with `@` or `/` is a part of a URL, and may be a credential. */
+/** The end of an address. Text that continues with `@` or `/` is part of a URL, and may be a credential. */
 const END = String.raw`(?![\w.@/-]|:\S)`;
-const compile = (each: string): RegExp => new RegExp(each, 'i');
+const compile = (source: string): RegExp => new RegExp(source, 'i');
 
-/** Where runtimes and drivers name the server of a connection that failed. */
+/** How runtimes and drivers name the server of a failed connection. The first group is the address. */
 const DIALED = [
   String.raw`\blookup (${NAME})${END}`,
   String.raw`\bE(?:NOTFOUND|AI_AGAIN) (${NAME})${END}`,
@@ -19,7 +19,7 @@ const DIALED = [
   `^(${NAME}): (?:name or service|temporary failure)`,
 ].map(compile);
 
-/** Less certain. `from` is missing, since it precedes a client; `a.js:12` is a line of a file. */
+/** Less certain mentions of a server. They exclude `from ...`, which names a client, and `a.js:12`, a line of a file. */
 const MENTIONED = [
   String.raw`\b(?:read|write) tcp \S+->(${WITH_PORT})`,
   String.raw`\b(?:getaddrinfo for |server host '|resolve '|in upstream "|connect to \W?host=)(${NAME})`,
@@ -29,24 +29,27 @@ const MENTIONED = [
 ].map(compile);
 
 const firstOf = (patterns: readonly RegExp[], text: string): string | undefined =>
-  patterns.map((each) => each.exec(text)?.[1]).find(Boolean);
+  patterns.map((pattern) => pattern.exec(text)?.[1]).find(Boolean);
 
 /** Returns the host of a failed connection as it is written, with its port if that follows. */
 export const dialedAddressIn = (text: string): string | undefined => firstOf(DIALED, text);
 
 const PORT = /\bport[ =:]{1,2}(\d{1,5})\b/i;
 
+/** Returns the host and port that an error names, as far as it does. */
 export const serverIn = (text: string): { readonly host?: string; readonly port?: number } => {
   const address = dialedAddressIn(text) ?? firstOf(MENTIONED, text);
   if (address === undefined) return {};
-  const [, host = address, port = PORT.exec(text)?.[1]] = /^(.+):(\d+)$/.exec(address) ?? [];
+  const withPort = /^(.+):(\d+)$/.exec(address);
+  const host = withPort?.[1] ?? address;
+  const port = withPort?.[2] ?? PORT.exec(text)?.[1];
   return {
     host: host.replace(/[[\]]|\.$/g, '').toLowerCase(),
     ...(port !== undefined && Number(port) < 65_536 && { port: Number(port) }),
   };
 };
 
-/** Neither the path of a request, nor a line of the source code. */
+/** An absolute file path. It excludes the path of a request, and a position in source code. */
 const PATH =
   /(?<![\w/:.*])(?<!\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|Exception on) )\/[\w.@+/-]{1,256}(?![\w.@+/-]|:\d| on line)/;
 

@@ -5,26 +5,29 @@
  */
 import type { ErrorClass } from '../../diagnosis/fault.ts';
 
-/** `Either`: a file and a server can both give it. `Call`: it only says that a call got no response. */
+/**
+ * Where an error arises: in the `Process` itself, in a `Server` that it calls, or in `Either` a file or a server. `Call`
+ * means that the error only says that a call got no response.
+ */
 export type ErrorOrigin = 'Process' | 'Server' | 'Either' | 'Call';
 
 interface ErrorTraits {
   readonly origin: ErrorOrigin;
   /** A noun phrase for messages. */
   readonly description: string;
-  /** What a person should do. */
+  /** What a user should do. */
   readonly nextStep: string;
   /** A path in the error's text is the file that it is about. */
   readonly isAboutFile: boolean;
-  /** Lines that report no error have its words too: `timeout=5s`, `connection closed`. */
+  /** Lines that report no error also contain the words of this class: `timeout=5s`, `connection closed`. */
   readonly appearsInOrdinaryLines: boolean;
   /** A migration of the data can cause it. */
   readonly mayFollowMigration: boolean;
-  /** A client may have it because of a password or a connection that it has kept. A pooler is such a client too. */
+  /** The error may come from a password or a connection that the client has cached. A pooler is such a client too. */
   readonly mayComeFromClientState: boolean;
-  /** A restart of the store can end it. Any other error is in the store's data, its settings or its client. */
+  /** Restarting the data store can end the error. Other errors are in the store's data, its settings or its client. */
   readonly endsWithStoreProcess: boolean;
-  /** Its cause outlasts every pod, so no restart helps. */
+  /** The cause outlasts every pod, so no restart helps. */
   readonly isOutsideOfPods: boolean;
 }
 
@@ -298,6 +301,6 @@ export const ERROR_TRAITS: Readonly<Record<ErrorClass, ErrorTraits>> = {
 
 type Flag = Exclude<keyof ErrorTraits, 'origin' | 'description' | 'nextStep'>;
 
-/** False for a missing class, and for one that a later version has stored. */
+/** Looks up a trait. Returns false for a missing class, and for an unknown one that a later version has stored. */
 export const errorHas = (errorClass: string | undefined, flag: Flag): boolean =>
   ERROR_TRAITS[errorClass as ErrorClass]?.[flag] === true;

@@ -6,13 +6,13 @@ import { classifyError } from './error-classes.ts';
 export interface LogFields {
   readonly level: string | undefined;
   readonly message: string;
-  /** Of the response, if the line records a request. */
+  /** The status of the response, if the line records a request. */
   readonly status: number | undefined;
   /** The values of the error's fields, each of which may have a stack. */
   readonly errors: readonly string[];
 }
 
-/** The keys from the outermost object, joined by dots, and the value. */
+/** One field of a line. The key of a nested field is its whole path, joined by dots. */
 type Field = readonly [key: string, value: string];
 
 const ESCAPED: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '' };
@@ -22,11 +22,13 @@ const unescaped = (text: string): string =>
     code === undefined ? (ESCAPED[char] ?? char) : String.fromCharCode(Number.parseInt(code, 16)),
   );
 
+/** A string, which is a key if a colon follows, a brace, or a number. `JSON.parse` would reject a line that is cut off. */
 const JSON_TOKEN = /"((?:[^"\\]|\\.)*)(?:"(\s*:)?|\\?$)|[{}]|\d+/g;
 const MAX_DEPTH = 6;
 
 const jsonFields = (line: string): readonly Field[] => {
   const fields: Field[] = [];
+  // The current key of each open object.
   const keys: string[] = [];
   for (const [token, text, colon] of line.matchAll(JSON_TOKEN)) {
     if (token === '{') keys.push('');
@@ -39,7 +41,7 @@ const jsonFields = (line: string): readonly Field[] => {
 
 const PAIR = /(?<!\S)([\w.@-]+)=(?:"((?:[^"\\]|\\.)*)"?|(\S*))/g;
 
-const pairs = (line: string): readonly Field[] =>
+const logfmtFields = (line: string): readonly Field[] =>
   [...line.matchAll(PAIR)].map(([, key = '', quoted, bare = '']) => [key, quoted ?? bare]);
 
 const LEVEL = /^@?(?:(?:log[._]?)?level(?:_?name)?|lvl|(?:error_)?severity(?:_?text)?|[ls])$/i;
@@ -49,23 +51,24 @@ const ERROR =
   /(?:^|\.)(?:@x|err(?:ors?)?|exception|exc_info|thrown|cause|reason|details?|stack(?:_?trace)?|traceback)(?:[._]?(?:message|msg|text|type|kind|class|name|code|detail|value))?$/i;
 const STATUS =
   /^(?:(?:http|res(?:ponse)?|downstream)[._]?){0,2}(?:status(?:_?code)?|response_code)$/i;
-/** What a client has sent. */
+/** Fields with what a client has sent, which must not be taken for the program's error. */
 const CLIENT_INPUT_FIELD = /(?:^|\.)(?:req|request|headers?|query|params|body|args|command)\./i;
 const NO_ERROR = /^(?:|<?nil>?|null|none|false|-|\d{1,4})$/i;
-/** Many programs also give the reason of what they do when nothing has failed. */
+/** On a line of level info or debug, these fields explain normal behavior and are no error. */
 const REASON = /^(?:reason|cause|details?)$/i;
+
+const isErrorField = ([key, value]: Field): boolean => {
+  if (!ERROR.test(key) || CLIENT_INPUT_FIELD.test(key) || NO_ERROR.test(value)) return false;
+  // The detail of a database error may be a row of data, so it counts only if it has an error class.
+  const isDetail = /details?$/i.test(key);
+  return !isDetail || classifyError(beginningOf(value)).length > 0;
+};
 
 const summaryOf = (fields: readonly Field[]): LogFields => {
   const level = fields.findLast(([key]) => LEVEL.test(key))?.[1];
   const isInfo = /^(?:i|d|[123]0$)/i.test(level ?? 'info');
   const errors = fields
-    .filter(
-      ([key, value]) => ERROR.test(key) && !CLIENT_INPUT_FIELD.test(key) && !NO_ERROR.test(value),
-    )
-    // The detail of a database's error may be a row.
-    .filter(
-      ([key, value]) => !/details?$/i.test(key) || classifyError(beginningOf(value)).length > 0,
-    )
+    .filter(isErrorField)
     .filter(([key]) => !(isInfo && REASON.test(key)))
     .map(([, value]) => unescaped(value));
   return {
@@ -76,12 +79,15 @@ const summaryOf = (fields: readonly Field[]): LogFields => {
   };
 };
 
-/** @returns `undefined`: it is plain text */
+const JSON_START = /^\{\s*"/;
+/** A `key=`, perhaps after a timestamp. */
+const LOGFMT_START = /^[\d\s/:.TZ+-]{0,40}[\w.@-]{1,64}=/;
+
+/** Returns `undefined` for a line of plain text. */
 export const fieldsOf = (line: string): LogFields | undefined => {
-  if (/^\{\s*"/.test(line)) return summaryOf(jsonFields(line));
-  if (!/^[\d\s/:.TZ+-]{0,40}[\w.@-]{1,64}=/.test(line)) return undefined;
-  const fields = summaryOf(pairs(line));
-  return fields.message === '' && fields.errors.length === 0 && fields.level === undefined
-    ? undefined
-    : fields;
+  if (JSON_START.test(line)) return summaryOf(jsonFields(line));
+  if (!LOGFMT_START.test(line)) return undefined;
+  const fields = summaryOf(logfmtFields(line));
+  const isEmpty = fields.message === '' && fields.errors.length === 0 && fields.level === undefined;
+  return isEmpty ? undefined : fields;
 };

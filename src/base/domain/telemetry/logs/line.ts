@@ -1,23 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads one line of plain text: its level, its message, and whether it only records a request. */
+/** Reads one plain-text log line: its level, its message, and whether it is an access line, which only records a request. */
 
 export type Level = 'fatal' | 'error' | 'warning' | 'info';
 
 /** Names and their abbreviations, then the numbers of pino and Monolog. */
-const LEVELS: readonly (readonly [Level, RegExp])[] = [
-  ['fatal', /^(?:f|ftl|fata|fatal|d?panic|crit|critical|emerg|emergency|alert|60|5[05]0|600)$/i],
-  ['error', /^(?:e|err|erro|eror|error|severe|fail|50|400)$/i],
-  ['warning', /^(?:w|wrn|warn|warning|40|300)$/i],
-  [
-    'info',
-    /^(?:[id]|inf|info|information|note|notice|dbg|dbug|debu|debug|trace|[123]0|[12][05]0)$/i,
-  ],
+const LEVELS: readonly { readonly level: Level; readonly names: RegExp }[] = [
+  {
+    level: 'fatal',
+    names: /^(?:f|ftl|fata|fatal|d?panic|crit|critical|emerg|emergency|alert|60|5[05]0|600)$/i,
+  },
+  { level: 'error', names: /^(?:e|err|erro|eror|error|severe|fail|50|400)$/i },
+  { level: 'warning', names: /^(?:w|wrn|warn|warning|40|300)$/i },
+  {
+    level: 'info',
+    names:
+      /^(?:[id]|inf|info|information|note|notice|dbg|dbug|debu|debug|trace|[123]0|[12][05]0)$/i,
+  },
 ];
 
 export const levelNamed = (name = ''): Level | undefined =>
-  LEVELS.find(([, names]) => names.test(name))?.[0];
+  LEVELS.find(({ names }) => names.test(name))?.level;
 
-/** A level is in capitals, in brackets, before a colon or between tabs. klog and Ruby begin with its first letter. */
+/** A word that may be a level: in capitals, in brackets, before a colon or between tabs. klog and Ruby start a line with its initial. */
 const LEVEL_WORD =
   /^([DIWEF])(?:\d{4} [^\]]{0,80}\]|, \[[^\]]*\] +\w+ -- \w*:)|[[<](?:\w+:)?([a-z]+|[A-Z][a-z]*) *[\]>]|(?<![^\s[|.:])([A-Z]{3,9})(?![^\s\]|:[])|(?<![a-z] |\S)([a-z]{4,8})(?::|\t| {2})/g;
 const MAX_HEADER = 120;
@@ -38,16 +42,13 @@ const REQUEST_FIELD =
 const STATEMENT =
   /(?:\[SQL: | for query (?=[A-Z]{3})|\((?:Connection: \w+, )?SQL: |\b(?:statement|execute \S+|Parameters): (?=[A-Z]{4}|\{|select|insert|update|delete)).*/;
 
-/** Removes what a client has sent. */
+/** Keeps only the upstream's address from such a suffix, because it names the backend. */
+const upstreamIn = (suffix: string): string =>
+  /, upstream: "\w+:\/\/[^/"]+/.exec(suffix)?.[0].concat('"') ?? '';
+
+/** Removes what a client has sent, such as a URL, a user agent or an SQL statement. */
 export const withoutRequest = (text: string): string =>
-  text
-    .replace(
-      REQUEST_SUFFIX,
-      (suffix) => /, upstream: "\w+:\/\/[^/"]+/.exec(suffix)?.[0].concat('"') ?? '',
-    )
-    .replace(REQUEST_FIELD, '')
-    .replace(STATEMENT, '')
-    .trim();
+  text.replace(REQUEST_SUFFIX, upstreamIn).replace(REQUEST_FIELD, '').replace(STATEMENT, '').trim();
 
 /** An error after the status, as in `GET /a 500: no space left`, makes it more than an access line. */
 const REASON_AFTER = /^[^"]*?(?:\b5\d\d:|\bfailed\b|[eE]rr(?:or)?[:=]|Exception\b)/;
@@ -56,10 +57,8 @@ export const isAccessLine = (text: string): boolean => {
   if (COMMON_FORMAT.test(text)) return true;
   const request = REQUEST.exec(text);
   if (request === null || !STATUS.test(text)) return false;
-  const [before, after] = [
-    text.slice(0, request.index),
-    text.slice(request.index + request[0].length),
-  ];
+  const before = text.slice(0, request.index);
+  const after = text.slice(request.index + request[0].length);
   return !REASON_AFTER.test(before) && !REASON_AFTER.test(after);
 };
 
@@ -70,15 +69,20 @@ export const statusIn = (text: string): number => {
   return Number((STATUS.exec(after) ?? STATUS.exec(text))?.[0] ?? 0);
 };
 
+/** Text that reads like a sentence or an exception, and not like the header of a log line. */
+const PROSE = /[a-z]{2} [a-z]+:? |Error|Exception/;
+
+/** Splits a line into its level, if it has one, and its message without the header. */
 export const splitLine = (line: string): { readonly level?: Level; readonly message: string } => {
+  // The header ends at the first quote or path.
   const [header = ''] = line.slice(0, MAX_HEADER).split(/["']| \//, 1);
-  for (const found of header.matchAll(LEVEL_WORD)) {
-    const level = levelNamed(found.slice(1).find(Boolean));
+  for (const match of header.matchAll(LEVEL_WORD)) {
+    const level = levelNamed(match.slice(1).find(Boolean));
     if (level === undefined) continue;
-    // After a sentence, the level is that of a server whose error the line repeats.
-    const isQuoted = /[a-z]{2} [a-z]+:? |Error|Exception/.test(header.slice(0, found.index));
-    const rest = isQuoted ? line.replace(TIME, '') : line.slice(found.index + found[0].length);
+    // A level after a sentence belongs to a server's error that the line repeats, so that sentence is kept.
+    const isQuoted = PROSE.test(header.slice(0, match.index));
     if (isQuoted && level === 'info') break;
+    const rest = isQuoted ? line.replace(TIME, '') : line.slice(match.index + match[0].length);
     return { level, message: rest.replace(AFTER_HEADER, '') };
   }
   return { message: line.replace(TIME, '').replace(AFTER_HEADER, '') };

@@ -19,12 +19,15 @@ export const NOT_RESOLVED =
 
 /** A failed lookup of a host name. */
 export interface Lookup {
-  /** Missing: the message does not have it. */
+  /** Missing if the message does not name the host. */
   readonly host?: string | undefined;
   readonly hasResolverFailed: boolean;
 }
 
-/** @param error the text of a span's error, in which a host is in brackets */
+/**
+ * Returns the failed lookup that an error reports, if any.
+ * @param error the text of a span's error, which has the host in parentheses
+ */
 export const lookupOf = (error = ''): Lookup | undefined => {
   const hasResolverFailed = RESOLVER_FAILED.test(error);
   if (!hasResolverFailed && !NAME_UNKNOWN.test(error)) return undefined;

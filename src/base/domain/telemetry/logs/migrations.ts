@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Recognizes in a log that a program has migrated its data. Pure. */
+/** Recognizes from a log that a program has migrated its data, which makes a rollback risky. */
 
 const MAX_LINE = 1_000;
 
@@ -22,7 +22,7 @@ const APPLIED_STEP: Readonly<Record<string, RegExp>> = {
   statement: /\b(alter table|drop table|rename column|drop column)\b/i,
 };
 
-/** Many programs log this at each start, and then say whether there was anything to do. */
+/** Many programs announce migrations at each start, so this counts only if no line says that there was nothing to do. */
 const ANNOUNCED =
   /\b(run(ning)?|ran|appl(y|ying|ied)|start(ing|ed)|perform(ing|ed)|execut(ing|ed)|finished|completed) (\w+ ){0,3}migrations?\b|\bmigrations? (\w+ ){0,2}(complete|done|finished|succe|applied|started|ran)|\bmigrat(ing|ed)\b|\b(upgrad|updat|convert)(ing|ed|e) (the )?(database|db|schema)\b|\b(database|db|schema) (\w+ )?upgraded?\b/i;
 

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The one parser of logs: joins lines into records, keeps the errors, and finds the reason of each. It masks nothing. */
+/**
+ * The parser for all logs. It first joins lines into records: a record is one message with the lines that continue it,
+ * such as a stack trace or a chain of causes. It then keeps the records that report an error, and picks the part of each
+ * that gives the reason. It masks nothing, so its results must not be shown as they are; see records.ts.
+ */
 
 import type { ErrorClass } from '../../diagnosis/fault.ts';
 import { beginningOf } from '../../text/redact.ts';
@@ -24,25 +28,29 @@ export interface ParsedError {
   readonly reason: string;
   /** The other messages of the record. */
   readonly context: readonly string[];
-  /** Those of the reason come first. */
+  /** The classes of the whole record. Those of the reason come before those of the context. */
   readonly classes: readonly ErrorClass[];
 }
 
+/** A line that names an exception or one of its causes. */
 const EXCEPTION =
   /^\s*(?:(?:Caused by:|\[cause\]:|--->|Uncaught|Unhandled exception\.|Exception in thread "[^"]*"|\|) ?)?(?:[\w$.:\\]{0,160}(?:Error|Exception)\b(?: \[\w+\])?(?::| \(|$))|^\s*(?:Caused by: \S|\*\* \()/;
+/** A frame of a stack trace. */
 const FRAME =
   /^\s+(?:at |File "|from |raise |throw |\/|\.\.\. \d|[~^]+$)|^goroutine \d|^created by |^#\d+ |^[\w./*()-]{1,256}\((?:[^)]{0,512})\)$|^\S+:\d+:in [`'][^']*'$/;
 const TRACEBACK = /^Traceback \(most recent/;
-const JOINS =
+/** The start of a line that continues the previous record. */
+const CONTINUATION =
   /^(?:\s|[}\]]|Caused by:|During handling of|The above exception|Stack trace:|Emitted '\w+' event |\[(?:SQL|parameters|signal)|\(Background on|LINE \d+:|\*\* \()/;
 const CHAINED = /^(?:During handling of|The above exception)/;
-/** PostgreSQL repeats its prefix before these. */
+/** The extra lines of a PostgreSQL error. Each repeats the log prefix, so it looks like a new record. */
 const ADDITION = /(?:^|\s)(DETAIL|HINT|CONTEXT|STATEMENT|QUERY): {2}/;
 /** Lines that continue a record with a statement, its values, or a property of a Node.js error. */
 const DATA =
   /^(?:\[(?:SQL|parameters)|LINE \d|\(Background)|^\s+(?!message|code)\[?[a-z]\w*\]?: (?:['"[{\d-]|undefined|null|true|false)/;
 
 const FATAL = /^(?:PHP )?(?:fatal|panic)\b|\b(?:panicked at|out of memory|segmentation fault)\b/i;
+/** Words that report a failure, unless they are negated or empty, as in `0 errors` or `error=nil`. */
 const FAILURE =
   /(?<![\w/.=-]|\b(?:0|no|without) )(?:errors?|err=|exception|fail(?:ed|ure|ing|s)|cannot|can't|could not|couldn't|unable|denied|refused|invalid|not found|no such|missing|timed out|exceeded|panic|fatal|5\d\d:)(?![\w/-]|[=:] ?(?:0|<?nil|null|none|false)\b)/i;
 const ERROR_TYPE = /(?<![\w/])[A-Z]\w{1,64}(?:Error|Exception)\b/;
@@ -50,6 +58,7 @@ const MAX_PARTS = 12;
 
 export const isFrame = (line: string): boolean => FRAME.test(line);
 
+/** A line of a record that may give its reason. */
 interface Part {
   readonly line: number;
   readonly text: string;
@@ -60,14 +69,15 @@ interface Part {
 interface LogRecord {
   readonly level: Level | undefined;
   readonly parts: Part[];
-  /** Set if it records a request. */
+  /** Set if the record is about a request. */
   readonly response?: { readonly line: number; readonly status: number };
   hasError: boolean;
   /** `traceback`: Python's exception is still to come. `statement`: the further lines are SQL. */
   state: 'message' | 'traceback' | 'stack' | 'statement';
 }
 
-const add = (record: LogRecord, line: number, text: string, role: Part['role']): void => {
+const addPart = (record: LogRecord, line: number, text: string, role: Part['role']): void => {
+  // A full record drops new details. For any other part it drops its second, so that the first and the last ones stay.
   if (role === 'detail' && record.parts.length >= MAX_PARTS) return;
   if (record.parts.length >= MAX_PARTS) record.parts.splice(1, 1);
   record.parts.push({ line, text: withoutRequest(text), role });
@@ -76,24 +86,33 @@ const add = (record: LogRecord, line: number, text: string, role: Part['role']):
   record.state = 'stack';
 };
 
+/** Returns whether a line belongs to the previous record. */
 const continues = ({ state, level }: LogRecord, text: string): boolean => {
-  if (JOINS.test(text) || isFrame(text) || ADDITION.test(text)) return true;
+  if (CONTINUATION.test(text) || isFrame(text) || ADDITION.test(text)) return true;
   if (state === 'traceback') return TRACEBACK.test(text) || /^[a-z_][\w.]*(?::|$)/i.test(text);
-  const isOpen = state === 'message' && level !== undefined && level !== 'info';
-  return isOpen && (TRACEBACK.test(text) || EXCEPTION.test(text));
+  const mayGetException = state === 'message' && level !== undefined && level !== 'info';
+  return mayGetException && (TRACEBACK.test(text) || EXCEPTION.test(text));
 };
 
+/** Adds a continuing line to its record, or only notes what kind of lines follow. */
 const extend = (record: LogRecord, line: number, text: string): void => {
   const addition = ADDITION.exec(text);
-  if (addition?.[1] === 'DETAIL') add(record, line, text.slice(addition.index), 'detail');
-  else if (addition !== null || record.state === 'statement') record.state = 'statement';
-  else if (TRACEBACK.test(text) || CHAINED.test(text) || /^\s+File "/.test(text))
+  if (addition?.[1] === 'DETAIL') {
+    addPart(record, line, text.slice(addition.index), 'detail');
+  } else if (addition !== null || record.state === 'statement') {
+    record.state = 'statement';
+  } else if (TRACEBACK.test(text) || CHAINED.test(text) || /^\s+File "/.test(text)) {
     record.state = 'traceback';
-  else if (record.state === 'traceback') {
-    if (/^\S/.test(text)) add(record, line, text, 'exception');
-  } else if (EXCEPTION.test(text)) add(record, line, text, 'exception');
-  else if (isFrame(text)) record.state = 'stack';
-  else if (!DATA.test(text)) add(record, line, text, 'detail');
+  } else if (record.state === 'traceback') {
+    // Python's exception is the first line after the traceback that is not indented.
+    if (/^\S/.test(text)) addPart(record, line, text, 'exception');
+  } else if (EXCEPTION.test(text)) {
+    addPart(record, line, text, 'exception');
+  } else if (isFrame(text)) {
+    record.state = 'stack';
+  } else if (!DATA.test(text)) {
+    addPart(record, line, text, 'detail');
+  }
 };
 
 const emptyRecord = (level?: Level): LogRecord => ({
@@ -103,6 +122,7 @@ const emptyRecord = (level?: Level): LogRecord => ({
   state: 'message',
 });
 
+/** Makes a record of a line in JSON or logfmt. Returns `undefined` for plain text. */
 const structuredRecord = (line: number, text: string): LogRecord | undefined => {
   const fields = fieldsOf(text);
   if (fields === undefined) return undefined;
@@ -115,26 +135,27 @@ const structuredRecord = (line: number, text: string): LogRecord | undefined => 
   const values = [isAccess ? '' : fields.message, ...fields.errors]
     .slice(0, MAX_PARTS)
     .map((value) => value.split('\n').map(beginningOf));
-  const firsts = [...new Set(values.map(([first = '']) => first))].filter(
-    (each) => each !== '' && !TRACEBACK.test(each) && !isFrame(each),
+  // The first lines of the message and the errors form one message. They often repeat each other.
+  const firstLines = [...new Set(values.map(([first = '']) => first))].filter(
+    (first) => first !== '' && !TRACEBACK.test(first) && !isFrame(first),
   );
-  const distinct = firsts.filter((a) => !firsts.some((b) => a !== b && b.includes(a)));
-  add(record, line, beginningOf(distinct.join(': ')), 'message');
-  for (const each of values.flatMap((lines) => lines.slice(1)))
-    if (each !== '') extend(record, line, each);
+  const distinct = firstLines.filter((a) => !firstLines.some((b) => a !== b && b.includes(a)));
+  addPart(record, line, beginningOf(distinct.join(': ')), 'message');
+  for (const further of values.flatMap((lines) => lines.slice(1))) {
+    if (further !== '') extend(record, line, further);
+  }
   record.state = 'stack';
   return record;
 };
 
 const plainRecord = (line: number, text: string): LogRecord => {
-  const isException = EXCEPTION.test(text);
-  if (
-    isException ||
+  const lacksHeader =
+    EXCEPTION.test(text) ||
     /^\s/.test(text) ||
     TRACEBACK.test(text) ||
     isFrame(text) ||
-    ADDITION.test(text)
-  ) {
+    ADDITION.test(text);
+  if (lacksHeader) {
     const record = emptyRecord();
     extend(record, line, text);
     return record;
@@ -143,63 +164,79 @@ const plainRecord = (line: number, text: string): LogRecord => {
     return { ...emptyRecord(), response: { line, status: statusIn(text) } };
   const { level, message } = splitLine(text);
   const record = emptyRecord(level);
-  add(record, line, message, 'message');
+  addPart(record, line, message, 'message');
   return record;
 };
 
 const isFailure = ({ text }: Part): boolean => FAILURE.test(text) || ERROR_TYPE.test(text);
 
-const errorOf = ({ level, parts, hasError }: LogRecord): ParsedError | undefined => {
-  const isCertain = hasError || level === 'error' || level === 'fatal';
-  const saysSo = isCertain || parts.some(isFailure);
-  if (level === 'info' && !saysSo) return undefined;
-  const all = parts
+type ClassifiedPart = Part & { readonly classes: readonly ErrorClass[] };
+
+const hasClass = ({ classes }: ClassifiedPart): boolean => classes.length > 0;
+const isDetail = ({ role }: Part): boolean => role === 'detail';
+
+/** Picks the part that best says what went wrong. */
+const reasonAmong = (parts: readonly ClassifiedPart[]): ClassifiedPart | undefined => {
+  const messages = parts.filter((part) => !isDetail(part));
+  const classified = messages.findLast(hasClass) ?? parts.find(hasClass);
+  if (classified !== undefined) return classified;
+  // .NET writes only the category beside the level, and Rust only the place of a panic. The reason is on the next line.
+  const isHeading = messages.length <= 1 && /^$|^\S+\]$|:$/.test(messages[0]?.text ?? '');
+  const afterHeading = isHeading ? parts[messages.length] : undefined;
+  return afterHeading ?? messages.at(-1);
+};
+
+/** Returns the error that a record reports, if any. */
+const errorOf = (record: LogRecord): ParsedError | undefined => {
+  const { level } = record;
+  const isCertain = record.hasError || level === 'error' || level === 'fatal';
+  const mentionsFailure = isCertain || record.parts.some(isFailure);
+  if (level === 'info' && !mentionsFailure) return undefined;
+
+  const parts = record.parts
     .filter(({ text }) => text !== '')
     .map((part) => ({ ...part, classes: classifyError(part.text) }));
-  const classes = all.flatMap((each) => each.classes);
-  const hasClass = classes.some(
-    (each) => level === 'warning' || !errorHas(each, 'appearsInOrdinaryLines'),
+  const classes = parts.flatMap((part) => part.classes);
+  const hasErrorClass = classes.some(
+    (errorClass) => level === 'warning' || !errorHas(errorClass, 'appearsInOrdinaryLines'),
   );
-  if (!isCertain && !hasClass && (level === 'info' || !saysSo)) return undefined;
-  const told = all.filter(({ role }) => role !== 'detail');
-  // .NET writes only the category beside the level, and Rust only the place of a panic.
-  const isHeading = told.length <= 1 && /^$|^\S+\]$|:$/.test(told[0]?.text ?? '');
-  const reason =
-    told.findLast((each) => each.classes.length > 0) ??
-    all.find((each) => each.classes.length > 0) ??
-    (isHeading ? all[told.length] : undefined) ??
-    told.at(-1);
+  // At level info, words of failure alone are not enough.
+  const isError = isCertain || hasErrorClass || (level !== 'info' && mentionsFailure);
+  const reason = isError ? reasonAmong(parts) : undefined;
   if (reason === undefined) return undefined;
-  const others = all.filter(
-    (each) => each !== reason && (each.role !== 'detail' || each.classes.length > 0),
-  );
-  // Only the server's detail tells a dropped role from a wrong password.
-  const refined = others.flatMap((each) => (each.text.startsWith('DETAIL:') ? each.classes : []));
+
+  const messages = parts.filter((part) => !isDetail(part));
+  const context = parts.filter((part) => part !== reason && (!isDetail(part) || hasClass(part)));
+  // PostgreSQL's detail comes first, because only it distinguishes a dropped role from a wrong password.
+  const detailClasses = context
+    .filter(({ text }) => text.startsWith('DETAIL:'))
+    .flatMap((part) => part.classes);
   return {
     line: reason.line,
-    isFatal: level === 'fatal' || told.some(({ text }) => FATAL.test(text)),
-    isException: told.some(({ role }) => role === 'exception'),
+    isFatal: level === 'fatal' || messages.some(({ text }) => FATAL.test(text)),
+    isException: messages.some(({ role }) => role === 'exception'),
     reason: reason.text,
-    context: others.map(({ text }) => text),
-    classes: [...new Set([...refined, ...reason.classes, ...classes])],
+    context: context.map(({ text }) => text),
+    classes: [...new Set([...detailClasses, ...reason.classes, ...classes])],
   };
 };
 
-/** Room for a stack in a field. */
+/** The longest structured line that is read whole. It allows for a stack trace in a field. */
 const MAX_STRUCTURED = 32_768;
 
 /** Some loggers repeat their header before each line of a traceback, such as oslo.log and mod_wsgi. */
 const HEADER = /^([^\s{][^"]{7,200}?\S) (?=Traceback \(most recent| {2}File "|\tat [\w$.]+\()/;
 const FRACTION = /(?<=:\d\d[.,])\d+/;
 
+/** Strips such repeated headers. The fraction of a second may differ from line to line. */
 const withoutHeaders = (lines: readonly string[]): readonly string[] => {
   const shapeOf = (text: string): string => text.replace(FRACTION, '');
   let header = '';
   return lines.map((text) => {
     const isRepeated = header !== '' && shapeOf(text.slice(0, header.length)) === shapeOf(header);
-    const found = isRepeated ? header : HEADER.exec(text)?.[1];
-    if (found === undefined) return text;
-    header = found;
+    const prefix = isRepeated ? header : HEADER.exec(text)?.[1];
+    if (prefix === undefined) return text;
+    header = prefix;
     return text.slice(header.length + 1);
   });
 };
@@ -207,7 +244,8 @@ const withoutHeaders = (lines: readonly string[]): readonly string[] => {
 const recordsOf = (lines: readonly string[]): readonly LogRecord[] => {
   const records: LogRecord[] = [];
   for (const [line, whole] of withoutHeaders(lines).entries()) {
-    const [text, last] = [beginningOf(whole).trimEnd(), records.at(-1)];
+    const text = beginningOf(whole).trimEnd();
+    const last = records.at(-1);
     if (text === '') continue;
     const structured = structuredRecord(line, whole.length > MAX_STRUCTURED ? text : whole);
     if (structured === undefined && last && continues(last, text)) extend(last, line, text);
@@ -219,7 +257,7 @@ const recordsOf = (lines: readonly string[]): readonly LogRecord[] => {
 /**
  * Returns the errors, the first message of every record, and the status of each request.
  * @param lines without colors, and without the kubelet's timestamps
- * @param level that of records which state none
+ * @param level the level of records that state none
  */
 export const parseLog = (lines: readonly string[], level?: Level) => {
   const records = recordsOf(lines);

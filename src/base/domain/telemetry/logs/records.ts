@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns a raw log into typed errors. Each is classified first, then masked, then shortened. */
+/**
+ * Turns a raw log into typed errors that are safe to store. This is the entry point of the folder for code that reads the
+ * logs of pods. Each error is classified first, then masked, and then shortened, because each step removes text that the
+ * step before it needs.
+ */
 
 import type { ErrorClass } from '../../diagnosis/fault.ts';
 import type { UnixMs } from '../../runtime/clock.ts';
@@ -27,7 +31,7 @@ export interface LoggedError {
   readonly port?: number;
   /** Present only for a class that is about files. */
   readonly path?: string;
-  /** A server has announced it once, and has not ended it. */
+  /** The error is a state that a server has announced once, and has not ended since. See server-states.ts. */
   readonly isState?: true;
 }
 
@@ -38,21 +42,25 @@ const MAX_QUOTE = 240;
 const AFTER_PHRASE = 60;
 const MAX_KEY_WORDS = 24;
 
-/** Wrapped errors have their reason last, so the middle goes first. */
+/** Shortens a text but keeps the phrase that shows its class. Wrapped errors have that last, so the middle is cut out. */
 const shortened = (text: string): string => {
   if (text.length <= MAX_QUOTE) return text;
   const phrase = errorPhrases(text)[0]?.[1] ?? '';
-  const at = phrase === '' ? -1 : text.indexOf(phrase);
-  const end = at < 0 ? text.length : Math.min(text.length, at + phrase.length + AFTER_PHRASE);
+  const phraseAt = phrase === '' ? -1 : text.indexOf(phrase);
+  const end =
+    phraseAt < 0 ? text.length : Math.min(text.length, phraseAt + phrase.length + AFTER_PHRASE);
   if (end < MAX_QUOTE) return `${text.slice(0, MAX_QUOTE - 1)}…`;
-  const tail = `${text.slice(end - (2 * MAX_QUOTE) / 3 + 2, end)}${end < text.length ? '…' : ''}`;
-  return `${text.slice(0, MAX_QUOTE / 3)}…${tail}`;
+  // A third of the length goes to the head. The tail gets the rest, less two ellipses.
+  const head = text.slice(0, MAX_QUOTE / 3);
+  const tail = text.slice(end - (2 * MAX_QUOTE) / 3 + 2, end);
+  return `${head}…${tail}${end < text.length ? '…' : ''}`;
 };
 
 /** A quoted sentence is the message of a driver; a single quoted word is a value. */
 const VALUES = /"[^"\s]*"|'[^'\s]*'|\[[^\]]{0,80}\]|=[^\s"]+/g;
 const VARIES = /[\d@/]|^[a-f-]{8,}$|^(?:GET|HEAD|POST|PUT|PATCH|DELETE)$/;
 
+/** Returns the words that stay the same when an error repeats with other values. */
 const constantWords = (text: string): readonly string[] =>
   text
     .replace(VALUES, ' ')
@@ -62,7 +70,7 @@ const constantWords = (text: string): readonly string[] =>
 
 const masked = (text: string): string => maskedLines(text, Infinity).join(' ');
 
-const described = ({
+const toLoggedError = ({
   reason,
   context,
   classes,
@@ -70,7 +78,9 @@ const described = ({
   const text = masked(reason);
   const all = [text, ...context.map(masked)].join('\n');
   const server = serverIn(all);
-  const path = classes.some((each) => errorHas(each, 'isAboutFile')) ? pathIn(all) : undefined;
+  const path = classes.some((errorClass) => errorHas(errorClass, 'isAboutFile'))
+    ? pathIn(all)
+    : undefined;
   return {
     key: [classes[0], server.host, constantWords(text).join(' ')].join('|'),
     quote: shortened(withoutData(text)).toWellFormed(),
@@ -81,7 +91,7 @@ const described = ({
   };
 };
 
-const parsed = (log: string, level?: Level) => {
+const parseRawLog = (log: string, level?: Level) => {
   const lines = log.replace(INVISIBLE, '').split('\n');
   const timeOf = ({ line }: { readonly line: number }): { readonly atMs?: UnixMs } => {
     const atMs = Date.parse(TIMESTAMP.exec(lines[line] ?? '')?.[0].trim() ?? '');
@@ -94,28 +104,28 @@ const parsed = (log: string, level?: Level) => {
   return {
     ...rest,
     timeOf,
-    errors: errors.map((each) => ({ ...timeOf(each), ...described(each) })),
+    errors: errors.map((error) => ({ ...timeOf(error), ...toLoggedError(error) })),
   };
 };
 
 /**
  * Returns one entry for each record that reports an error, in the order of the log.
- * @param level that of records which state none
+ * @param level the level of records that state none
  */
 export const loggedErrors = (log: string, level?: Level): readonly LoggedError[] =>
-  parsed(log, level).errors;
+  parseRawLog(log, level).errors;
 
 /** Returns the errors, the states that hold at the end of the log, and the requests that have failed. */
 export const readLog = (log: string) => {
-  const { errors, messages, responses, timeOf } = parsed(log);
+  const { errors, messages, responses, timeOf } = parseRawLog(log);
   return {
     errors,
-    states: lastingStates(messages).map((each): LoggedError => {
-      const own = described({ reason: each.text, context: [], classes: [each.errorClass] });
-      return { ...timeOf(each), ...own, key: `state|${own.key}`, isState: true };
+    states: lastingStates(messages).map((state): LoggedError => {
+      const error = toLoggedError({ reason: state.text, context: [], classes: [state.errorClass] });
+      return { ...timeOf(state), ...error, key: `state|${error.key}`, isState: true };
     }),
     failures: responses
       .filter(({ status }) => status >= 500 && status < 600)
-      .map((each) => ({ ...timeOf(each), status: each.status })),
+      .map((response) => ({ ...timeOf(response), status: response.status })),
   };
 };

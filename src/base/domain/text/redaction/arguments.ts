@@ -2,7 +2,10 @@
 /** Finds quoted arguments, queries and variables. Nothing shows which of them is a credential, so all are masked. */
 import { pattern, Q, QUOTED, type RedactionRule, rule } from './rule.ts';
 
-/** Keeps the program of a command, and masks its arguments. The end is missing if the message was cut. */
+/**
+ * Builds the pattern for a command between `start` and `end`. It keeps the program and masks the arguments. The end may
+ * be missing if the message was cut off.
+ */
 const command = (start: string, end: string): RegExp =>
   new RegExp(
     String.raw`(${start}(?![\w./-]{0,256}(?:${end}|$))(?:[\w./-]{1,256} )?).+?(?=${end}|$)`,
@@ -28,6 +31,7 @@ export const ARGUMENTS: readonly RedactionRule[] = [
     command('": stat ', ': (?:no such|not a|permission|file name)'),
     command('executable file `', '` not found'),
   ),
+  // The query of a URL.
   rule(
     ['?'],
     /("https?:\/\/[^\s"?]*\?)(?:\\[^"]|[^"\\\n]){1,16384}/g,

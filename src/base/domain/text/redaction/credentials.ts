@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds credentials that Homeostat does not know, by their places, names and shapes. */
+/** The rules that mask unknown credentials in a text, by where they appear, by their names and by their shapes. */
 import { NAME, NAMED_VALUES } from './named-values.ts';
 import { isOrdinary } from './ordinary-words.ts';
 import { MASK, pattern, Q, QUOTED, type RedactionRule, rule, VALUE } from './rule.ts';
 
-const THEN = String.raw`(?: {1,8}|\\?["'], ?)`;
+/** What separates two arguments: spaces on a command line, or quotes and a comma in a list. */
+const NEXT_ARGUMENT = String.raw`(?: {1,8}|\\?["'], ?)`;
 
-/** Short options mean a password only to some programs. */
+/** Matches the value of a short option, which is a password only for some programs. */
 const option = (programs: string, flag: string): RegExp =>
   new RegExp(String.raw`(\b(?:${programs})\b.{0,300}?[ "']${flag})${VALUE}`, 'g');
 
 const FLAGS = String.raw`(?:--(?:api|path) \S{1,8} |--?[a-z]\S{0,64} ){0,4}`;
 
-/** A command whose password follows so many other arguments. */
+/** Matches a command up to its password, which comes after `before` other arguments. */
 const positional = (command: string, before: number): string =>
   String.raw`(?:${command}) ${FLAGS}(?:[^\s-]\S{0,256} ${FLAGS}){${before}}`;
 
@@ -27,18 +28,21 @@ const POSITIONAL = [
   String.raw`echo (?:-n )?(?=\S{1,256} ?\|.{0,256}?(?:passwd|--password-stdin))`,
 ].join('|');
 
-/** For patterns whose second group may also be the next word of a sentence. */
-const unlessProse = (hints: RedactionRule['hints'], found: RegExp): RedactionRule => ({
+/** Builds a rule that masks the second group of a pattern, unless that is just the next word of a sentence. */
+const unlessProse = (hints: RedactionRule['hints'], regex: RegExp): RedactionRule => ({
   hints,
   apply: (text) =>
-    text.replace(found, (all, kept: string, value: string) =>
+    text.replace(regex, (all, kept: string, value: string) =>
       isOrdinary(/^[a-z']+(?![^\s.:,])/i.exec(value)?.[0] ?? '') ? all : kept + MASK,
     ),
 });
 
 const MIN_RANDOM = 24;
 
-/** Most lines have a digit, so this skips ahead and reads backwards to the last space or punctuation. */
+/**
+ * A fast test for a word that is long enough to be a random token. It jumps ahead by that length, and reads backwards to
+ * the last space or punctuation.
+ */
 const hasLongWord = (text: string): boolean => {
   for (let start = 0; start + MIN_RANDOM <= text.length; ) {
     let at = start + MIN_RANDOM - 1;
@@ -49,12 +53,23 @@ const hasLongWord = (text: string): boolean => {
   return false;
 };
 
-/** Random text has several digits between letters of both cases, which a class name has not. */
+/** Random text has several runs of digits between letters of both cases. A class name does not. */
 const isRandom = (word: string): boolean =>
   /[A-Z]/.test(word) && /[a-z]/.test(word) && word.split(/\d+/, 4).length > 3;
 
+const maskRandomWords = (text: string): string => {
+  if (!hasLongWord(text)) return text;
+  return (
+    text
+      // A line of a PEM block whose first line was cut off.
+      .replace(/^([ \t]*)(?!\/[a-z]+\/|[a-f\d]+$)[A-Za-z\d+/]{60,}=*$/gm, `$1${MASK}`)
+      .replace(/(?<![\w+])[\w+]{24,}=*/g, (word) => (isRandom(word) ? MASK : word))
+  );
+};
+
 export const CREDENTIALS: readonly RedactionRule[] = [
   rule(['-----begin'], /()-----BEGIN [A-Z ]{0,32}PRIVATE KEY.*?(?:-----END [A-Z ]{0,64}-----|$)/gs),
+  // The user and password in a URL.
   rule(
     ['@'],
     /(:\\?\/\\?\/)(?!git@)(?:[^\s/:"]{0,256}:(?:(?!:\/\/|",)\S){0,4096}|[^\s/"]{1,4096})(?=@(?!sha256:))/g,
@@ -75,22 +90,28 @@ export const CREDENTIALS: readonly RedactionRule[] = [
   ),
   // Go quotes a password as a port if it has a character that needs escaping.
   rule(['invalid port'], /(invalid port \\?":)[^"\\]+/g),
+  // XML elements that are named as a credential.
   rule(
     ['<'],
     pattern`(<[\w:.-]{0,40}${NAME}(?: [^<>]{0,100})?>|<\w{1,16} (?:name|key)="[\w.-]{0,64}${NAME}">|${NAME}</(?:name|key)>\s{0,64}<(?:value|string)>)(?!\s{0,64}<[^!]| [a-z])(?:<!\[CDATA\[.*?(?:\]\]>|(?!.))|\s{0,64}[^<\n]+)`,
   ),
+  // A variable in JSON whose value comes before its name.
   rule(
     ['"value'],
     pattern`("value${Q}: ?)\\?"(?:\\.|[^"\\]){0,512}\\?"(?=, ?${Q}name${Q}: ?${Q}[\w.-]{0,63}${NAME}\\?")`,
   ),
+  // Password options of database clients and other tools.
   rule(
     [' -', '"-', "'-"],
     option(String.raw`mysql\w{0,16}|mariadb`, '-p'),
-    option(String.raw`mongo\w{0,16}|sshpass|cqlsh|login|rabbitmqadmin`, `-p${THEN}?`),
-    option(String.raw`sqlcmd|bcp|mosquitto_\w{1,16}`, `-P${THEN}?`),
-    option(String.raw`ldap\w{1,16}`, `-w${THEN}`),
-    option('(?:redis|valkey|keydb)-(?:cli|benchmark)', `-a${THEN}`),
-    option('curl|etcdctl', `(?:-[a-zA-Z]{0,5}?u${THEN}?|--(?:proxy-)?user(?:=|${THEN}))`),
+    option(String.raw`mongo\w{0,16}|sshpass|cqlsh|login|rabbitmqadmin`, `-p${NEXT_ARGUMENT}?`),
+    option(String.raw`sqlcmd|bcp|mosquitto_\w{1,16}`, `-P${NEXT_ARGUMENT}?`),
+    option(String.raw`ldap\w{1,16}`, `-w${NEXT_ARGUMENT}`),
+    option('(?:redis|valkey|keydb)-(?:cli|benchmark)', `-a${NEXT_ARGUMENT}`),
+    option(
+      'curl|etcdctl',
+      `(?:-[a-zA-Z]{0,5}?u${NEXT_ARGUMENT}?|--(?:proxy-)?user(?:=|${NEXT_ARGUMENT}))`,
+    ),
   ),
   rule(
     ['auth-pass', 'identified ', 'pdo-', ':5432:'],
@@ -117,7 +138,7 @@ export const CREDENTIALS: readonly RedactionRule[] = [
   unlessProse(
     ['auth ', 'auth"', "auth'", 'auth`', 'auth\\'],
     new RegExp(
-      String.raw`((?<![\w-])AUTH(?:${THEN}|" |['\x60], with args beginning with: ))(?![<?=:-])(${VALUE}(?:,? (?!failed|for |to )(?![(:-])${VALUE})?)`,
+      String.raw`((?<![\w-])AUTH(?:${NEXT_ARGUMENT}|" |['\x60], with args beginning with: ))(?![<?=:-])(${VALUE}(?:,? (?!failed|for |to )(?![(:-])${VALUE})?)`,
       'g',
     ),
   ),
@@ -126,24 +147,17 @@ export const CREDENTIALS: readonly RedactionRule[] = [
     ['bearer ', 'basic '],
     /(\b(?:[Bb]earer |Basic (?![A-Za-z][a-z]{1,32}\b)))(?!realm=|error=)([\w.~+/=-]{6}[^\s"',;)\]}\\]*)/g,
   ),
+  // JSON Web Tokens, webhook URLs and password hashes.
   rule(
     ['eyj', 'hooks', '$'],
     /()(?<![\w-])eyJ[\w-]{8,}\.[\w.-]+/g,
     /(hooks\.slack\.com\/|discord\.com\/api\/webhooks\/)[^\s"]+/g,
     /()\$(?:2[aby]|apr1|argon2id?|[56])\$[\w$./+=,]{16,}/g,
   ),
+  // Tokens with the prefix of their provider.
   rule(
     'akia asia aiza ghp_ gho_ ghu_ ghs_ ghr_ _pat_ glpat- xox sk_ rk_ sk- hvs.'.split(' '),
     /()\b(?:A[KS]IA|AIza|gh[pousr]_|github_pat_|glpat-|xox[a-z]-|[sr]k_(?:live|test)_|sk-|hvs\.)[\w-]{16,}/g,
   ),
-  {
-    hints: [...'0123456789+'],
-    apply: (text) =>
-      !hasLongWord(text)
-        ? text
-        : text
-            // A line of a PEM block whose first line is not in the log's end.
-            .replace(/^([ \t]*)(?!\/[a-z]+\/|[a-f\d]+$)[A-Za-z\d+/]{60,}=*$/gm, `$1${MASK}`)
-            .replace(/(?<![\w+])[\w+]{24,}=*/g, (word) => (isRandom(word) ? MASK : word)),
-  },
+  { hints: [...'0123456789+'], apply: maskRandomWords },
 ];

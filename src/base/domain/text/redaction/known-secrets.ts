@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the secrets of Homeostat's own request, which gateways and proxies quote in errors, often encoded or cut off. */
+/** Masks the secrets of Homeostat's own request. Gateways and proxies quote them in errors, often encoded or cut off. */
 import { MASK } from './rule.ts';
 
 /** A part of a secret counts from this length on. Shorter ones occur in ordinary words. */
@@ -9,7 +9,7 @@ const MIN_INSIDE_WORD = 4;
 /** Bounds the search for secrets: the rest of a text is dropped. No message quotes that much. */
 const MAX_CHARACTERS = 4_096;
 
-/** Unlike `toLowerCase`, it keeps every position. Escapes are written in either case. */
+/** Lowers only ASCII letters, so that no position shifts, as it could with `toLowerCase`. Escapes come in either case. */
 const folded = (text: string): string => text.replace(/[A-Z]+/g, (each) => each.toLowerCase());
 
 /** The base64 digits that depend on the secret alone, at each of its three possible offsets in a longer text. */
@@ -39,6 +39,7 @@ const escapedForms = (text: string): readonly string[] => {
   ];
 };
 
+/** Returns every encoding in which a server may repeat a secret. */
 const formsOf = (secret: string): readonly string[] => {
   const encoded = base64Forms(secret).filter(({ length }) => length >= MIN_INSIDE_WORD);
   return [...new Set([...new Set([secret, ...encoded])].flatMap(escapedForms))].map(folded);
@@ -47,8 +48,8 @@ const formsOf = (secret: string): readonly string[] => {
 /** Marks each position of the text that belongs to a part of one of the forms. */
 const positionsOf = (text: string, forms: readonly string[]): Uint8Array => {
   const hidden = new Uint8Array(text.length);
-  for (const [length, same] of Map.groupBy(forms, (form) => Math.min(MIN_PART, form.length))) {
-    const all = same.join('\0');
+  for (const [length, group] of Map.groupBy(forms, (form) => Math.min(MIN_PART, form.length))) {
+    const all = group.join('\0');
     const isInsideWord = (at: number) => /\w/.test(text.charAt(at - 1) + text.charAt(at + length));
     for (let at = 0; at + length <= text.length; at += 1) {
       if (!all.includes(text.slice(at, at + length))) continue;

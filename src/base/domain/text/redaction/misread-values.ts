@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A parser quotes what it could not read. If a URL lacks a character, or two settings are swapped, that is a password
- * in the place of a host, a port or a number, and nothing names it as one.
+ * Masks the values that a parser quotes when it cannot read them. If a URL lacks a character, or two settings are swapped,
+ * such a value is a password in the place of a host, a port or a number, and nothing marks it as a password.
  */
 import { isListed } from './ordinary-words.ts';
 import { MASK, MASKED, pattern, Q, QUOTED, type RedactionRule, rule, VALUE } from './rule.ts';
 
-/** Nothing, a quantity, a variable that was not expanded, or the address that Kubernetes puts into `NAME_PORT`. */
+/** An empty value, a quantity, a variable that was not expanded, or the address that Kubernetes puts into `NAME_PORT`. */
 const HARMLESS = /^(?:|-?\d{1,5}(?:[.,]\d{1,3})? ?[a-z%]{0,3}|\$[({]\w+[)}]|tcp:\/\/[\d.:]+)$/i;
 
+/** The phrases after which parsers quote a value that they could not convert. */
 const CONVERSIONS = [
   String.raw`strconv\.\w{1,16}: parsing `,
   String.raw`converting (?=\\?["'].{0,256}? to type)`,
@@ -38,7 +39,7 @@ const unlessHarmless = (all: string, kept: string, value: string): string => {
 export const MISREAD_VALUES: readonly RedactionRule[] = [
   rule(
     ['@'],
-    // No host has an `@`: what precedes it is the end of a password that had one.
+    // A host name never has an `@`. The text before it is the end of a password that contained one.
     pattern`(\b(?:host(?: ?name)?|UnknownHostException|lookup|resolve|ENOTFOUND|EAI_AGAIN|server (?:on|at)|socket|connect(?:ing|ion)? to|getaddrinfo for)${Q}(?:: ?| |=)\(?${Q})(?![\\"']|(?:git|rabbit)@)(?:(?!://)[^\s"]){1,256}(?=@(?!sha\d)[\w[])`,
     // A URL without its colon or a slash, and one without a scheme whose host is a Service.
     /((?:\/\/|:\/)(?!\/))[\w.%-]{0,64}:(?!\d{1,5}\/)[^\s"]{1,256}(?=@(?!sha\d)[\w[])/g,
@@ -49,6 +50,6 @@ export const MISREAD_VALUES: readonly RedactionRule[] = [
       'strconv.|converting |cast to|int()|to float|input string|input_value|!!str|invalid type|invalid integer|invalid duration|percent-enc|invalid uri|value for |" after | port: |port number|tcp/'.split(
         '|',
       ),
-    apply: (text) => REJECTED.reduce((rest, each) => rest.replace(each, unlessHarmless), text),
+    apply: (text) => REJECTED.reduce((rest, regex) => rest.replace(regex, unlessHarmless), text),
   },
 ];

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Masks the value that follows the name of a credential, in any syntax. The same words name images, hosts and Secrets,
- * and occur in every error about a login, so what stands around the name decides.
+ * Masks the value that follows the name of a credential, such as `password: x`, in any syntax. The same words also name
+ * images, hosts and Secrets, and occur in every error about a login, so the text around the name decides.
+ *
+ * For each name in a text, the rule finds the separator after it (`SEPARATORS`), decides whether a value follows
+ * (`IS_VALUE`), and masks up to the end of that value (`endOfValue`).
  */
 import { isListed, isOrdinary } from './ordinary-words.ts';
 import { BARE, MASK, MASKED, Q, QUOTED, type RedactionRule } from './rule.ts';
@@ -18,10 +21,11 @@ const IS_PASSWORD = new RegExp(`^(?:${PASSWORD})$`, 'i');
 const IS_TOKEN = new RegExp(`^(?:${KEY}|token|pass|pw|secret|cred(?:entials?|s))$`, 'i');
 const IS_HEADER = /^(?:authorization|cookie)$/i;
 
+/** Builds a pattern that matches only at a given position. */
 const sticky = (...parts: Parameters<typeof String.raw>): RegExp =>
   new RegExp(String.raw(...parts), 'iy');
 
-/** Returns where a match that begins at a position ends; -1: there is none. */
+/** Returns the end of the match that begins at a position, or -1 if there is none. */
 const endOf = (pattern: RegExp, text: string, at: number): number => {
   pattern.lastIndex = at;
   return pattern.test(text) ? pattern.lastIndex : -1;
@@ -31,34 +35,37 @@ const GAP = String.raw`(?:[ \t]|\\t){0,64}`;
 const NEWLINE = String.raw`(?:\r?\n|\\n)`;
 const OWNER = String.raw`(?: (?:for|of) (?:user |role )?[^\s:=]{1,64})?`;
 
-/** What can stand between a name and its value. The first that matches counts. */
+/** What can come between a name and its value. The first that matches counts, and its kind selects the test in `IS_VALUE`. */
 const SEPARATORS = [
   // Erlang's tuples, and errors of validation.
-  [
-    'pair',
-    sticky`(?<=\{\w{1,64}), ?(?=<<|\\?")|${Q}(?:: (?:rejected|invalid))? value:? (?=\[|\\?["'])`,
-  ],
-  ['pair', sticky`${Q},?(?:\s|\\n){0,64}${Q}value${Q}${GAP}[:=]${GAP}`],
-  ['pair', sticky`(?<=[(\[,] ?b?\\?["'][\w.-]{1,64})\\?["'], ?(?=b?\\?["'](?!-))`],
-  ['pair', sticky`:${GAP}(?:[|>][+-]?)?${NEWLINE} {1,64}(?:- )?(?![\s-]|[\w.-]{1,64}:\s|at )`],
-  ['pair', sticky`(?:\)=(?=\()|(?=\(\\?["']|\[[^\]\d]))`],
-  [
-    'equals',
-    sticky`${Q}(?:\]|>>)?(?:[ \t]{1,64}={1,3}(?!>)${GAP}|${GAP}(?:=>|:=|->)${GAP}|=(?: (?![\w.-]{1,64}=))?|%3[AD]|\\u003d)`,
-  ],
-  ['colon', sticky`${Q}\]?${GAP}[:\uff1a](?!:)${GAP}`],
-  [
-    'space',
-    sticky`${OWNER}(?: (?:is|was|used|provided|given|(?:is |was )?(?:set|changed|reset) to):?|:) (?![a-z]{1,9}: |too short: )`,
-  ],
-  [
-    'colon',
-    sticky` (?:is |was )?(?:incorrect|invalid|wrong|rejected|mismatch|too short): (?:got )?`,
-  ],
-  ['space', sticky`(?: \|)?[ \t]{1,64}(?:- )?`],
+  {
+    kind: 'pair',
+    pattern: sticky`(?<=\{\w{1,64}), ?(?=<<|\\?")|${Q}(?:: (?:rejected|invalid))? value:? (?=\[|\\?["'])`,
+  },
+  { kind: 'pair', pattern: sticky`${Q},?(?:\s|\\n){0,64}${Q}value${Q}${GAP}[:=]${GAP}` },
+  { kind: 'pair', pattern: sticky`(?<=[(\[,] ?b?\\?["'][\w.-]{1,64})\\?["'], ?(?=b?\\?["'](?!-))` },
+  {
+    kind: 'pair',
+    pattern: sticky`:${GAP}(?:[|>][+-]?)?${NEWLINE} {1,64}(?:- )?(?![\s-]|[\w.-]{1,64}:\s|at )`,
+  },
+  { kind: 'pair', pattern: sticky`(?:\)=(?=\()|(?=\(\\?["']|\[[^\]\d]))` },
+  {
+    kind: 'equals',
+    pattern: sticky`${Q}(?:\]|>>)?(?:[ \t]{1,64}={1,3}(?!>)${GAP}|${GAP}(?:=>|:=|->)${GAP}|=(?: (?![\w.-]{1,64}=))?|%3[AD]|\\u003d)`,
+  },
+  { kind: 'colon', pattern: sticky`${Q}\]?${GAP}[:\uff1a](?!:)${GAP}` },
+  {
+    kind: 'space',
+    pattern: sticky`${OWNER}(?: (?:is|was|used|provided|given|(?:is |was )?(?:set|changed|reset) to):?|:) (?![a-z]{1,9}: |too short: )`,
+  },
+  {
+    kind: 'colon',
+    pattern: sticky` (?:is |was )?(?:incorrect|invalid|wrong|rejected|mismatch|too short): (?:got )?`,
+  },
+  { kind: 'space', pattern: sticky`(?: \|)?[ \t]{1,64}(?:- )?` },
 ] as const;
 
-/** Patterns that are tried at the end of the name. */
+/** Lookbehinds for what precedes the name. They are tried at the end of the name. */
 const BEFORE = {
   option: sticky`(?<=(?:^|[\s"'\[])--?[\w.-]{1,64}|requirepass|(?:master|primary)auth|(?:root|bind)pw)`,
   variable: /(?<=[A-Z]_[A-Z]{2,12}|[a-z]_(?:password|pass|token|secret)|api_key)/y,
@@ -72,7 +79,7 @@ const BEFORE = {
   /** A parser's token, a key of a Secret, or a route. */
   other: sticky`(?<=(?:unexpected|unrecognized|near|find key|pull) [\w.-]{1,64}|/[\w.-]{1,63})`,
   hyphenated: sticky`(?<=[.-][a-z]{1,16})`,
-  /** One of several names, unlike the first half of a pair. */
+  /** The name is one item in a list of names, and not the first half of a pair. */
   inList: sticky`(?<=(?:["'], ?|(?<![\[,] ?)\[)b?\\?["']\w[\w.]{0,64})\\?["'],|\\?["'], ?\\?["'][\w.]{0,64}_(?:key|password|token|secret|user|host|url)\\?["']`,
 };
 
@@ -91,6 +98,7 @@ const AHEAD = {
 const WORD =
   /[([]?([a-z][\w']{0,63}?)(?=(?:\(\d{1,4}\))?[.,:;!?)}\]"'`\\]{0,4}(?:\s|$)|\\?[",]{2}|\\n)/iy;
 
+/** The name of a credential in a text. `start` is where its value would begin. */
 interface Candidate {
   readonly text: string;
   readonly name: string;
@@ -108,68 +116,74 @@ const wordAt = ({ text, start }: Candidate): string => {
   return WORD.exec(text)?.[1] ?? '';
 };
 
-const isProse = (found: Candidate): boolean => isOrdinary(wordAt(found)) || begins(found, 'error');
+const isProse = (candidate: Candidate): boolean =>
+  isOrdinary(wordAt(candidate)) || begins(candidate, 'error');
 
-const isLiteral = (found: Candidate): boolean =>
-  /^(?:true|false|null|nil|none|undefined)$/i.test(wordAt(found));
+const isLiteral = (candidate: Candidate): boolean =>
+  /^(?:true|false|null|nil|none|undefined)$/i.test(wordAt(candidate));
 
-/** `image "shop/token:main"`, unlike `user/password: …` and `service token: …`. */
-const isObjectName = (found: Candidate): boolean => {
-  const { text, name, nameEnd, start } = found;
-  if (!follows(found, 'object') || /["'\\]/.test(text.charAt(start))) return false;
+/** The name is part of an object's name, as in `image "shop/token:main"`, but not in `user/password: …` or `service token: …`. */
+const isObjectName = (candidate: Candidate): boolean => {
+  const { text, name, nameEnd, start } = candidate;
+  if (!follows(candidate, 'object') || /["'\\]/.test(text.charAt(start))) return false;
   const isLabel = text.startsWith(': ', nameEnd);
-  if (IS_PASSWORD.test(name)) return !isLabel && follows(found, 'hyphenated');
+  if (IS_PASSWORD.test(name)) return !isLabel && follows(candidate, 'hyphenated');
   return !(isLabel && IS_TOKEN.test(name));
 };
 
-const continuesSentence = (found: Candidate): boolean => {
-  const isPassword = /^p(?!r)/i.test(found.name);
-  // "unlimited" has the form of a participle. Alone after a colon, it is more likely the password.
-  if (isPassword && !begins(found, 'phrase'))
-    return isListed(wordAt(found)) || begins(found, 'error');
-  if (isProse(found)) return true;
-  const isPrefix = found.name === 'auth' || (!isPassword && follows(found, 'failure'));
-  return isPrefix && begins(found, 'phrase') && !begins(found, 'verdict');
+/** The text after the colon continues an error message, as in `token: request failed`. */
+const continuesSentence = (candidate: Candidate): boolean => {
+  const isPassword = /^p(?!r)/i.test(candidate.name);
+  // A word such as "unlimited" looks like a participle, but alone after a colon it is more likely the password.
+  if (isPassword && !begins(candidate, 'phrase'))
+    return isListed(wordAt(candidate)) || begins(candidate, 'error');
+  if (isProse(candidate)) return true;
+  const isPrefix = candidate.name === 'auth' || (!isPassword && follows(candidate, 'failure'));
+  return isPrefix && begins(candidate, 'phrase') && !begins(candidate, 'verdict');
 };
 
-const isValueAfterColon = (found: Candidate): boolean => {
-  const { name, nameEnd, start } = found;
-  if (isObjectName(found) || follows(found, 'kubelet')) return false;
-  if (/^(?:token|key|jwt|oauth|signature)$/i.test(wordAt(found)) && IS_HEADER.test(name))
+const isValueAfterColon = (candidate: Candidate): boolean => {
+  const { name, nameEnd, start } = candidate;
+  if (isObjectName(candidate) || follows(candidate, 'kubelet')) return false;
+  if (/^(?:token|key|jwt|oauth|signature)$/i.test(wordAt(candidate)) && IS_HEADER.test(name))
     return true;
-  if (start > nameEnd + 1) return !continuesSentence(found);
-  if (isLiteral(found)) return false;
+  const hasSpace = start > nameEnd + 1;
+  if (hasSpace) return !continuesSentence(candidate);
+  if (isLiteral(candidate)) return false;
   if (name !== name.toLowerCase()) return true;
   // `auth:8080` is an address, and `auth:login` an operation.
-  if (begins(found, 'portOrTag')) return name.startsWith('p') && !follows(found, 'hyphenated');
-  return name !== 'auth' || !begins(found, 'word');
+  if (begins(candidate, 'portOrTag'))
+    return name.startsWith('p') && !follows(candidate, 'hyphenated');
+  return name !== 'auth' || !begins(candidate, 'word');
 };
 
-const isValueAfterSpace = (found: Candidate): boolean => {
-  const { name } = found;
-  if (isProse(found) || begins(found, 'remark') || follows(found, 'other')) return false;
-  if (IS_PASSWORD.test(name) || follows(found, 'option') || follows(found, 'variable')) return true;
+const isValueAfterSpace = (candidate: Candidate): boolean => {
+  const { name } = candidate;
+  if (isProse(candidate) || begins(candidate, 'remark') || follows(candidate, 'other'))
+    return false;
+  if (IS_PASSWORD.test(name) || follows(candidate, 'option') || follows(candidate, 'variable'))
+    return true;
   if (!IS_TOKEN.test(name)) return false;
   const isAnnounced =
-    follows(found, 'cue') ||
-    begins(found, 'verdict') ||
-    / is:? $|^ for user /.test(found.text.slice(found.nameEnd, found.start));
+    follows(candidate, 'cue') ||
+    begins(candidate, 'verdict') ||
+    / is:? $|^ for user /.test(candidate.text.slice(candidate.nameEnd, candidate.start));
   // These usually precede the name of a Secret or of one of its keys.
   if (/^secret(?: key)?$/i.test(name))
-    return name !== 'Secret' && isAnnounced && !begins(found, 'objectName');
-  return isAnnounced || begins(found, 'lastWord') || !begins(found, 'word');
+    return name !== 'Secret' && isAnnounced && !begins(candidate, 'objectName');
+  return isAnnounced || begins(candidate, 'lastWord') || !begins(candidate, 'word');
 };
 
-const IS_VALUE: Record<(typeof SEPARATORS)[number][0], (found: Candidate) => boolean> = {
-  pair: (found) => !follows(found, 'inList'),
-  equals: (found) => !isLiteral(found),
+const IS_VALUE: Record<(typeof SEPARATORS)[number]['kind'], (candidate: Candidate) => boolean> = {
+  pair: (candidate) => !follows(candidate, 'inList'),
+  equals: (candidate) => !isLiteral(candidate),
   colon: isValueAfterColon,
   space: isValueAfterSpace,
 };
 
 const within = (open: string, close: string): string =>
   `\\${open}(?:${QUOTED}|[^\\${close}\\n]){0,4096}\\${close}?`;
-/** Also as languages print it: `b'…'`, `Some("…")`, `[]string{"…"}`, `string(9) "…"`. */
+/** A value in quotes or brackets, also as languages print it: `b'…'`, `Some("…")`, `[]string{"…"}`, `string(9) "…"`. */
 const ENCLOSED = sticky`(?:[bur]|\s{0,64}string\(\d{1,5}\) |\(string\) \(len=\d{1,5}\) )?(?:${QUOTED})(?:\w${BARE})?|(?:(?:Some|Secret\w{0,8}|String|Optional)?${within('(', ')')}|(?:\[\]\w{1,8})?${within('{', '}')}|${within('[', ']')}|${within('<', '>')})${BARE}`;
 const UNQUOTED = sticky`(?:(?:bearer|basic) )?\S${BARE}`;
 const REST_OF_LINE = /.*?(?=(?<![=\\])["'](?:[}\]]|,"|\s|$)|$)/my;
@@ -181,16 +195,20 @@ const endOfValue = ({ text, name, start }: Candidate): number => {
   if (enclosed >= 0) return enclosed;
   if (IS_HEADER.test(name)) return endOf(REST_OF_LINE, text, start);
   const end = endOf(UNQUOTED, text, start);
-  const further = /^p/i.test(name) ? endOf(MORE_WORDS, text, end) : -1;
-  return further < 0 || text.slice(end, further).split(' ').some(isOrdinary) ? end : further;
+  if (!/^p/i.test(name)) return end;
+  // A password may have spaces. The further words are masked too, unless they read like a sentence.
+  const further = endOf(MORE_WORDS, text, end);
+  if (further < 0) return end;
+  return text.slice(end, further).split(' ').some(isOrdinary) ? end : further;
 };
 
+/** Returns the candidate at a name, if a value follows it. */
 const candidateAt = (text: string, name: string, nameEnd: number): Candidate | undefined => {
-  for (const [kind, separator] of SEPARATORS) {
-    const start = endOf(separator, text, nameEnd);
+  for (const { kind, pattern } of SEPARATORS) {
+    const start = endOf(pattern, text, nameEnd);
     if (start < 0) continue;
-    const found = { text, name, nameEnd, start };
-    return !begins(found, 'nothing') && IS_VALUE[kind](found) ? found : undefined;
+    const candidate = { text, name, nameEnd, start };
+    return !begins(candidate, 'nothing') && IS_VALUE[kind](candidate) ? candidate : undefined;
   }
   return undefined;
 };
@@ -201,16 +219,18 @@ const OVERLAP = 32;
 export const NAMED_VALUES: RedactionRule = {
   hints: 'pass pw psw psk pin key auth sig jwt secret token cred sess cookie'.split(' '),
   apply: (text) => {
-    let [result, copied] = ['', 0];
+    let result = '';
+    // The text up to here is already in `result`, or masked.
+    let copied = 0;
     NAMES.lastIndex = 0;
     for (let match = NAMES.exec(text); match !== null; match = NAMES.exec(text)) {
       // A password may itself end with such a name.
       if (NAMES.lastIndex === copied && !/^(?::| =)/.test(text.slice(copied, copied + 2))) continue;
-      const found = candidateAt(text, match[1] ?? '', NAMES.lastIndex);
-      if (found === undefined) continue;
-      if (found.start > copied) result += text.slice(copied, found.start) + MASK;
-      copied = Math.max(copied, endOfValue(found));
-      NAMES.lastIndex = Math.max(found.nameEnd, copied - OVERLAP);
+      const candidate = candidateAt(text, match[1] ?? '', NAMES.lastIndex);
+      if (candidate === undefined) continue;
+      if (candidate.start > copied) result += text.slice(copied, candidate.start) + MASK;
+      copied = Math.max(copied, endOfValue(candidate));
+      NAMES.lastIndex = Math.max(candidate.nameEnd, copied - OVERLAP);
     }
     return result + text.slice(copied);
   },

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Only vocabulary distinguishes "password expired" from "password swordfish". A word that is missing here costs one
- * word of a message. Do not add one that people choose as a password, such as "admin", "default" or "secret".
+ * The words that are not masked after the name of a credential. Only vocabulary distinguishes "password expired" from
+ * "password swordfish". A word that is missing here only costs one word of a message. Do not add a word that people
+ * choose as a password, such as "admin", "default" or "secret".
  */
 
 const WORDS = new Set(

@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the rules of `redact` share. Anyone can choose the text, so each pattern takes linear time: a repetition is
- * bounded, or nothing after it can fail.
+ * The building blocks of the rules of `redact`. An attacker can choose the text, so each pattern must take linear time:
+ * every repetition is bounded, or nothing after it can fail.
  */
 
 export const MASK = 'REDACTED';
 
 export interface RedactionRule {
-  /** Every text that the rule would change contains one of these, in any case. They are in lower case. */
+  /** Lower-case words for skipping the rule quickly. Every text that the rule would change must contain one, in any case. */
   readonly hints: readonly string[];
   readonly apply: (text: string) => string;
 }
 
-/** Of each pattern the first group stays, and the rest of the match is masked. */
+/** Builds a rule that keeps the first group of each pattern, and masks the rest of the match. */
 export const rule = (
   hints: RedactionRule['hints'],
   ...patterns: readonly RegExp[]
 ): RedactionRule => ({
   hints,
-  apply: (text) => patterns.reduce((rest, each) => rest.replace(each, `$1${MASK}`), text),
+  apply: (text) => patterns.reduce((rest, regex) => rest.replace(regex, `$1${MASK}`), text),
 });
 
 export const pattern = (...parts: Parameters<typeof String.raw>): RegExp =>
   new RegExp(String.raw(...parts), 'gi');
 
-/** The quote around a name in JSON, which may itself be quoted. */
+/** An optional quote around a name in JSON. It is escaped if the JSON is itself inside a string. */
 export const Q = String.raw`(?:\\{0,7}["']|&quot;|%22)?`;
 
-/** The closing quote is missing if the text was cut. */
+/** A quoted string. The closing quote is missing if the text was cut off. */
 export const QUOTED = [
   String.raw`\\{1,7}"(?:(?!(?<!\\)\\"|\\{3}"[,}\]]).){0,16384}(?:\\{1,3}")?`,
   String.raw`"(?:\\.|""|[^"\\\n]){0,16384}"?`,
@@ -36,10 +36,10 @@ export const QUOTED = [
   '[“‘«][^”’»\\n]*[”’»]?',
 ].join('|');
 
-/** Runs to the next space or the end of an enclosing string, as a password may have any punctuation. */
+/** An unquoted value. It runs to the next space or the end of an enclosing string, as a password may have any punctuation. */
 export const BARE = String.raw`\S*?(?=[,;:)}\]]?(?:\s|$)|\\?["'](?:[,:;)}\]]{0,4}(?:\s|$)|[}\]]{0,4},\\?["'{])|,\\?")`;
 
-/** Text is often masked twice, which must not take more of it. */
+/** A value that is already masked. Text is often masked twice, and the second pass must not remove more. */
 export const MASKED = String.raw`${MASK}(?![^\s,;:.)}\]"'\\<>@])`;
 
 export const VALUE = String.raw`(?:${MASKED}|${QUOTED}|\S${BARE})`;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { Question } from '../../../../../src/base/domain/diagnosis/changes/facts.ts';
+import type { ChangeCheckInput } from '../../../../../src/base/domain/diagnosis/changes/facts.ts';
 import { isOnlyRelease } from '../../../../../src/base/domain/diagnosis/changes/program-fit.ts';
 
 const edit = (atS: number, field: string) => ({
@@ -25,6 +25,6 @@ it.each([
       edit(restartS, 'metadata.annotations.restartedAt'),
     ];
     const fault = { onsetMs: 1_000 * onsetS, untilMs: 1_000 * onsetS };
-    expect(isOnlyRelease({ ...all[0], all, fault } as unknown as Question)).toBe(expected);
+    expect(isOnlyRelease({ ...all[0], all, fault } as unknown as ChangeCheckInput)).toBe(expected);
   },
 );

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the words around a token say about it. Only a few characters are read, so the work for a line is linear. */
+/**
+ * Tests what the words around a token of a log line say about it, such as that it is a table name or a person's
+ * address. Only a few characters on each side are read, so the work for a line stays linear.
+ */
 
+/** Takes the place of dropped data in a quote. */
 export const DROPPED = '*';
 export const CONTEXT_CHARS = 48;
 
@@ -27,6 +31,7 @@ const NAMES_CODE = new RegExp(
   ].join('|')})s?[:=]? ?\(?|[a-z]::|import name \S+ from )$`,
   'i',
 );
+/** Phrases after a token that mark it as a name in code. */
 const SAID_OF_CODE =
   /^ (?:object |is not (?:defined|set|a function|iterable|callable)|is (?:undefined|required|missing)|must be set|not set|env|from [\w'"]|in '(?:field|where|on|order)|does not have a default)|^: (?:command not found|unbound variable|parameter not set|executable file|not found)/i;
 
@@ -43,7 +48,7 @@ export const namesDatabaseUser = ({ before }: Context): boolean => DATABASE_LOGI
 const PERSONAL =
   /(?:\b|_)(?:user|username|login|customer|account|member|patient|employee|recipient|sender|owner|(?:first|last|full|sur|nick)_?name|e?mail|phone|mobile|street|city|zip|postcode|born|dob|ssn|iban|card|cv[vc]2?|exp|pin|t?otp|passcode|sess|session|sid|cookie|nonce|token|(?:verification|confirmation|security|reset|login|sms|mfa|2fa|invite|one-time|postal|zip|promo|invalid|wrong|expired)[ _]code|ending(?: in| with)?|(?:log|sign)[ -]?in (?:failed|attempt)(?: for)?)(?:[ _]?(?:id|no|number|name))?(?: is| was)?:? #?$|(?:^|[,;(] ?)name: $/i;
 
-/** The word before says that the token is about a person, or lets one in. */
+/** The word before the token says that it is personal data, or a code for logging in. */
 export const followsPersonalWord = ({ before }: Context): boolean => PERSONAL.test(before);
 
 /** `key=`, `key => ` or `key:` without a space, as in a key of Redis. */
@@ -52,7 +57,7 @@ const TECHNICAL_KEY =
   /(?:^|[._-]|(?<=[a-z])(?=[A-Z]))(?:[Hh]ost(?:name)?|[Pp]ort|addr|server|upstream|url|[Cc]ode|[Ss]tatus|[Ss]tate|errno|SQLSTATE|level|lvl|severity|[Tt]ype|kind|class|method|op|syscall|file|path|dir|line|caller|logger|source|module|component|service|db|database|dbname|table|column|constraint|index|topic|queue|driver|version|signal|pid|[Tt]imeout|duration|elapsed|attempts?|retries|limit|total|active|idle|waiting|time|ts|node|java|jdbc|tcp|unix)$/;
 const MESSAGE_KEY = /(?:^|[._-])(?:msg|message|err|error|exception|reason|cause|desc)$/i;
 
-/** What kind of key the token is the value of; `undefined`: of none. */
+/** If the token is the value of a `key=value` pair, returns the kind of that key. */
 export const keyKindOf = ({ before }: Context): 'Message' | 'Technical' | 'Other' | undefined => {
   const key = ASSIGNMENT.exec(before)?.[1];
   if (key === undefined) return undefined;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Keeps the addresses of backends and the paths of the program, and drops those of clients and their requests. */
+/**
+ * Removes user data from the addresses, paths and URLs in a quoted log line. The addresses of backends and the paths of
+ * the program stay. The addresses of clients and the paths of their requests are dropped.
+ */
 import { MASK } from '../../../text/redaction/rule.ts';
 import { type Context, DROPPED, namesCode } from './context.ts';
 import { hasOnlyKnownWords, isIdentifier, isProgramFile } from './words.ts';
@@ -9,7 +12,7 @@ const PRIVATE_ADDRESS = /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|f[cd][\
 const CLIENT_BEFORE = /(?:client|(?<!reading )from|remote|peer|forwarded|\bip)[\w-]{0,8}\W{1,4}$/i;
 const DIALED_BEFORE = /(?:\bdial \w+|\bE[A-Z]{7,11}|\bconnect\w* to|:\/\/)\W{0,2}$/;
 const PORT_AFTER = /^(?:\]?:|\W{1,4}port[ =])(\d{1,5})/;
-/** Clients connect from the ports above. */
+/** Higher ports are ephemeral, so they belong to clients. */
 const MAX_SERVER_PORT = 32_767;
 
 export const isBackendAddress = (ip: string, { before, after, server }: Context): boolean => {
@@ -30,27 +33,30 @@ const requestPath = (path: string): string =>
     .map((segment, index) => (isRouteWord(segment, index) ? segment : DROPPED))
     .join('/');
 
-/** What is below these belongs to the program's users. */
+/** The files below these directories belong to the program's users. */
 const USERS_DIRECTORY =
   /^(?:uploads?|customers?|users|accounts|avatars|attachments|documents|invoices|exports|profiles|sessions|tenants)$/i;
 const DOCUMENT = /\.(?:pdf|docx?|xlsx?|odt|jpe?g|png|gif|heic|webp|mp[34]|eml|vcf)$/i;
 /** `@scope`, and `pq@v1.10.9` */
 const PACKAGE_MARKS = /^@|@v?\d+\.\d+\.\d+$/g;
 
+/** Keeps the segments of a file path that look like code or configuration, and drops those that may name a user. */
 const filePath = (path: string): string => {
   const segments = path.split('/');
   const isCode = /\.(?:[cm]?[jt]sx?|py|rb|go|php|erb|html)$/.test(path);
-  const usersAt = isCode ? -1 : segments.findIndex((each) => USERS_DIRECTORY.test(each));
-  const shown = (segment: string, index: number): string => {
+  const usersDirectoryIndex = isCode
+    ? -1
+    : segments.findIndex((segment) => USERS_DIRECTORY.test(segment));
+  const shownSegment = (segment: string, index: number): string => {
     const extension = DOCUMENT.exec(segment)?.[0];
     if (/^[.~]*$/.test(segment) || hasOnlyKnownWords(segment)) return segment;
     if (extension !== undefined) return DROPPED + extension;
     const isHome = index === 2 && segments[1] === 'home';
-    if (isHome || (usersAt >= 0 && index > usersAt)) return DROPPED;
+    if (isHome || (usersDirectoryIndex >= 0 && index > usersDirectoryIndex)) return DROPPED;
     const isShortNumber = /^\d{1,5}$/.test(segment);
     return isShortNumber || isIdentifier(segment.replace(PACKAGE_MARKS, '')) ? segment : DROPPED;
   };
-  return segments.map(shown).join('/');
+  return segments.map(shownSegment).join('/');
 };
 
 const FILE_SYSTEM =

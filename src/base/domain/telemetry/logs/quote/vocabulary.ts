@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The words that a quote keeps where a person's name could also stand: with a capital letter, or in quotes. A word that
- * is missing here costs one word of a message. Do not add one that is a common name, such as "mark" or "page".
+ * The words that a quote of a log line keeps even where they could be a person's name: with a capital letter, or in
+ * quotes. A word that is missing here only costs one word of a message. Do not add a word that is also a common name,
+ * such as "mark" or "page".
  */
 import { isListed } from '../../../text/redaction/ordinary-words.ts';
 
@@ -24,7 +25,7 @@ const WORDS = new Set(
   errno err sqlstate dns oom os stderr stdout com org net`.split(/\s+/),
 );
 
-/** Endings that words of the language have, and names of people hardly ever. */
+/** Endings that are common in English words, and rare in the names of people. */
 const WORD_ENDING =
   /^\p{L}{3,}(?:[^r]ed|[ts]ions?|ments?|ities|ity|[ai]ble|[aeiou][^aeiou]ing|[^aeiou]ly|ness|ures?|ive|errors?|exceptions?|warning)$|n't$/iu;
 /** Technical terms that have digits. */

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Makes a quote of a log line: it keeps an error's words, and drops its data. The line is split into tokens, and a token
- * stays only if it is known to be harmless. Everything else becomes `*`. Clients can write into logs, so the time is linear.
+ * Removes user data from a log line, so that it can be quoted in an Incident. `withoutData` is the entry point, called by
+ * log-text.ts and records.ts. It splits the line into tokens, and keeps a token only if it is known to be harmless.
+ * Everything else becomes `*`. The other files in this folder have the rules for words and for addresses and paths.
+ *
+ * Clients can write into logs, so every pattern must run in linear time.
  */
 
 import { MASK } from '../../../text/redaction/rule.ts';
@@ -30,7 +33,7 @@ import {
 
 type Line = Pick<Context, 'server' | 'isAboutFile'>;
 
-/** The closing quote is missing if the line was cut. One before a letter is an apostrophe. */
+/** A quoted string. The closing quote is missing if the line was cut off. A `'` before a letter is an apostrophe. */
 const QUOTED = [
   String.raw`\\+"(?:[^\\]|\\+[^"\\])*(?:\\+"?)?`,
   String.raw`"(?:\\.|""|[^"\\])*"?`,
@@ -41,6 +44,7 @@ const QUOTED = [
 const WORD_CHAR = String.raw`[\p{L}\p{M}\p{N}_.+%@$/~]|-(?!>)`;
 const NO_WORD_AFTER = String.raw`(?![\p{L}\p{N}_@%]|\.\d)`;
 
+/** Matches the next token. The name of the matching group is the kind of the token. */
 const TOKEN = new RegExp(
   Object.entries({
     quoted: QUOTED,
@@ -67,9 +71,9 @@ const endOfGroup = (text: string, start: number): number => {
   if (opening === '<') return text.includes('>', start) ? text.lastIndexOf('>') + 1 : text.length;
   let depth = 0;
   BRACKET_OR_QUOTED.lastIndex = start;
-  for (let found = BRACKET_OR_QUOTED.exec(text); found; found = BRACKET_OR_QUOTED.exec(text)) {
-    if (found[0] === opening) depth += 1;
-    if (found[0] === CLOSING[opening]) depth -= 1;
+  for (let match = BRACKET_OR_QUOTED.exec(text); match; match = BRACKET_OR_QUOTED.exec(text)) {
+    if (match[0] === opening) depth += 1;
+    if (match[0] === CLOSING[opening]) depth -= 1;
     if (depth === 0) return BRACKET_OR_QUOTED.lastIndex;
   }
   return text.length;
@@ -89,7 +93,7 @@ const holdsValues = (bracket: string, { before, after }: Context): boolean => {
   return VALUES_BEFORE.test(before) || (bracket === '(' && TUPLE.test(after));
 };
 
-/** After these, a program repeats its input without any quotes, or with quotes that the input can close. */
+/** After these phrases, a program repeats its input without quotes, or with quotes that the input can close. */
 const ECHO =
   /\b(Failing row contains|with args beginning with:?|to use near|dup key:?|input_value=|(?:request |response )?(?:body|payload)(?: was)?:|Parameters:|(?<=COPY \w{1,63}, )line \d+:).*/is;
 /** pydantic names the type of the input after it. */
@@ -101,7 +105,7 @@ const withoutEcho = (text: string): string =>
     return phrase + gap + DROPPED + (END_OF_ECHO.exec(whole)?.[0] ?? '');
   });
 
-/** These say that a value follows, whatever it looks like. */
+/** These phrases say that a value follows, whatever it looks like. */
 const LITERAL_BEFORE =
   /(?:\b(?:value|entry|string|input|literal|parsing|like|got|received)|\b(?:syntax for|value for|literal for) [^:]{1,32}):? ?$/i;
 const MISSING_KEY = /(?:KeyError|key not found|array key|Undefined index):? $/i;
@@ -110,6 +114,7 @@ const QUALIFIER_BEFORE = /["`]\.$/;
 /** A driver's message in quotes can have quotes of its own, but nothing deeper is read. */
 const MAX_DEPTH = 2;
 
+/** Returns whether quoted text is the name of something in code, a schema or the configuration. */
 const isQuotedName = (content: string, context: Context): boolean => {
   if (!isIdentifier(content)) return false;
   if (namesDatabaseUser(context)) return /^[a-z][\w-]*$/.test(content);
@@ -137,21 +142,22 @@ const isQuotedMessage = (content: string, context: Context): boolean =>
   /^(?:GET|HEAD|POST|PUT|PATCH|DELETE) \//.test(content) ||
   (content.includes(' ') && readsLikeError(content, context));
 
-/** A path, a URL, an address or a placeholder: its own rule decides. */
+/** A path, a URL, an address or a placeholder. These are scanned like unquoted text. */
 const PLACE = /^(?:\S*\/\S*|[\d.]{7,15}(?::\d+)?|[\w.-]+:\d{2,5}|\$\{[\w.-]+\})$/;
 
+/** Keeps quoted text if it is a name, scans it if it is a message or a place, and drops it otherwise. */
 const quotedContent = (content: string, context: Context, depth: number): string => {
   if (content === MASK || /^\W{0,2}$/.test(content) || content === context.server) return content;
-  // Prisma quotes the host and the port apart.
+  // Prisma quotes the host and the port separately.
   if (context.before.endsWith('`:') && /^\d{2,5}$/.test(content)) return content;
   const keyKind = keyKindOf(context);
   if (keyKind === 'Other' || LITERAL_BEFORE.test(context.before)) return DROPPED;
   if (isQuotedName(content, context)) return content;
-  const isRead =
+  const isScanned =
     PLACE.test(content) || keyKind === 'Technical' || isQuotedMessage(content, context);
-  if (!isRead || depth >= MAX_DEPTH) return DROPPED;
+  if (!isScanned || depth >= MAX_DEPTH) return DROPPED;
   const around = PLACE.test(content) ? context : { ...context, before: '', after: '' };
-  return scanned(content.replace(/\\(["'])/g, '$1'), around, depth + 1);
+  return scanTokens(content.replace(/\\(["'])/g, '$1'), around, depth + 1);
 };
 
 const quotedWithoutData = (token: string, context: Context, depth: number): string => {
@@ -168,8 +174,8 @@ const wordWithoutData = (token: string, context: Context): string => {
   return (isHarmlessWord(word.replaceAll('’', "'"), context) ? word : DROPPED) + dots;
 };
 
-const tokenWithoutData = (found: RegExpExecArray, context: Context, depth: number): string => {
-  const { quoted, url, time, ip, word, group } = found.groups ?? {};
+const tokenWithoutData = (match: RegExpExecArray, context: Context, depth: number): string => {
+  const { quoted, url, time, ip, word, group } = match.groups ?? {};
   if (quoted !== undefined) return quotedWithoutData(quoted, context, depth);
   if (url !== undefined) return urlWithoutData(url, context);
   if (word !== undefined) return wordWithoutData(word, context);
@@ -177,41 +183,47 @@ const tokenWithoutData = (found: RegExpExecArray, context: Context, depth: numbe
   return group ?? time ?? DROPPED;
 };
 
-/** @param around the line, and what stands around the text if it is a part of it */
-const scanned = (text: string, around: Line & Partial<Context>, depth: number): string => {
+/**
+ * Replaces the data in a text, token by token.
+ * @param around the facts about the line and, if the text is only a part of it, what comes before and after
+ * @param depth how many quotes enclose the text
+ */
+const scanTokens = (text: string, around: Line & Partial<Context>, depth: number): string => {
   const padded = (around.before ?? '') + text + (around.after ?? '');
   const offset = around.before?.length ?? 0;
-  let [result, position] = ['', 0];
+  let result = '';
+  let position = 0;
   for (;;) {
     TOKEN.lastIndex = position;
-    const found = TOKEN.exec(text);
-    if (found === null) return result + text.slice(position);
-    const [token, start] = [found[0], found.index];
+    const match = TOKEN.exec(text);
+    if (match === null) return result + text.slice(position);
+    const token = match[0];
+    const start = match.index;
     const end = start + token.length;
     const context = {
       ...around,
       before: padded.slice(Math.max(0, offset + start - CONTEXT_CHARS), offset + start),
       after: padded.slice(offset + end, offset + end + CONTEXT_CHARS),
     };
-    const isValues = found.groups?.['group'] !== undefined && holdsValues(token, context);
+    const isValues = match.groups?.['group'] !== undefined && holdsValues(token, context);
     result += text.slice(position, start);
-    result += isValues ? token + DROPPED + CLOSING[token] : tokenWithoutData(found, context, depth);
+    result += isValues ? token + DROPPED + CLOSING[token] : tokenWithoutData(match, context, depth);
     position = isValues ? endOfGroup(text, start) : end;
   }
 };
 
-/** Of a line in JSON only the level, the message and the error are read. The other fields can be anything. */
+/** Reduces a line in JSON to its level, message and error. The other fields can hold anything. */
 const flattened = (line: string): string => {
   const fields = line.startsWith('{') ? fieldsOf(line) : undefined;
   if (fields === undefined) return line;
   const texts = [fields.message, ...fields.errors].map((each) => each.split('\n', 1)[0] ?? '');
-  const said = [...new Set(texts)].filter(Boolean);
-  if (said.length === 0) return line;
+  const distinct = [...new Set(texts)].filter(Boolean);
+  if (distinct.length === 0) return line;
   const level = /^[a-z]+$/i.test(fields.level ?? '') ? [fields.level] : [];
-  return [...level, ...said].join(': ').replace(/\p{C}/gu, ' ');
+  return [...level, ...distinct].join(': ').replace(/\p{C}/gu, ' ');
 };
 
-/** @param masked one line that has passed `redact` */
+/** @param masked one line that has already passed `redact` */
 export const withoutData = (masked: string): string => {
   const text = flattened(masked);
   const [errorClass, phrase = ''] = errorPhrases(text)[0] ?? [];
@@ -220,9 +232,9 @@ export const withoutData = (masked: string): string => {
     isAboutFile: errorHas(errorClass, 'isAboutFile'),
   };
   const quoteOf = (part: string): string =>
-    scanned(withoutEcho(part), line, 0).replace(/\*(?: \*)+/g, DROPPED);
+    scanTokens(withoutEcho(part), line, 0).replace(/\*(?: \*)+/g, DROPPED);
   const quote = quoteOf(text);
   const hasReason = errorClass === undefined || classifyError(quote).includes(errorClass);
-  // The reason was in a body or in a literal.
+  // If the phrase that shows the error class was dropped with a body or a literal, it is appended.
   return hasReason ? quote : `${quote} (${quoteOf(phrase)})`;
 };

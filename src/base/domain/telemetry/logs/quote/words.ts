@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides which words, identifiers and numbers of a line are harmless. */
+/**
+ * Decides whether a word, an identifier or a number in a log line is harmless, which means that it can be quoted because
+ * it is not user data. `isHarmlessWord` at the end combines the tests.
+ */
 import { MASK } from '../../../text/redaction/rule.ts';
 import { type Context, followsPersonalWord, keyKindOf, namesCode } from './context.ts';
 import { isKnownWord, isListedWord } from './vocabulary.ts';
@@ -9,16 +12,17 @@ const MAX_WORD = 24;
 const MIN_LETTERS_PER_HUMP = 3;
 const UNPRONOUNCEABLE = /[b-df-hj-np-tv-xz]{7}|^[a-f]{10,}$/;
 
+/** Splits camel case into its "humps": `getHTTPStatus` has `get`, `HTTP` and `Status`. */
 const humpsOf = (part: string): readonly string[] =>
   part.match(/\p{Lu}+(?!\p{Ll})|\p{Lu}?\p{Ll}+/gu) ?? [];
 
-/** Letters that a programmer has put together, unlike those of a token. */
+/** Returns whether letters look like words that a programmer has joined, and not like a random token. */
 const isReadable = (letters: string): boolean => {
   const humps = humpsOf(letters);
   if (humps.join('') !== letters) return false;
-  if (humps.some((each) => each.length > MAX_WORD || UNPRONOUNCEABLE.test(each))) return false;
+  if (humps.some((hump) => hump.length > MAX_WORD || UNPRONOUNCEABLE.test(hump))) return false;
   if (humps.length <= 2 || humps.every(isKnownWord)) return true;
-  const words = humps.filter((each) => /^\p{Lu}?\p{Ll}{2,}$/u.test(each) && /[aeiouy]/i.test(each));
+  const words = humps.filter((hump) => /^\p{Lu}?\p{Ll}{2,}$/u.test(hump) && /[aeiouy]/i.test(hump));
   return (
     letters.length / humps.length >= MIN_LETTERS_PER_HUMP &&
     2 * words.join('').length > letters.length
@@ -27,7 +31,7 @@ const isReadable = (letters: string): boolean => {
 
 const partsOf = (name: string): readonly string[] => name.split(/[._$\\:'-]+/).filter(Boolean);
 
-/** Has the form of a name in code or in a schema: readable parts, each with at most a short number. */
+/** Returns whether a name has the form of an identifier: readable parts, each with at most a short number. */
 export const isIdentifier = (name: string): boolean => {
   const parts = partsOf(name);
   const digits = name.replace(/\D/g, '').length;
@@ -60,6 +64,7 @@ const CODE_BEFORE =
   /(?:\b(?:port|code|status|statuscode|errno|errcode|error|err|sqlstate|state|line|column|signal|exit|pid|process|http|limit|size|version|position|block|returned|with)\W{0,3}|[\w\]]:)$/i;
 const MAX_CODE_DIGITS = 5;
 
+/** Keeps amounts with a unit, codes, and small numbers. Any other number may be an id. */
 const isHarmlessNumber = (digits: string, context: Context): boolean => {
   const { before, after } = context;
   if (UNIT_AFTER.test(after)) return true;
@@ -82,7 +87,10 @@ const mayBeName = (word: string, { before, after }: Context): boolean => {
   const neighbors = [NEXT_CAPITALIZED.exec(after)?.[1], PREVIOUS_CAPITALIZED.exec(before)?.[1]];
   const isUpperCase = (text: string): boolean => text === text.toUpperCase();
   const hasUnknownNeighbor = neighbors.some(
-    (each) => each !== undefined && !isKnownWord(each) && isUpperCase(each) === isUpperCase(word),
+    (neighbor) =>
+      neighbor !== undefined &&
+      !isKnownWord(neighbor) &&
+      isUpperCase(neighbor) === isUpperCase(word),
   );
   if (hasUnknownNeighbor) return true;
   const isCapitalized = /^\p{Lu}(?:\p{Ll}|['-]\p{L})+$/u.test(word);
@@ -94,7 +102,7 @@ const FILE_OR_DOMAIN =
 
 export const isProgramFile = (name: string): boolean => FILE_OR_DOMAIN.test(name);
 
-/** `mara.lindqvist` and `mara_87` have the form of an identifier too, so something more must speak for code. */
+/** Tests for a sign that a compound word is code, because user names such as `mara_87` look like identifiers too. */
 const isCompoundOfCode = (word: string, { after }: Context): boolean =>
   isProgramFile(word) ||
   isConstant(word) ||
@@ -114,7 +122,8 @@ export const isHarmlessWord = (word: string, context: Context): boolean => {
   if (word === MASK || !/[\p{L}\p{N}]/u.test(word) || word.toLowerCase() === context.server)
     return true;
   const isKnown = hasOnlyKnownWords(word);
-  if (/^ ?=(?!=)/.test(context.after) && isIdentifier(word)) return true;
+  const isKey = /^ ?=(?!=)/.test(context.after) && isIdentifier(word);
+  if (isKey) return true;
   if (followsPersonalWord(context)) return isKnown || isConstant(word);
   const isPortOrLine = /^\d{1,5}$/.test(word) && /[\w\]]:$/.test(context.before);
   if (keyKindOf(context) === 'Other' && !isPortOrLine) return isKnown;
