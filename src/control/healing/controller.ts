@@ -4,6 +4,9 @@
  * Incident exists, collects the plans of the planner and submits them. A refused plan is reported once and proposed
  * again later. The control loop calls it in each round. root-cause-controller.ts handles every other fault, and writes
  * the status of a leak's Incident too.
+ *
+ * For each policy, `#healPolicy` submits the fixes first, then the stopgaps, then the rules. A *stopgap* is a resize
+ * that only postpones the OOM kill.
  */
 
 import type { HealingAction } from '../../api/healing-action.ts';
@@ -106,12 +109,15 @@ const atApprovalLimit = (records: Iterable<HealingAction>): readonly string[] =>
   const pending = [...records].filter(isAwaitingApproval);
   const byWorkload = Map.groupBy(pending, ({ spec }) => spec.workload.uid);
   return [...byWorkload]
-    .filter(([, all]) => all.length >= MAX_PENDING_APPROVALS)
+    .filter(([, requests]) => requests.length >= MAX_PENDING_APPROVALS)
     .map(([uid]) => uid);
 };
 
-/** A pod may stay beside its replacement until the next must go, which then has no time for the backoff of a refusal. */
-const underTest = (records: Iterable<HealingAction>): readonly string[] =>
+/**
+ * Returns the uids of the workloads that keep a leaking pod beside its replacement, to see whether its memory levels
+ * off. Their next pod is not submitted meanwhile: it would be refused, and may have no time left for the backoff.
+ */
+const keepingPodForTest = (records: Iterable<HealingAction>): readonly string[] =>
   [...records]
     .filter((each) => phaseOf(each) === 'Settling' && 'untested' in each.spec.cause.measures)
     .map(({ spec }) => spec.workload.uid);
@@ -143,9 +149,9 @@ export class HealingController {
   async round(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
     this.begin(watched, signal);
     if (this.#due.size === 0) return;
-    const over = new AbortController();
-    await Promise.race([this.idle(), this.#ports.clock.sleep(ROUND_WAIT_MS, over.signal)]);
-    over.abort('over');
+    const timer = new AbortController();
+    await Promise.race([this.idle(), this.#ports.clock.sleep(ROUND_WAIT_MS, timer.signal)]);
+    timer.abort('over');
   }
 
   /** Starts a round without waiting for it. */
@@ -158,12 +164,13 @@ export class HealingController {
         return false;
       }
     });
-    for (const each of this.#inTurn(affected)) {
+    for (const each of this.#inFairOrder(affected)) {
       const { namespace, uid } = each.policy.metadata;
       const key = `${namespace}/${uid}`;
-      const { promise: healed, resolve: end } = this.#due.get(key) ?? Promise.withResolvers<void>();
-      if (!this.#due.has(key)) this.#workers.add(namespace, () => this.#heal(key));
-      this.#due.set(key, { watched: each, signal, promise: healed, resolve: end });
+      const queued = this.#due.get(key);
+      const { promise, resolve } = queued ?? Promise.withResolvers<void>();
+      if (queued === undefined) this.#workers.add(namespace, () => this.#heal(key));
+      this.#due.set(key, { watched: each, signal, promise, resolve });
     }
   }
 
@@ -172,7 +179,10 @@ export class HealingController {
     await Promise.all([...this.#due.values()].map(({ promise }) => promise));
   }
 
-  /** Also false when everything that fires is being healed: evidence keeps firing until the replacement is Ready. */
+  /**
+   * Returns whether a policy has a leak without a fix in progress. Evidence alone does not show that, since it keeps
+   * firing until the replacement is Ready.
+   */
   #needsHealing(watched: WatchedPolicy): boolean {
     const { uid, namespace } = watched.policy.metadata;
     if (!this.#parts.evidenceStore.isFiring(uid)) return false;
@@ -185,19 +195,21 @@ export class HealingController {
   }
 
   /** The policy that acted most recently comes last, so that it cannot keep a shared budget to itself. */
-  #inTurn(policies: readonly WatchedPolicy[]): readonly WatchedPolicy[] {
-    const lastAt = new Map<string, string>();
+  #inFairOrder(policies: readonly WatchedPolicy[]): readonly WatchedPolicy[] {
+    const lastActionTimes = new Map<string, string>();
     const namespaces = new Set(policies.map(({ policy }) => policy.metadata.namespace));
     for (const namespace of namespaces) {
       for (const record of this.#ports.state.actions(namespace)) {
         const uid = policyUidOf(record);
         const time = record.metadata.creationTimestamp;
-        if (time > (lastAt.get(uid) ?? '')) lastAt.set(uid, time);
+        if (time > (lastActionTimes.get(uid) ?? '')) lastActionTimes.set(uid, time);
       }
     }
-    const turnOf = ({ policy }: WatchedPolicy): string => lastAt.get(policy.metadata.uid) ?? '';
+    const lastActionOf = ({ policy }: WatchedPolicy): string =>
+      lastActionTimes.get(policy.metadata.uid) ?? '';
     return policies.toSorted(
-      (a, b) => Number(turnOf(a) > turnOf(b)) - Number(turnOf(a) < turnOf(b)),
+      (a, b) =>
+        Number(lastActionOf(a) > lastActionOf(b)) - Number(lastActionOf(a) < lastActionOf(b)),
     );
   }
 
@@ -227,27 +239,29 @@ export class HealingController {
       ({ pod, evidence }) => !pod.deleting || inProgress.has(fixKey(evidence)),
     );
     const diagnoses: Diagnosis[] = [];
-    for (const own of groupByLeak(runs)) {
-      const incident = await this.#incidentOf(policy, own);
-      const workload = own[0]?.evidence.subject.workload;
+    for (const runsOfLeak of groupByLeak(runs)) {
+      const incident = await this.#incidentOf(policy, runsOfLeak);
+      const workload = runsOfLeak[0]?.evidence.subject.workload;
       if (incident !== null && workload && !isOnlyWatched(workload))
-        diagnoses.push(...own.map(({ evidence }) => diagnosisOf(incident, evidence)));
+        diagnoses.push(...runsOfLeak.map(({ evidence }) => diagnosisOf(incident, evidence)));
     }
     if (diagnoses.length === 0) return;
     const fixes = this.#propose(policy, diagnoses).filter(({ step }) => !isStopgap(step.action));
-    const begun = await this.#submitDue(policy, fixes, signal);
+    const started = await this.#submitDue(policy, fixes, signal);
     const leaving = new Set(runs.filter(({ pod }) => pod.deleting).map(({ pod }) => pod.uid));
-    // The watch does not show the HealingActions that were just created yet.
-    const left = diagnoses.filter(
-      ({ subject }) => !begun.has(subject.workload?.uid ?? '') && !leaving.has(subject.pod.uid),
+    // The watch does not yet show the HealingActions that were just created, so their workloads are left out here.
+    const remaining = diagnoses.filter(
+      ({ subject }) => !started.has(subject.workload?.uid ?? '') && !leaving.has(subject.pod.uid),
     );
-    if (hasStopgap(policy)) await this.#gainTime(policy, left, signal);
-    if (hasLeakRule(policy)) await this.#submitRules(watched, left, signal);
+    if (hasStopgap(policy)) await this.#submitStopgaps(policy, remaining, signal);
+    if (hasLeakRule(policy)) await this.#submitRules(watched, remaining, signal);
     if (signal.aborted) return;
-    const [nowMs, mode] = [this.#ports.clock.wallMs(), modeOf(this.#ports, this.#options, policy)];
-    await this.#earlyChecks.round({ nowMs, policy, mode, diagnoses: left });
+    const nowMs = this.#ports.clock.wallMs();
+    const mode = modeOf(this.#ports, this.#options, policy);
+    await this.#earlyChecks.round({ nowMs, policy, mode, diagnoses: remaining });
   }
 
+  /** Returns the planner's fixes and stopgaps for the leaks of one policy. */
   #propose(policy: HealingPolicy, diagnoses: readonly Diagnosis[]): readonly Plan[] {
     const { clock, state, remedies } = this.#ports;
     const affected = new Set(diagnoses.map(({ subject }) => subject.workload?.uid));
@@ -268,7 +282,7 @@ export class HealingController {
     const risksData = (plan: Plan): boolean => this.#risksData(policy, plan);
     const willNeedApproval = (plan: Plan): boolean =>
       this.#earlyChecks.needsApproval(plan) || this.#needsApproval(policy, plan);
-    const resizes = policy.spec.actions
+    const resizesAutomatically = policy.spec.actions
       .map((step) => actionOf(step).type)
       .some((id) => isStopgap(id) && stepMode(mode, policy, id) === 'Auto');
     return plansFor(remedies, {
@@ -276,20 +290,25 @@ export class HealingController {
       willNeedApproval,
       risksData,
       paceOf: (plan) => this.#paceOf(policy, plan, mode === 'Approve' || willNeedApproval(plan)),
-      mayResize: ({ diagnosis }) => resizes && !refusals.of(stopgapKey(runKey(diagnosis.evidence))),
+      mayResize: ({ diagnosis }) =>
+        resizesAutomatically && !refusals.of(stopgapKey(runKey(diagnosis.evidence))),
     });
   }
 
-  /** Only the guards know the order of a restart. They drop an exception that turns out to be needless. */
-  #paceOf(policy: HealingPolicy, plan: Plan, asksAnyway: boolean): Pace {
-    const [{ clock, state }, { uid, namespace }] = [this.#ports, plan.target.workload];
+  /**
+   * Only the guards know whether a restart evicts the pod before its replacement is Ready, so this assumes it when in
+   * doubt. The guards drop an exception from the cooldown that turns out to be needless.
+   */
+  #paceOf(policy: HealingPolicy, plan: Plan, needsApproval: boolean): Pace {
+    const { clock, state } = this.#ports;
+    const { uid, namespace } = plan.target.workload;
     const { reason = '', until } = this.#parts.refusals.of(refusalKey(plan)) ?? {};
     const records = state.actions(namespace).map(summaryOf);
-    const isLimited =
+    const waitsForLimit =
       until !== undefined &&
       WAITS_FOR_CAPACITY.has(reason) &&
       records.some(({ disrupts }) => disrupts);
-    const mayEvictFirst = asksAnyway || isLimited || this.#earlyChecks.disrupts(plan);
+    const mayEvictFirst = needsApproval || waitsForLimit || this.#earlyChecks.disrupts(plan);
     return paceOf(plan, {
       policy,
       records,
@@ -306,6 +325,7 @@ export class HealingController {
     return target !== undefined && stateAtRisk({ target, isQuorumGroup, policyParams }) !== null;
   }
 
+  /** Predicts from the watches whether the guards will ask for approval, so that the request can be made early. */
   #needsApproval(policy: HealingPolicy, plan: Plan): boolean {
     const { pod, workload, container } = plan.target;
     const peers = this.#ports.state.podsOf(workload.uid).map(({ facts }) => facts);
@@ -318,48 +338,57 @@ export class HealingController {
     const isQuorumGroup = this.#ports.group(workload.uid) !== undefined;
     const { evidence } = plan.diagnosis;
     const facts = { target, peers, container, evidence, isQuorumGroup, policyParams };
-    return (stateAtRisk(facts) ?? unconfirmedLeak(facts) ?? unprovenLeak(facts)) !== null;
+    const reasonToAsk = stateAtRisk(facts) ?? unconfirmedLeak(facts) ?? unprovenLeak(facts);
+    return reasonToAsk !== null;
   }
 
-  /** Rules come after the steps that are due, because those have the least time to spare. */
-  async #submitRules(watched: WatchedPolicy, all: readonly Diagnosis[], signal: AbortSignal) {
-    const [{ clock, state }, { refusals }, { policy }] = [this.#ports, this.#parts, watched];
+  /** Rules come after the fixes and stopgaps that are due, because those have the least time to spare. */
+  async #submitRules(watched: WatchedPolicy, leaks: readonly Diagnosis[], signal: AbortSignal) {
+    const { clock, state } = this.#ports;
+    const { refusals } = this.#parts;
+    const { policy } = watched;
     const mode = modeOf(this.#ports, this.#options, policy);
-    for (const diagnoses of Map.groupBy(all, ({ subject }) => subject.workload?.uid).values()) {
+    const byWorkload = Map.groupBy(leaks, ({ subject }) => subject.workload?.uid);
+    for (const diagnoses of byWorkload.values()) {
       if (signal.aborted) return;
       const problem = { nowMs: clock.wallMs(), policy, mode, diagnoses };
       const plans = planLeakRules(state, watched, problem);
       const [plan, ...later] = plans;
+      if (plan === undefined) {
+        for (const { evidence } of diagnoses) refusals.clear(ruleKey(runKey(evidence)));
+        continue;
+      }
       const isBackingOff = plans.some((each) =>
         refusals.isBackingOff(refusalKey(each), policy.metadata.generation, clock.monoMs()),
       );
-      if (plan === undefined)
-        for (const { evidence } of diagnoses) refusals.clear(ruleKey(runKey(evidence)));
-      else if (!isBackingOff) await this.#submissions.submit(policy, plan, signal, later);
+      if (!isBackingOff) await this.#submissions.submit(policy, plan, signal, later);
     }
   }
 
   /** Submits stopgaps after the guards have evaluated the fixes. */
-  async #gainTime(policy: HealingPolicy, diagnoses: readonly Diagnosis[], signal: AbortSignal) {
+  async #submitStopgaps(
+    policy: HealingPolicy,
+    diagnoses: readonly Diagnosis[],
+    signal: AbortSignal,
+  ) {
     const { clock, state } = this.#ports;
     const { refusals } = this.#parts;
     const { namespace, generation } = policy.metadata;
     const plans = this.#propose(policy, diagnoses).filter(({ step }) => isStopgap(step.action));
-    const due = new Set(plans.map(refusalKey));
+    // Forget the refusals of stopgaps that are no longer planned.
+    const plannedKeys = new Set(plans.map(refusalKey));
     for (const key of diagnoses.map(({ evidence }) => stopgapKey(runKey(evidence))))
-      if (!due.has(key)) refusals.clear(key);
+      if (!plannedKeys.has(key)) refusals.clear(key);
     const busyWorkloads = new Set(
       atApprovalLimit(state.actions(namespace).filter(isStopgapRecord)),
     );
     for (const plan of plans) {
       if (signal.aborted) return;
       const { uid } = plan.target.workload;
-      if (
-        busyWorkloads.has(uid) ||
-        refusals.isBackingOff(refusalKey(plan), generation, clock.monoMs())
-      )
-        continue;
-      if (await this.#submissions.submit(policy, plan, signal)) busyWorkloads.add(uid);
+      if (busyWorkloads.has(uid)) continue;
+      if (refusals.isBackingOff(refusalKey(plan), generation, clock.monoMs())) continue;
+      const isCreated = await this.#submissions.submit(policy, plan, signal);
+      if (isCreated) busyWorkloads.add(uid);
     }
   }
 
@@ -376,23 +405,23 @@ export class HealingController {
       recordOf(plan) === undefined &&
       !refusals.isBackingOff(refusalKey(plan), generation, this.#ports.clock.monoMs());
     // A more urgent plan that waits for capacity is submitted first, so that a later one cannot take it.
-    const isWaiting = (plan: Plan): boolean =>
+    const waitsForCapacity = (plan: Plan): boolean =>
       recordOf(plan) === undefined &&
       WAITS_FOR_CAPACITY.has(refusals.of(refusalKey(plan))?.reason ?? '');
     const busyWorkloads = new Set([
       ...atApprovalLimit(inProgress.values()),
-      ...underTest(inProgress.values()),
+      ...keepingPodForTest(inProgress.values()),
     ]);
-    const begun = new Set<string>();
+    const started = new Set<string>();
     for (const plan of plans.slice(0, plans.findLastIndex(isDue) + 1)) {
       if (signal.aborted) break;
       const { uid } = plan.target.workload;
       if (busyWorkloads.has(uid)) continue;
-      const isItsTurn = isDue(plan) || isWaiting(plan);
-      if (isItsTurn && (await this.#submissions.submit(policy, plan, signal))) begun.add(uid);
+      const isItsTurn = isDue(plan) || waitsForCapacity(plan);
+      if (isItsTurn && (await this.#submissions.submit(policy, plan, signal))) started.add(uid);
       if (this.#blocksWorkload(plan, recordOf(plan))) busyWorkloads.add(uid);
     }
-    return begun;
+    return started;
   }
 
   /**

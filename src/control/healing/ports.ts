@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * What the healing controllers get from the rest of the operator: their dependencies (`HealingPorts`) and their
+ * settings (`HealingOptions`). Tests and replays supply their own.
+ */
 
 import type { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
@@ -24,7 +28,7 @@ import type { Remedy } from './plan/remedy.ts';
 export interface Execution {
   /** Gathers the facts, evaluates the guards, makes the dry run and records one plan. Never rejects. */
   submit(plan: Plan): Promise<Submission>;
-  /** The same, but records nothing. A backtest does not have it. */
+  /** Like `submit`, but records nothing. Absent in a backtest. */
   check?(plan: Plan): Promise<Submission>;
   /** Runs one HealingAction to its end. Never rejects. */
   drive(record: HealingAction, signal: AbortSignal): Promise<DriveEnd>;
@@ -64,7 +68,10 @@ export interface HealingOptions extends OperatorSettings, StoreOptions {
   readonly resourceMetricsIntervalMs: number;
   /** The kinds of other operators whose conditions are read, as `RESOURCE.GROUP`. */
   readonly platformKinds?: readonly string[];
-  /** Some node may kill single processes, as with cgroup v1. No API says so, hence it is a setting. */
+  /**
+   * Some nodes may OOM-kill single processes instead of whole containers, as with cgroup v1. No API shows that, so it
+   * is a setting.
+   */
   readonly singleProcessOomKill?: boolean;
   /** Where Argo CD runs. Absent in a replay, which does not look for the source of a release. */
   readonly argocdNamespace?: string;

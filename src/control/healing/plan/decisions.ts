@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Shows for each watched container what was observed, and why it was acted on or not. Also indexes the fixes that are
+ * in progress.
+ */
 
 import type { ContainerDecision, DecisionFilter } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
@@ -22,30 +26,33 @@ interface SymptomDecisions {
 const targetKey = (policyUid: string, podUid: string, container: string): string =>
   `${policyUid}/${containerKey(podUid, container)}`;
 
-/** Returns the key of a leaking container in {@link fixesInProgress}. A request outlasts the container's restarts. */
+/**
+ * Returns the key of a leaking container in {@link fixesInProgress}. The key has no restart count, because an approval
+ * request stays valid when the container restarts.
+ */
 export const fixKey = ({ trigger, subject }: Evidence): string =>
   targetKey(trigger.policyUid, subject.pod.uid, subject.container);
 
 const keyOf = (record: HealingAction): string => {
   const { cause, incidentRef, target } = record.spec;
-  return cause.since === undefined
-    ? targetKey(policyUidOf(record), target.uid, target.container)
-    : incidentRef.name;
+  const isForLeak = cause.since === undefined;
+  if (isForLeak) return targetKey(policyUidOf(record), target.uid, target.container);
+  return incidentRef.name;
 };
 
 const isOpenFix = (record: HealingAction): boolean =>
   isOpen(record) && !isStopgapRecord(record) && !isLeakRule(record);
 
-/** Indexes the open HealingActions, except stopgaps and rules on leaks, by {@link fixKey} for a leak, else by the name of their Incident. */
+/**
+ * Indexes the open HealingActions, except stopgaps and rules on leaks. The fix for a leak is under its {@link fixKey},
+ * and any other fix under the name of its Incident.
+ */
 export const fixesInProgress = oncePer(
   (records: readonly HealingAction[]): ReadonlyMap<string, HealingAction> =>
     new Map(records.filter(isOpenFix).map((record) => [keyOf(record), record])),
 );
 
-/**
- * Answers "what was observed, and why was it acted on or not?". Policy statuses and the decisions endpoint both
- * read from here, so they cannot contradict each other.
- */
+/** Policy statuses and the decisions endpoint both read from here, so they cannot contradict each other. */
 export class Decisions {
   readonly #state: ClusterState;
   readonly #evidenceStore: EvidenceStore;
@@ -54,16 +61,16 @@ export class Decisions {
 
   constructor(
     state: ClusterState,
-    known: {
+    parts: {
       readonly evidenceStore: EvidenceStore;
       readonly refusals: Refusals;
       readonly causes: SymptomDecisions;
     },
   ) {
     this.#state = state;
-    this.#evidenceStore = known.evidenceStore;
-    this.#causes = known.causes;
-    this.#refusals = known.refusals;
+    this.#evidenceStore = parts.evidenceStore;
+    this.#causes = parts.causes;
+    this.#refusals = parts.refusals;
   }
 
   /** A number that changes whenever the evidence of a policy does. */
@@ -78,16 +85,16 @@ export class Decisions {
 
   /** Returns one row for each trigger and watched container that has evidence. */
   query({ namespace, policyUid, workload }: DecisionFilter = {}): readonly ContainerDecision[] {
-    const found = this.#evidenceStore
+    const matching = this.#evidenceStore
       .of(policyUid)
       .filter(
         ({ subject }) =>
           (namespace === undefined || subject.pod.namespace === namespace) &&
           (workload === undefined || subject.workload?.name === workload),
       );
-    if (found.length === 0) return [];
+    if (matching.length === 0) return [];
     const inProgress = fixesInProgress(this.#state.actions(namespace));
-    return found.map((evidence) => {
+    return matching.map((evidence) => {
       if (evidence.symptom !== undefined) return this.#causes.decisionOn(evidence, inProgress);
       return {
         evidence,
@@ -98,15 +105,18 @@ export class Decisions {
     });
   }
 
-  /** Returns the Incident of a leak that fires in a container, or has shown there. */
+  /**
+   * Returns the ongoing Incident of a leak that fires, or else the last Incident that has recorded the leak in this
+   * pod.
+   */
   #incidentOf(evidence: Evidence): Incident | null {
     const { namespace, uid } = evidence.subject.pod;
-    const all = openedFor(this.#state.incidents(namespace), namespace, problemKey(evidence));
-    const hasShown = ({ status }: Incident): boolean =>
+    const incidents = openedFor(this.#state.incidents(namespace), namespace, problemKey(evidence));
+    const listsPod = ({ status }: Incident): boolean =>
       status?.occurrences?.containers?.some(
         ({ podUid, run }) => podUid === uid && run !== undefined,
       ) === true;
     const ongoing = evidence.firing ? ongoingFor(this.#state, evidence) : undefined;
-    return ongoing ?? all.findLast(hasShown) ?? null;
+    return ongoing ?? incidents.findLast(listsPod) ?? null;
   }
 }

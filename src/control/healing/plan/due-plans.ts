@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Decides which plans of an offer are submitted in this pass. The root cause controller calls it after it has written
- * the status of the Incident. A fix waits for the status that explains it, and a refused one waits for its backoff.
+ * the status of the Incident. A fix waits for the status that explains it, and a refused fix waits for its backoff.
  */
 
 import type { Incident } from '../../../api/incident.ts';
@@ -12,11 +12,16 @@ import type { HealingPorts } from '../ports.ts';
 import type { Offer } from './proposals.ts';
 import type { Refusals } from './refusals.ts';
 
-/** A status that cannot be written must not stop all healing. */
+/**
+ * After this many failures, plans go ahead without the status: an Incident that cannot be written must not stop
+ * healing.
+ */
 const MAX_FAILED_WRITES = 3;
 const MAX_INCIDENTS = 1_024;
 
-/** An approver must be able to read in the Incident why a change is reverted or a remedy is tried. */
+/**
+ * Cuts the list at the first revert or trial, because an approver must be able to read their reasons in the Incident.
+ */
 const plansThatNeedNoStatus = (plans: readonly Plan[]): readonly Plan[] => {
   const index = plans.findIndex(({ revert, trial }) => revert ?? trial);
   return index < 0 ? plans : plans.slice(0, index);
@@ -33,7 +38,9 @@ export class DuePlans {
     this.#refusals = refusals;
   }
 
-  /** Call it once for each attempt to write the status, because it counts those that fail. */
+  /**
+   * Returns the plans to submit now. Call it once for each attempt to write the status, because it counts the failures.
+   */
   afterWrite(incident: Incident, { plans, policy }: Offer, isWritten: boolean): readonly Plan[] {
     const failures = this.#countFailures(incident, isWritten);
     if (isGivenUp(incident.status)) return [];

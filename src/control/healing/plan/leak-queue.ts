@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Replicas that leak together are replaced one at a time, so the last one decides when the first has to go. Pure. */
+/**
+ * Schedules the restarts of replicas that leak together. They are replaced one at a time, so the first pod may have to
+ * be restarted before it is due, or the last one would be OOMKilled while it waits for its turn.
+ *
+ * `paceOf` estimates how fast the restarts can follow each other, and `scheduleOf` compares that with the time left.
+ */
+
 import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { DEFAULT_BUDGET, limitsFor } from '../../../api/limits.ts';
 import type { ActionSummary, Plan } from '../../../base/domain/actions/healing.ts';
@@ -9,14 +15,19 @@ import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { allowedAtMs, isExcepted } from '../../safety/leak-exceptions.ts';
 import type { Pace, PlanInput, PlannedLeak } from './remedy.ts';
 
-/** For the guards and the writes of one restart. */
+/** The time that the guards and the writes of one restart take. */
 const OVERHEAD_MS = 5_000;
-/** To wait out cooldowns, a pod goes early by at most this share of its limit. Its growth may yet end. */
+/**
+ * To make time for cooldowns, a pod is restarted early by at most this share of its memory limit, since its growth may
+ * still end.
+ */
 const EARLY_SHARE = 0.03;
-/** The last pod is to be gone this long before the earliest likely kill. */
+/** The last pod should be replaced this long before its earliest likely OOM kill. */
 const MARGIN_MS = 10_000;
 
-/** A user who has set a time has said when to act. */
+/**
+ * Returns whether Homeostat may choose when to act: the user has set neither `horizon` nor `resolution` on the trigger.
+ */
 export const choosesTime = ({ spec }: HealingPolicy, { diagnosis }: Plan): boolean =>
   spec.triggers
     .filter(({ name }) => name === diagnosis.evidence.trigger.trigger)
@@ -24,107 +35,129 @@ export const choosesTime = ({ spec }: HealingPolicy, { diagnosis }: Plan): boole
     .every((params) => (at(params, 'horizon') ?? at(params, 'resolution')) === undefined);
 
 interface PaceFacts extends Pick<PlanInput, 'policy' | 'nowMs'> {
+  /** The pods of the workload. */
   readonly pods: readonly ObservedPod[];
-  /** Those of the namespace. */
+  /** All HealingActions of the namespace. */
   readonly records: readonly ActionSummary[];
+  /** The restart may evict the pod before its replacement is Ready. The default limits apply only to such restarts. */
   readonly mayEvictFirst: boolean;
 }
 
-export const paceOf = (
+/** Estimates how long one restart takes, from the fastest start of a pod and from the last replacement. */
+const turnMsOf = (
   plan: Plan,
-  { policy, nowMs, pods, records, mayEvictFirst }: PaceFacts,
-): Pace => {
-  const { safety } = policy.spec;
-  const own = records.filter(({ workloadUid }) => workloadUid === plan.target.workload.uid);
-  const createdAtMs =
-    pods.find(({ facts }) => facts.uid === plan.target.pod.uid)?.facts.createdAtMs ?? nowMs;
-  const readyMs = pods.reduce(
+  pods: readonly ObservedPod[],
+  history: readonly ActionSummary[],
+): number => {
+  const fastestStartMs = pods.reduce(
     (least, { readySinceMs, facts }) =>
       Math.min(least, (readySinceMs ?? Infinity) - facts.createdAtMs),
     plan.diagnosis.evidence.measures['replacementMs'] ?? 0,
   );
-  const last = own
+  const last = history
     .filter(({ replacedAtMs }) => replacedAtMs !== null)
     .sort((a, b) => a.createdAtMs - b.createdAtMs)
     .at(-1);
-  const pace = {
-    turnMs: OVERHEAD_MS + Math.max(readyMs, (last?.replacedAtMs ?? 0) - (last?.actedAtMs ?? 0)),
-    isAsked: own.some(
-      (each) =>
-        each.exceptions?.includes('Cooldown') &&
-        (each.phase === 'Rejected'
-          ? each.createdAtMs > createdAtMs
-          : (each.finishedAtMs ?? each.actedAtMs) === null),
-    ),
-  };
-  // A leak that is due when it is found has had no early check, but the request for its first pod shows the order.
-  const evictsFirst =
-    mayEvictFirst || own.some(({ phase, disrupts }) => phase === 'AwaitingApproval' && disrupts);
-  if (!evictsFirst || isExcepted('Cooldown', own, { createdAtMs }, nowMs)) return pace;
+  const lastReplacementMs = (last?.replacedAtMs ?? 0) - (last?.actedAtMs ?? 0);
+  return OVERHEAD_MS + Math.max(fastestStartMs, lastReplacementMs);
+};
+
+/** Returns whether an action is a request to skip the cooldown that is still open, or was rejected in the pod's lifetime. */
+const isCooldownRequest = (record: ActionSummary, podCreatedAtMs: number): boolean => {
+  if (!record.exceptions?.includes('Cooldown')) return false;
+  if (record.phase === 'Rejected') return record.createdAtMs > podCreatedAtMs;
+  return (record.finishedAtMs ?? record.actedAtMs) === null;
+};
+
+/** Returns the pause between two restarts that the default cooldowns and budget demand. A user's own limits are left out. */
+const defaultPauseMs = ({ spec: { safety } }: HealingPolicy, podCount: number): number => {
   const limits = limitsFor(safety, true);
-  const pauseMs = Math.max(
-    ...(['perTarget', 'perAction'] as const).map((field) =>
-      safety.cooldown[field] ? 0 : durationMs(limits[field].value),
-    ),
-    safety.budgets || pods.length <= DEFAULT_BUDGET.max
-      ? 0
-      : durationMs(DEFAULT_BUDGET.window) / DEFAULT_BUDGET.max,
+  const cooldownsMs = (['perTarget', 'perAction'] as const).map((field) =>
+    safety.cooldown[field] ? 0 : durationMs(limits[field].value),
   );
-  return {
-    ...pace,
-    limited: { waitMs: allowedAtMs(plan, safety, records, nowMs) - nowMs, pauseMs },
+  const exceedsDefaultBudget = !safety.budgets && podCount > DEFAULT_BUDGET.max;
+  const budgetMs = exceedsDefaultBudget
+    ? durationMs(DEFAULT_BUDGET.window) / DEFAULT_BUDGET.max
+    : 0;
+  return Math.max(...cooldownsMs, budgetMs);
+};
+
+/** Returns how fast the pods of a plan's workload can be replaced. */
+export const paceOf = (
+  plan: Plan,
+  { policy, nowMs, pods, records, mayEvictFirst }: PaceFacts,
+): Pace => {
+  const history = records.filter(({ workloadUid }) => workloadUid === plan.target.workload.uid);
+  const pod = pods.find(({ facts }) => facts.uid === plan.target.pod.uid);
+  const createdAtMs = pod?.facts.createdAtMs ?? nowMs;
+  const pace = {
+    turnMs: turnMsOf(plan, pods, history),
+    isAsked: history.some((record) => isCooldownRequest(record, createdAtMs)),
   };
+  // A leak that is already due when it is detected has had no early check. But the approval request for its first pod
+  // shows whether restarts evict first.
+  const evictsFirst =
+    mayEvictFirst ||
+    history.some(({ phase, disrupts }) => phase === 'AwaitingApproval' && disrupts);
+  if (!evictsFirst || isExcepted('Cooldown', history, { createdAtMs }, nowMs)) return pace;
+  const pauseMs = defaultPauseMs(policy, pods.length);
+  const waitMs = allowedAtMs(plan, policy.spec.safety, records, nowMs) - nowMs;
+  return { ...pace, limited: { waitMs, pauseMs } };
 };
 
 export interface Schedule {
-  /** It has to go now for the sake of later pods. */
+  /** The pod to restart now, although it is not due, so that the pods behind it get their turns in time. */
   readonly early?: PlannedLeak | undefined;
-  /** The first that the default limits would leave to be killed. */
+  /** The first pod that would be OOMKilled while it waits for the default limits. */
   readonly late?: PlannedLeak | undefined;
 }
+
+/**
+ * Returns the time until the OOM kill, as of now. Evidence that is not due is reported only once a minute, so its age
+ * is subtracted. The estimate already allows for two sample intervals.
+ */
+const timeLeftMs = ({ timeToOomMs, plan }: PlannedLeak, nowMs: number): number => {
+  const { newestSampleMs, sampleIntervalMs } = plan.diagnosis.evidence;
+  const extraAgeMs = nowMs - newestSampleMs - 2 * (sampleIntervalMs || 0);
+  return timeToOomMs - Math.max(0, extraAgeMs);
+};
 
 /** @param queue the leaking pods of one workload that are not being replaced, in the order of their turns */
 export const scheduleOf = (
   queue: readonly PlannedLeak[],
   { policy, nowMs, paceOf: readPace }: PlanInput,
 ): Schedule => {
-  const [first] = queue;
+  const [first, ...later] = queue;
   if (!first?.plan.live || readPace === undefined) return {};
   const { turnMs, limited, isAsked } = readPace(first.plan);
-  // Evidence that is not due is reported only once a minute. An estimate allows for the usual age of its samples.
-  const leftMs = ({
-    timeToOomMs,
-    plan: {
-      diagnosis: { evidence },
-    },
-  }: PlannedLeak): number =>
-    timeToOomMs -
-    Math.max(0, nowMs - evidence.newestSampleMs - 2 * (evidence.sampleIntervalMs || 0));
-  /** How long the first can wait, if each later pod is to begin with this much time left. */
+  const mayStartEarly = choosesTime(policy, first.plan);
+  /** How long the first pod can wait, if a restart begins every `stepMs` and each later pod needs `neededMs` left. */
   const slackMs = (stepMs: number, neededMs: number): number =>
-    queue
-      .slice(1)
-      .reduce(
-        (ms, each, index) => Math.min(ms, leftMs(each) - neededMs - (index + 1) * stepMs),
-        Infinity,
-      );
-  const isFree = choosesTime(policy, first.plan);
+    later.reduce(
+      (least, leak, index) =>
+        Math.min(least, timeLeftMs(leak, nowMs) - neededMs - (index + 1) * stepMs),
+      Infinity,
+    );
+
+  // Without limits, each restart follows the previous one at once.
   if (limited === undefined)
-    return isFree && slackMs(turnMs, turnMs + MARGIN_MS) <= 0 ? { early: first } : {};
+    return mayStartEarly && slackMs(turnMs, turnMs + MARGIN_MS) <= 0 ? { early: first } : {};
+
   const {
     limitBytes = 0,
     replacementMs = 0,
     slopeBytesPerSecond = Infinity,
   } = first.plan.diagnosis.evidence.measures;
   const stepMs = Math.max(turnMs, limited.pauseMs);
-  const earlyMs = isFree ? (1_000 * EARLY_SHARE * limitBytes) / slopeBytesPerSecond : 0;
-  const soonestMs = first.timeToOomMs - first.horizonMs - earlyMs;
-  const beginMs = Math.max(limited.waitMs, soonestMs);
-  const late = queue.find(
-    (each, index) =>
-      limited.waitMs + index * limited.pauseMs > 0 &&
-      beginMs + index * stepMs > leftMs(each) - replacementMs,
-  );
+  const maxEarlyMs = mayStartEarly ? (1_000 * EARLY_SHARE * limitBytes) / slopeBytesPerSecond : 0;
+  const untilEarliestStartMs = first.timeToOomMs - first.horizonMs - maxEarlyMs;
+  const untilFirstTurnMs = Math.max(limited.waitMs, untilEarliestStartMs);
+  const late = queue.find((leak, index) => {
+    const waitsForLimits = limited.waitMs + index * limited.pauseMs > 0;
+    const untilTurnMs = untilFirstTurnMs + index * stepMs;
+    return waitsForLimits && untilTurnMs > timeLeftMs(leak, nowMs) - replacementMs;
+  });
   if (late !== undefined) return isAsked ? {} : { late };
-  return soonestMs <= 0 && slackMs(stepMs, first.horizonMs) <= 0 ? { early: first } : {};
+  const mustStartNow = untilEarliestStartMs <= 0 && slackMs(stepMs, first.horizonMs) <= 0;
+  return mustStartNow ? { early: first } : {};
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Plans the rules that name a `memoryLeak` trigger. A leak shows in single pods, but a rule runs once for their workload. */
+/**
+ * Plans the rules that name a `memoryLeak` trigger (see rules.ts). A leak is detected in single pods, but a rule runs
+ * once for their workload.
+ */
 
 import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { policyUidOf } from '../../../api/policy-ref.ts';
@@ -13,9 +16,11 @@ import { isLeakRule, isOpen } from '../../../kubernetes/objects/healing-action.t
 import { openedAtMs } from '../../incidents/occurrences.ts';
 import { actionsFor, actionsOn, ongoingFor } from '../diagnose/faults/workload-history.ts';
 import type { PlanInput } from './remedy.ts';
-import { ladderFor } from './rules.ts';
+import { planRulesFor } from './rules.ts';
 
-/** A slow leak is found when others may depend on its release. */
+/**
+ * A leak that began longer ago is not undone automatically, because other workloads may depend on its release by now.
+ */
 const RECENT_MS = 3_600_000;
 
 export const hasLeakRule = oncePer(({ spec }: HealingPolicy): boolean =>
@@ -29,7 +34,7 @@ export const hasLeakRule = oncePer(({ spec }: HealingPolicy): boolean =>
 const timeLeftMs = ({ evidence }: Diagnosis): number =>
   evidence.measures['lower80TimeToOomMs'] ?? Number.MAX_VALUE;
 
-/** Returns the plans to try in order. @param problem has the leaks of one workload */
+/** Returns the plans to try, in order. `problem` has the leaks of one workload. */
 export const planLeakRules = (
   state: ClusterState,
   watched: WatchedPolicy,
@@ -37,16 +42,18 @@ export const planLeakRules = (
 ): readonly Plan[] => {
   const { namespace, uid: policyUid } = watched.policy.metadata;
   const leaks = problem.diagnoses.toSorted((a, b) => timeLeftMs(a) - timeLeftMs(b));
-  const isUnderWay = actionsOn(state, namespace, leaks[0]?.subject.workload?.uid ?? '').some(
+  const workloadUid = leaks[0]?.subject.workload?.uid ?? '';
+  const isUnderWay = actionsOn(state, namespace, workloadUid).some(
     (each) => isLeakRule(each) && isOpen(each) && policyUidOf(each) === policyUid,
   );
   if (isUnderWay) return [];
   const plansOf = ({ evidence, subject }: Diagnosis): readonly Plan[] => {
-    const [incident, pod] = [ongoingFor(state, evidence), state.pod(subject.pod.uid)?.facts];
+    const incident = ongoingFor(state, evidence);
+    const pod = state.pod(subject.pod.uid)?.facts;
     if (!incident || !pod) return [];
     // Every new pod starts with little memory, so an old leak also seems to begin with the last release.
-    const doubtsRelease =
-      openedAtMs(incident) < pod.createdAtMs || problem.nowMs - beganAtMs(evidence) > RECENT_MS;
+    const predatesPod = openedAtMs(incident) < pod.createdAtMs;
+    const doubtsRelease = predatesPod || problem.nowMs - beganAtMs(evidence) > RECENT_MS;
     const input = {
       actions: actionsFor(state, incident),
       policies: new Map([[policyUid, watched]]),
@@ -55,10 +62,11 @@ export const planLeakRules = (
       modeOf: () => problem.mode,
       podsOf: () => [pod],
     };
-    return ladderFor(input, evidence, incident.metadata.name).map((plan) =>
+    return planRulesFor(input, evidence, incident.metadata.name).map((plan) =>
       doubtsRelease && isUndo(plan.step.action) ? { ...plan, needsApproval: plan.live } : plan,
     );
   };
-  const alike = Map.groupBy(leaks, (each) => `${each.incident}/${each.evidence.trigger.trigger}`);
-  return [...alike.values()].flatMap((own) => own.slice(0, 1)).flatMap(plansOf);
+  const groups = Map.groupBy(leaks, (leak) => `${leak.incident}/${leak.evidence.trigger.trigger}`);
+  const mostUrgentOfEachGroup = [...groups.values()].flatMap((group) => group.slice(0, 1));
+  return mostUrgentOfEachGroup.flatMap(plansOf);
 };

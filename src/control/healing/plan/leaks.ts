@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which leaking pods are due, and in which order. */
+/**
+ * Decides which leaking pods are due for a fix, and in which order. The remedies for leaks call `planForLeaks`.
+ *
+ * A pod is due when its OOM kill is nearer than the *horizon* of its trigger, or when leak-queue.ts needs it to go
+ * early. A fix that needs approval is requested sooner. A *stopgap* is a resize that only postpones the kill.
+ */
+
 import { APPROVAL_TIMEOUT, type HealingPolicy, isActingMode } from '../../../api/healing-policy.ts';
 import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/actions/healing.ts';
-import type { ContainerRef, WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import { durationMs } from '../../../base/domain/text/duration.ts';
 import { stopgapOn } from '../../safety/counted-records.ts';
 import { hasTriggerFor } from '../detect/triggers.ts';
 import { scheduleOf } from './leak-queue.ts';
 import type { PlanInput, PlannedLeak } from './remedy.ts';
-
-const ownedBy = (subject: ContainerRef, workload: WorkloadRef): Plan['target'] => ({
-  ...subject,
-  workload,
-});
 
 const isLeakOf = (policy: HealingPolicy, { cause, evidence }: Diagnosis): boolean =>
   cause === 'MemoryLeak' &&
@@ -36,7 +36,8 @@ export const leaksFor = (
       const { lower80TimeToOomMs: timeToOomMs = Number.NaN, horizonMs = Number.NaN } =
         evidence.measures;
       if (subject.workload === null || !Number.isFinite(timeToOomMs)) return [];
-      const plan = { ...common, incident, diagnosis, target: ownedBy(subject, subject.workload) };
+      const target = { ...subject, workload: subject.workload };
+      const plan = { ...common, incident, diagnosis, target };
       return [{ plan, timeToOomMs, horizonMs }];
     })
     .toSorted(byUrgency);
@@ -44,7 +45,10 @@ export const leaksFor = (
 
 const SIMULATE_AGAIN_MS = 600_000;
 
-/** A dry run leaves the leak in place, and no default cooldown limits an action that keeps every replica Ready. */
+/**
+ * A dry run leaves the leak in place. Without this check it would repeat in every round, because no default cooldown
+ * limits an action that keeps every replica Ready.
+ */
 const wasJustSimulated = (
   { policyUid, target, step }: Plan,
   { records = [], nowMs }: PlanInput,
@@ -61,69 +65,79 @@ const wasJustSimulated = (
   );
 
 /**
- * People need time, so they are asked as soon as the leak is established. After a request has expired, the next one
- * waits until it would last to the OOM kill.
+ * Approvers need time, so approval is requested as soon as the leak is established. After a request has expired, the
+ * next one waits until it would stay open up to the OOM kill.
  */
 const isTimeToAsk = (
   { plan, timeToOomMs }: PlannedLeak,
   { mode, policy, records = [], willNeedApproval }: PlanInput,
-): boolean =>
-  (mode === 'Approve' ||
-    (mode === 'Auto' && (plan.skipsCooldown ?? willNeedApproval?.(plan)) === true)) &&
-  (timeToOomMs < durationMs(policy.spec.approval?.timeout ?? APPROVAL_TIMEOUT) ||
-    !records.some(
-      ({ phase, targetUid }) => phase === 'Expired' && targetUid === plan.target.pod.uid,
-    ));
+): boolean => {
+  const asksInAutoMode = mode === 'Auto' && (plan.skipsCooldown ?? willNeedApproval?.(plan));
+  if (mode !== 'Approve' && !asksInAutoMode) return false;
+  const timeoutMs = durationMs(policy.spec.approval?.timeout ?? APPROVAL_TIMEOUT);
+  if (timeToOomMs < timeoutMs) return true;
+  return !records.some(
+    ({ phase, targetUid }) => phase === 'Expired' && targetUid === plan.target.pod.uid,
+  );
+};
 
-/** Estimates for replicas that grow alike differ by this much. */
-const ALIKE = 0.8;
+/** A pod with at least this share of another pod's time left is not clearly more urgent: the estimates vary that much. */
+const SIMILAR_TIME_SHARE = 0.8;
 
 /**
- * Replicas of a data store that grow alike may only be filling with data. One request puts that question, so that
- * nobody approves the restart of every copy at once. A pod that is clearly more urgent gets its own.
+ * Replicas of a data store that grow alike may only be filling with data. They get one approval request at a time, so
+ * that nobody approves the restart of every copy at once. A pod that is clearly more urgent gets its own request.
  */
 const waitsForPeer = (
   { plan, timeToOomMs }: PlannedLeak,
-  all: readonly PlannedLeak[],
+  leaks: readonly PlannedLeak[],
   { records = [], risksData }: PlanInput,
-): boolean =>
-  risksData?.(plan) === true &&
-  records.some(
+): boolean => {
+  if (!risksData?.(plan)) return false;
+  const requestsForPeers = records.filter(
     ({ phase, action, workloadUid, targetUid }) =>
       phase === 'AwaitingApproval' &&
       action === plan.step.action &&
       workloadUid === plan.target.workload.uid &&
-      targetUid !== plan.target.pod.uid &&
-      all.some(
-        (peer) => peer.plan.target.pod.uid === targetUid && ALIKE * peer.timeToOomMs <= timeToOomMs,
-      ),
+      targetUid !== plan.target.pod.uid,
   );
+  const peersAsUrgent = leaks.filter(
+    (peer) => SIMILAR_TIME_SHARE * peer.timeToOomMs <= timeToOomMs,
+  );
+  return requestsForPeers.some(({ targetUid }) =>
+    peersAsUrgent.some((peer) => peer.plan.target.pod.uid === targetUid),
+  );
+};
 
-/** The kubelet resizes within seconds, or has deferred it. */
+/** The kubelet resizes a pod within seconds. If it takes longer, the kubelet has deferred the resize. */
 const RESIZE_MS = 20_000;
+/** The value of the measure `untested` once the memory has grown again after a restart. See analysis/leaks/plateaus.ts. */
+const UNTESTED_AFTER_RESTART = 2;
+/** With less than this share of the time that a replacement takes, the restart no longer waits for a resize. */
+const MIN_TIME_SHARE_FOR_TEST = 0.75;
 
-/** A higher limit shows whether the memory levels off. The restart waits for that only while it would still be in time. */
+/** Returns whether the restart waits for a resize, because a higher limit will show whether the memory levels off. */
 export const isTestedByResize = (
   { plan, timeToOomMs }: PlannedLeak,
   { mayResize, records = [], nowMs }: PlanInput,
 ): boolean => {
   const { untested, replacementMs = Infinity } = plan.diagnosis.evidence.measures;
-  if (untested !== 2 || !plan.live || !mayResize?.(plan) || timeToOomMs < 0.75 * replacementMs)
-    return false;
+  if (untested !== UNTESTED_AFTER_RESTART || !plan.live || !mayResize?.(plan)) return false;
+  if (timeToOomMs < MIN_TIME_SHARE_FOR_TEST * replacementMs) return false;
   const resize = stopgapOn(plan.target, records);
-  return (
-    resize === undefined ||
-    resize.phase === 'Succeeded' ||
-    (resize.open && nowMs - resize.createdAtMs < RESIZE_MS)
-  );
+  if (resize === undefined || resize.phase === 'Succeeded') return true;
+  return resize.open && nowMs - resize.createdAtMs < RESIZE_MS;
 };
 
-const isWaiting = ({ plan: { target, step } }: PlannedLeak, { records = [] }: PlanInput): boolean =>
-  !records.some(
+const hasOpenAction = (
+  { plan: { target, step } }: PlannedLeak,
+  { records = [] }: PlanInput,
+): boolean =>
+  records.some(
     ({ open, action, targetUid }) => open && action === step.action && targetUid === target.pod.uid,
   );
 
-const isRequested = (
+const awaitsApproval = (
   { plan: { target, step } }: PlannedLeak,
   { records = [] }: PlanInput,
 ): boolean =>
@@ -132,47 +146,55 @@ const isRequested = (
       phase === 'AwaitingApproval' && action === step.action && targetUid === target.pod.uid,
   );
 
-/** A request cannot get an exception afterwards, so its pod goes first, and one of the others asks for that. */
-const inTurn = (queue: readonly PlannedLeak[], input: PlanInput): readonly PlannedLeak[] =>
-  queue.toSorted((a, b) => Number(isRequested(b, input)) - Number(isRequested(a, input)));
+/** An exception from the cooldown cannot be added to an existing request. So its pod goes first, and a later pod asks for one. */
+const requestedFirst = (queue: readonly PlannedLeak[], input: PlanInput): readonly PlannedLeak[] =>
+  queue.toSorted((a, b) => Number(awaitsApproval(b, input)) - Number(awaitsApproval(a, input)));
 
-/** A resize outlasts a cooldown without waking anybody. Copies of data go in quick succession only as a last resort. */
+/** Returns whether a pod that the default limits would leave to be OOMKilled asks for an exception from them now. */
 const asksForException = (
   { plan, timeToOomMs, horizonMs }: PlannedLeak,
   input: PlanInput,
-): boolean =>
-  timeToOomMs < (input.risksData?.(plan) ? 2 * horizonMs : Infinity) &&
-  !(input.mayResize?.(plan) && stopgapOn(plan.target, input.records ?? []) === undefined);
+): boolean => {
+  // Pods that hold data are restarted in quick succession only as a last resort.
+  const asksWithinMs = input.risksData?.(plan) ? 2 * horizonMs : Infinity;
+  const isUrgent = timeToOomMs < asksWithinMs;
+  if (!isUrgent) return false;
+  // A resize gets the pod through the cooldown, and needs no approver.
+  const canStillResize =
+    input.mayResize?.(plan) && stopgapOn(plan.target, input.records ?? []) === undefined;
+  return !canStillResize;
+};
 
 /**
- * Plans a step for leaking pods before they are OOMKilled, the most urgent first. The controller then
- * takes one pod of a workload at a time. A pod that has had its stopgap stays due however much time that gained,
- * because the next chance to replace it may be the only one.
+ * Plans a step for leaking pods before they are OOMKilled, the most urgent first. The controller then takes one pod of
+ * a workload at a time. A pod that has had its stopgap stays due however much time that gained, because the next chance
+ * to replace it may be the only one.
  */
 export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] => {
-  const live = input.records?.filter((record) => record.live) ?? [];
+  const liveRecords = input.records?.filter((record) => record.live) ?? [];
   const leaks = leaksFor(input, step).filter(
-    (leak) => !(isTestedByResize(leak, input) && isWaiting(leak, input)),
+    (leak) => !isTestedByResize(leak, input) || hasOpenAction(leak, input),
   );
   const queues = Map.groupBy(
-    leaks.filter((leak) => isWaiting(leak, input)),
+    leaks.filter((leak) => !hasOpenAction(leak, input)),
     ({ plan }) => plan.target.workload.uid,
   );
   const schedules = new Map(
-    [...queues].map(([uid, queue]) => [uid, scheduleOf(inTurn(queue, input), input)]),
+    [...queues].map(([uid, queue]) => [uid, scheduleOf(requestedFirst(queue, input), input)]),
   );
+  const planIfDue = (leak: PlannedLeak): readonly Plan[] => {
+    const { early, late } = schedules.get(leak.plan.target.workload.uid) ?? {};
+    const skipsCooldown = leak === late && asksForException(leak, input);
+    const plan = skipsCooldown ? { ...leak.plan, skipsCooldown } : leak.plan;
+    const isDue =
+      leak === early ||
+      leak.timeToOomMs < leak.horizonMs ||
+      stopgapOn(plan.target, liveRecords) !== undefined;
+    if (isDue) return [plan];
+    return isTimeToAsk({ ...leak, plan }, input) ? [{ ...plan, needsApproval: true }] : [];
+  };
   return leaks
     .filter((leak) => !waitsForPeer(leak, leaks, input))
-    .flatMap((leak): readonly Plan[] => {
-      const { early, late } = schedules.get(leak.plan.target.workload.uid) ?? {};
-      const skipsCooldown = leak === late && asksForException(leak, input);
-      const plan = skipsCooldown ? { ...leak.plan, skipsCooldown } : leak.plan;
-      const isDue =
-        leak === early ||
-        leak.timeToOomMs < leak.horizonMs ||
-        stopgapOn(plan.target, live) !== undefined;
-      if (isDue) return [plan];
-      return isTimeToAsk({ ...leak, plan }, input) ? [{ ...plan, needsApproval: true }] : [];
-    })
+    .flatMap(planIfDue)
     .filter((plan) => plan.live || !wasJustSimulated(plan, input));
 };

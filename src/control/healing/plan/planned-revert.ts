@@ -1,29 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What is remembered of a revert that only Git may keep from going ahead, so that its commits can be found. No values. */
+/**
+ * A summary of a planned revert whose objects a GitOps tool may own. It is kept so that the commits behind the change
+ * can be found, for a pull request or a suspended sync. It names the objects, and holds none of their values.
+ */
 
 import type { Plan } from '../../../base/domain/actions/healing.ts';
 import type { ChangedObject } from '../../../base/domain/actions/revert.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 export interface PlannedRevert {
-  /** Name of its step. */
+  /** The name of the policy's step. */
   readonly step: string;
   readonly workload: Plan['target']['workload'];
   readonly objects: readonly Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs'>[];
-  /** When the last deploy that it undoes ended; missing for an edit or a deletion alone. */
+  /** When the last deploy that the revert undoes ended. Missing if it only undoes an edit or a deletion. */
   readonly lastMs: UnixMs | undefined;
-  /** It was refused with `OwnedByGit`. */
+  /** The revert was refused with `OwnedByGit`. */
   readonly isLeftToGit: boolean;
 }
 
-/** Returns `undefined` unless the step suspends, or opens pull requests. */
+/** Returns `undefined` unless the plan is a revert, and its step suspends the sync or opens pull requests. */
 export const plannedRevert = (
   { revert, target, step }: Plan,
   params: unknown,
   isLeftToGit: boolean,
 ): PlannedRevert | undefined => {
   const { git, pullRequest } = Object(params);
-  if (revert === undefined || (git !== 'Suspend' && pullRequest !== true)) return undefined;
+  const usesGit = git === 'Suspend' || pullRequest === true;
+  if (revert === undefined || !usesGit) return undefined;
   const objects = revert.objects.map(({ object, kinds, manager, atMs }) => ({
     object,
     kinds,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Faults that the analysis does not confirm, but for which one fix is plausible enough to ask for approval. Pure. */
+/**
+ * Finds diagnoses that the analysis does not confirm, but that are plausible enough to request approval for a fix.
+ * There are two: a failure whose only suspect is a release, and a single pod that is not Ready.
+ */
 
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
@@ -18,100 +21,104 @@ import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { allCrash } from '../../safety/failing-pods.ts';
 import type { AssessedCase } from '../diagnose/model.ts';
 
-/** Most doubts end by themselves within this time, and asking is not free. */
+/** Most doubts are resolved within this time, so no approver is disturbed before it has passed. */
 const DOUBT_MS = 60_000;
 
 interface Input {
-  readonly found: AssessedCase;
+  readonly assessedCase: AssessedCase;
   readonly policy: HealingPolicy;
-  /** Those that the policy has found in the workload of the case. */
+  /** The symptoms that the policy's triggers report in the workload of the case. */
   readonly symptoms: readonly Evidence[];
   readonly pods: readonly PodFacts[];
   readonly nowMs: number;
 }
 
-const unreadyPod = ({ symptoms, pods }: Input): Evidence | undefined =>
+const singleUnreadyPod = ({ symptoms, pods }: Input): Evidence | undefined =>
   symptoms.find(
     ({ outage, subject }) =>
       outage?.reason === 'NotReady' &&
       pods.some((pod) => pod.uid === subject.pod.uid && isOnlyUnready(pod, pods)),
   );
 
-/** The last of several rollouts may be the fix. */
+/** The last of several rollouts may be the fix, so the symptoms must have gone on after it. */
 const outlastsRollout = (symptoms: readonly Evidence[], pods: readonly PodFacts[]): boolean =>
   pods.some(({ createdAtMs }) => createdAtMs < outlastedRolloutMs(symptoms));
 
-/** The first pod of the release was still waiting, as for a node, when the failure was detected, so the previous pods had it. */
+/**
+ * Returns whether the pods of the release started only after the failure was detected, as when they waited for a node.
+ * Then the previous pods had the failure too.
+ */
 const startedTooLate = (
   pods: readonly PodFacts[],
   releasedMs: number,
   detectedMs: number,
-): boolean =>
-  pods.some(({ createdAtMs }) => Math.abs(createdAtMs - releasedMs) <= POD_CLOCK_MS) &&
-  pods.every(({ containers }) =>
-    containers.every(
+): boolean => {
+  const hasFirstPodOfRelease = pods.some(
+    ({ createdAtMs }) => Math.abs(createdAtMs - releasedMs) <= POD_CLOCK_MS,
+  );
+  const allStartedLater = pods
+    .flatMap(({ containers }) => containers)
+    .every(
       ({ restartCount, startedAtMs }) => restartCount === 0 && (startedAtMs ?? 0) > detectedMs,
-    ),
-  );
-
-/** The crashes are older than the last rollout, so the analysis suspects no release. But its pods crash too. */
-const crashesAgain = ({ change, verdict }: WeighedChange, { found, pods }: Input): boolean => {
-  const last = found.assessment.weighing?.weighed.findLast(
-    (each) => each.role === 'cause' && each.change.kind === 'Template',
-  )?.change;
-  return (
-    change.kind === 'Template' &&
-    verdict === 'Likely' &&
-    last !== undefined &&
-    last.atMs > change.atMs &&
-    !isOwnChange(last) &&
-    !['Memory', 'Volume'].includes(found.actionableCause?.kind ?? '') &&
-    allCrash(pods.filter(({ createdAtMs }) => createdAtMs >= last.atMs - POD_CLOCK_MS))
-  );
-};
-
-/** A request leads to a pull request, where the policy has those, and that needs a confirmed cause. */
-const failureAfterRelease = (input: Input): Evidence | undefined => {
-  const { found, policy, symptoms, pods, nowMs } = input;
-  const { incident, actionableCause } = found;
-  const [only, ...others] = found.assessment.suspects;
-  const isOnlySuspect =
-    incident !== null &&
-    only !== undefined &&
-    only.workload.uid === incident.spec.subject.workload.uid &&
-    others.length === 0 &&
-    nowMs - occurredAtMs(incident) >= DOUBT_MS &&
-    !policy.spec.actions.some(
-      (step) =>
-        !step.triggers &&
-        restoresTemplate(actionOf(step).type) &&
-        Object(actionOf(step).params).pullRequest === true,
     );
-  if (!isOnlySuspect) return undefined;
-  const crashes = symptoms.find(({ detector }) => detector === 'CrashLoop');
-  if (crashes && crashesAgain(only, input)) return crashes;
-  const isPlausible =
-    (only.check === 'OneOfReleases' ? outlastsRollout(symptoms, pods) : only.isOnlyRelease) &&
-    pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
-    !startedTooLate(pods, only.change.atMs, occurredAtMs(incident)) &&
-    !actionableCause?.isConfirmed;
-  if (!isPlausible) return undefined;
-  return (
-    symptoms.find(({ detector }) => detector === 'ErrorRate') ??
-    symptoms.find(({ detector }) => detector === 'Latency' && only.check === 'OneOfReleases')
-  );
+  return hasFirstPodOfRelease && allStartedLater;
 };
 
+/**
+ * Returns whether the pods of a release after the suspect one crash too. The analysis then blames no release, because
+ * the crashes are older than the last rollout.
+ */
+const crashesAgain = (suspect: WeighedChange, { assessedCase, pods }: Input): boolean => {
+  if (suspect.change.kind !== 'Template' || suspect.verdict !== 'Likely') return false;
+  const lastRelease = assessedCase.assessment.weighing?.weighed.findLast(
+    ({ role, change }) => role === 'cause' && change.kind === 'Template',
+  )?.change;
+  const hasLaterRelease = lastRelease !== undefined && lastRelease.atMs > suspect.change.atMs;
+  if (!hasLaterRelease || isOwnChange(lastRelease)) return false;
+  const lacksResources = ['Memory', 'Volume'].includes(assessedCase.actionableCause?.kind ?? '');
+  const newPods = pods.filter(({ createdAtMs }) => createdAtMs >= lastRelease.atMs - POD_CLOCK_MS);
+  return !lacksResources && allCrash(newPods);
+};
+
+const rollsBackByPullRequest = ({ spec }: HealingPolicy): boolean =>
+  spec.actions.some((step) => {
+    if (step.triggers) return false;
+    const { type, params } = actionOf(step);
+    return restoresTemplate(type) && Object(params).pullRequest === true;
+  });
+
+/** Returns the symptom to plan a rollback for, if a release of the failing workload is the only suspect change. */
+const failureAfterRelease = (input: Input): Evidence | undefined => {
+  const { assessedCase, policy, symptoms, pods, nowMs } = input;
+  const { incident, actionableCause } = assessedCase;
+  const [suspect, ...otherSuspects] = assessedCase.assessment.suspects;
+  if (incident === null || suspect === undefined || otherSuspects.length > 0) return undefined;
+  if (suspect.workload.uid !== incident.spec.subject.workload.uid) return undefined;
+  const hasDoubtLasted = nowMs - occurredAtMs(incident) >= DOUBT_MS;
+  // A pull request needs a confirmed cause.
+  if (!hasDoubtLasted || rollsBackByPullRequest(policy)) return undefined;
+
+  const crashes = symptoms.find(({ detector }) => detector === 'CrashLoop');
+  if (crashes && crashesAgain(suspect, input)) return crashes;
+
+  const isOneOfSeveral = suspect.check === 'OneOfReleases';
+  const fitsRelease = isOneOfSeveral ? outlastsRollout(symptoms, pods) : suspect.isOnlyRelease;
+  const isRolledOut = pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash);
+  if (!fitsRelease || !isRolledOut || actionableCause?.isConfirmed) return undefined;
+  if (startedTooLate(pods, suspect.change.atMs, occurredAtMs(incident))) return undefined;
+
+  const errors = symptoms.find(({ detector }) => detector === 'ErrorRate');
+  if (errors) return errors;
+  return isOneOfSeveral ? symptoms.find(({ detector }) => detector === 'Latency') : undefined;
+};
+
+/** Returns at most one diagnosis. */
 export const plausibleDiagnoses = (input: Input): readonly Diagnosis[] => {
-  const name = input.found.incident?.metadata.name ?? '';
-  const [unready, failure] = [unreadyPod(input), failureAfterRelease(input)];
+  const name = input.assessedCase.incident?.metadata.name ?? '';
+  const failure = failureAfterRelease(input);
   if (failure) return [{ ...diagnosisOf(name, failure), fault: { kind: 'Rollout', podUid: null } }];
-  return unready
-    ? [
-        {
-          ...diagnosisOf(name, unready),
-          fault: { kind: 'Silent', podUid: unready.subject.pod.uid },
-        },
-      ]
-    : [];
+  const unready = singleUnreadyPod(input);
+  if (!unready) return [];
+  const podUid = unready.subject.pod.uid;
+  return [{ ...diagnosisOf(name, unready), fault: { kind: 'Silent', podUid } }];
 };

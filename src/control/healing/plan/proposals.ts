@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Chooses the policy for an Incident about a workload, and gathers what the planner needs. */
+/**
+ * The entry point of the stage `plan`. The root cause controller calls `offerFor` for each diagnosed Incident about a
+ * workload. It chooses the policy, gathers what planner.ts needs, and adds the plans of rules.ts. The result is an
+ * `Offer`: the plans to try, in order. Nothing is written here, and the guards check each plan later.
+ */
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
@@ -13,7 +17,7 @@ import {
   type Plan,
 } from '../../../base/domain/actions/healing.ts';
 import { isOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
-import { isOwnChange } from '../../../base/domain/diagnosis/change.ts';
+import { isOwnChange, type WorkloadChange } from '../../../base/domain/diagnosis/change.ts';
 import { isDeployedAfter } from '../../../base/domain/diagnosis/deploy.ts';
 import {
   blockingWorkloads,
@@ -68,7 +72,7 @@ export interface Offer {
 }
 
 /** Joins the plans for the pods of a call cycle into one; none unless every stuck pod has its plan. */
-const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[] => {
+const joinCyclePlans = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[] => {
   const [first, ...together] = plans;
   const isComplete =
     plans.length === blockers.length &&
@@ -78,7 +82,10 @@ const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[]
   return [{ ...first, live, together }];
 };
 
-/** A request to undo a deploy must not hold up the automatic rollback of a release that has since been proven bad. */
+/**
+ * Returns whether an action is an unanswered request to undo a deploy, whose release has since been proven bad. Such a
+ * request must not hold up the automatic rollback.
+ */
 const isOvertaken = (record: HealingAction, { assessment }: AssessedCase): boolean =>
   assessment.releaseVerdict === 'Cause' &&
   record.spec.revert !== undefined &&
@@ -86,32 +93,43 @@ const isOvertaken = (record: HealingAction, { assessment }: AssessedCase): boole
   isAwaitingApproval(record) &&
   record.status?.approval?.approvedBy === undefined;
 
-/** What ranks after a revert waits with it, or someone would be asked about half of the deploy. */
-const due = (plans: readonly Plan[]): Omit<Offer, 'policy'> => {
+/** The plans behind a revert that is not due wait with it. Otherwise an approver would be asked about half of the deploy. */
+const untilFirstWaitingRevert = (plans: readonly Plan[]): Omit<Offer, 'policy'> => {
   const index = plans.findIndex(({ revert }) => revert?.waitsUntil);
-  const { summary, waitsUntil } = plans[index]?.revert ?? {};
-  if (index !== 0) return { plans: index < 0 ? plans : plans.slice(0, index) };
+  if (index < 0) return { plans };
+  if (index > 0) return { plans: plans.slice(0, index) };
+  const { summary, waitsUntil } = plans[0]?.revert ?? {};
   const message = `${summary}, which is not undone before ${waitsUntil}`;
   return { plans: [], wait: { reason: 'NotCorroborated', message } };
 };
 
-/** How the planner sees a fix that has not helped. Until its verification says so too, the next remedy needs approval. */
-const FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
+/** How the planner sees a fix that has not helped, although its verification is still running. */
+const AS_FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
 
-/** A denial may be meant, so every fix needs approval. Unless other requests fail too, the only ones are to undo a deploy that has lost its pages, and to restart a stuck backend. */
+const isStoppedResponses = ({ outage }: Evidence): boolean => outage?.reason === RESPONSES_STOPPED;
+
+/**
+ * Someone may have stopped the responses on purpose, so every fix needs approval. Unless other requests fail too, only
+ * two fixes remain: to undo a deploy that has lost its pages, and to restart a stuck backend.
+ */
 const forStoppedResponses = (offer: Offer, { symptoms }: AssessedCase): Offer => {
   const hasFailures = symptoms.some(
-    (each) => !isStop(each) && !DELAY_DETECTORS.includes(each.detector),
+    (each) => !isStoppedResponses(each) && !DELAY_DETECTORS.includes(each.detector),
   );
-  const mayRevert = symptoms.filter(isStop).every(({ outage }) => hasLostPages(outage));
-  const plans = offer.plans.filter(
-    ({ revert, trial }) => hasFailures || (revert && mayRevert) || trial?.client,
-  );
+  const mayRevert = symptoms.filter(isStoppedResponses).every(({ outage }) => hasLostPages(outage));
+  const plans = offer.plans.filter(({ revert, trial }) => {
+    const restartsBackend = Boolean(trial?.client);
+    return hasFailures || (revert && mayRevert) || restartsBackend;
+  });
   if (!hasFailures && !mayRevert && plans.length === 0) return { policy: offer.policy, plans };
   return { ...offer, plans: plans.map((plan) => asking(plan, 'MayBeIntended')) };
 };
 
-const isStop = ({ outage }: Evidence): boolean => outage?.reason === RESPONSES_STOPPED;
+/** Returns whether someone other than Homeostat has brought an earlier pod template back. */
+const isUndoByOthers = (change: WorkloadChange): boolean => {
+  if (change.kind !== 'Template' || !change.isUndo) return false;
+  return change.manager !== '' && !isOwnChange(change);
+};
 
 export class Proposals {
   readonly #ports: HealingPorts;
@@ -127,32 +145,46 @@ export class Proposals {
 
   /** Returns the offer of the most permissive policy that has a step; `undefined` if no policy may act. */
   offerFor(
-    found: AssessedCase,
+    assessedCase: AssessedCase,
     policies: Policies,
     actions: readonly HealingAction[],
   ): Offer | undefined {
-    const offer = this.#byDiagnosis(found, policies, actions.filter(concernsOtherSteps));
+    const offer = this.#offerByDiagnosis(
+      assessedCase,
+      policies,
+      actions.filter(concernsOtherSteps),
+    );
     if (offer === undefined) return undefined;
     const plans = withRules(offer.plans, {
-      found,
+      assessedCase,
       actions,
-      history: () => (found.incident ? actionsFor(this.#ports.state, found.incident) : []),
+      history: () =>
+        assessedCase.incident ? actionsFor(this.#ports.state, assessedCase.incident) : [],
       policies,
       modeOf: (policy) => modeOf(this.#ports, this.#options, policy),
       podsOf: (uid) => this.#ports.state.podsOf(uid).map(({ facts }) => facts),
       remedies: this.#ports.remedies,
       problemOf: (watched, evidence) => ({
-        ...this.#problem(watched.policy, found, subjectKey(evidence)),
-        changes: this.#changeContext(watched, found, [evidence]),
+        ...this.#problem(watched.policy, assessedCase, subjectKey(evidence)),
+        changes: this.#changeContext(watched, assessedCase, [evidence]),
       }),
     });
-    const wait = plans.length === 0 && !offer.wait && this.#replicaRule(found, policies);
-    if (wait) return { ...offer, plans, wait };
-    const policy = plans[0]?.rule && policies.get(plans[0].policyUid)?.policy;
-    return policy ? { policy, ...due(plans) } : { ...offer, ...due(plans) };
+    if (plans.length === 0 && !offer.wait) {
+      const wait = this.#replicaRuleState(assessedCase, policies);
+      if (wait) return { ...offer, plans, wait };
+    }
+    // A rule may belong to another policy than the one that was chosen for the diagnosis.
+    const [best] = plans;
+    const policyOfRule = best?.rule ? policies.get(best.policyUid)?.policy : undefined;
+    if (policyOfRule) return { policy: policyOfRule, ...untilFirstWaitingRevert(plans) };
+    return { ...offer, ...untilFirstWaitingRevert(plans) };
   }
 
-  #replicaRule({ incident, symptoms }: AssessedCase, policies: Policies): Refusal | undefined {
+  mayAct({ policy }: Offer): boolean {
+    return isActingMode(modeOf(this.#ports, this.#options, policy));
+  }
+
+  #replicaRuleState({ incident, symptoms }: AssessedCase, policies: Policies): Refusal | undefined {
     if (incident === null) return undefined;
     const holds = this.#ports.state.holds(incident.metadata.namespace);
     const times = { sinceMs: occurredAtMs(incident), nowMs: this.#ports.clock.wallMs() };
@@ -164,210 +196,226 @@ export class Proposals {
       .find(Boolean);
   }
 
-  #byDiagnosis(
-    found: AssessedCase,
+  /** Plans the steps without `triggers`, which follow from the diagnosis. */
+  #offerByDiagnosis(
+    assessedCase: AssessedCase,
     policies: Policies,
     actions: readonly HealingAction[],
   ): Offer | undefined {
-    const own = workloadUidOf(found);
-    const offer = this.#offerOn(own, found, policies, actions);
-    if (offer && found.symptoms.some(isStop)) return forStoppedResponses(offer, found);
-    if (offer && found.symptoms.every(({ detector }) => detector === LOG_TEXT))
+    const { symptoms } = assessedCase;
+    const workloadUid = workloadUidOf(assessedCase);
+    const offer = this.#offerOn(workloadUid, assessedCase, policies, actions);
+    if (offer === undefined) return undefined;
+    if (symptoms.some(isStoppedResponses)) return forStoppedResponses(offer, assessedCase);
+    // A text in a log leads to a fix only through a rule.
+    if (symptoms.every(({ detector }) => detector === LOG_TEXT))
       return { policy: offer.policy, plans: [] };
-    const { deadlock } = found.symptoms[0];
-    if (offer === undefined || deadlock?.kind !== 'Cycle') return offer;
-    // A case has the evidence of one namespace, so a side in another one has no plan.
-    const others = blockingWorkloads(deadlock)
-      .filter((uid) => uid !== own)
-      .flatMap((uid) => this.#offerOn(uid, found, policies, actions)?.plans ?? []);
-    return {
-      ...offer,
-      plans: offer.plans.length === 0 ? [] : joined(deadlock, [...offer.plans, ...others]),
-    };
+    const { deadlock } = symptoms[0];
+    if (deadlock?.kind !== 'Cycle') return offer;
+
+    // A case has the evidence of one namespace, so a workload of the cycle in another namespace gets no plan.
+    const otherPlans = blockingWorkloads(deadlock)
+      .filter((uid) => uid !== workloadUid)
+      .flatMap((uid) => this.#offerOn(uid, assessedCase, policies, actions)?.plans ?? []);
+    if (offer.plans.length === 0) return { ...offer, plans: [] };
+    return { ...offer, plans: joinCyclePlans(deadlock, [...offer.plans, ...otherPlans]) };
   }
 
-  mayAct({ policy }: Offer): boolean {
-    return isActingMode(modeOf(this.#ports, this.#options, policy));
-  }
-
+  /** Returns the offer for one workload of the case. */
   #offerOn(
     workloadUid: string,
-    found: AssessedCase,
+    assessedCase: AssessedCase,
     policies: Policies,
-    all: readonly HealingAction[],
+    actions: readonly HealingAction[],
   ): Offer | undefined {
-    // A restart that only waits for approval must not delay a rollback or a revert that has become possible, nor must a trial.
-    const pending = isFinding(found)
-      ? []
-      : all.filter((each) => isDoubtedRestart(each) || isOvertaken(each, found));
-    const actions = all.filter(
-      (each) => !pending.includes(each) && !isTrial(each) && !this.#belongsToEarlierDeploy(each),
+    const symptoms = assessedCase.symptoms.filter((each) => subjectKey(each) === workloadUid);
+    const actingPolicies = this.#actingPolicies(symptoms, policies);
+    const [firstPolicy] = actingPolicies;
+    if (firstPolicy === undefined) return undefined;
+
+    const { requests, trials, fixes } = this.#sortActions(assessedCase, actions);
+    const openFixes = fixes.filter(isOpen);
+    const unhelpful = openFixes.filter((fix) =>
+      hasNotHelped(fix, assessedCase.symptoms, this.#ports.clock.wallMs()),
     );
-    const trials = all.filter(isTrial).map(summarise);
-    const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
-    const acting = this.#acting(symptoms, policies);
-    const open = actions.filter(isOpen);
-    const useless = open.filter((each) =>
-      hasNotHelped(each, found.symptoms, this.#ports.clock.wallMs()),
-    );
-    if (
-      open.some(
-        (each) =>
-          !useless.includes(each) && !isOutlasted(summarise(each), found.assessment.shortages),
-      )
-    )
-      return acting[0] && { policy: acting[0], plans: [] };
-    if (actions.some((each) => summarise(each).overwritten !== undefined))
-      return acting[0] && { policy: acting[0], plans: [] };
-    // A rollback or the restart of one pod needs a contrast, which the new pods of the first fix blur.
-    const remedies = this.#ports.remedies.filter(
-      ({ treats }) =>
-        open.length === 0 ||
-        treats === 'Trial' ||
-        (treats === 'Change' && useless.length === open.length),
-    );
-    const problems = acting.map((policy) => ({
-      ...this.#problem(policy, found, workloadUid),
-      records: actions.map((each) => ({
-        ...summarise(each),
-        ...(useless.includes(each) && FAILED),
+    const mayStillHelp = (fix: HealingAction): boolean =>
+      !unhelpful.includes(fix) && !isOutlasted(summarise(fix), assessedCase.assessment.shortages);
+    const wasOverwritten = (fix: HealingAction): boolean =>
+      summarise(fix).overwritten !== undefined;
+    if (openFixes.some(mayStillHelp) || fixes.some(wasOverwritten))
+      return { policy: firstPolicy, plans: [] };
+
+    // A rollback or the restart of one pod needs a contrast between pods, which the new pods of an open fix blur.
+    const remedies = this.#ports.remedies.filter(({ treats }) => {
+      if (openFixes.length === 0 || treats === 'Trial') return true;
+      return treats === 'Change' && unhelpful.length === openFixes.length;
+    });
+    const problems = actingPolicies.map((policy) => ({
+      ...this.#problem(policy, assessedCase, workloadUid),
+      records: fixes.map((fix) => ({
+        ...summarise(fix),
+        ...(unhelpful.includes(fix) && AS_FAILED),
       })),
       trials,
-      trial: this.#trialContext(policies.get(policy.metadata.uid), found),
+      trial: this.#trialContext(policies.get(policy.metadata.uid), assessedCase),
     }));
     const problem = problems.find((each) => plansFor(remedies, each).length > 0) ?? problems[0];
     if (problem === undefined) return undefined;
+
     const { policy } = problem;
-    const changes = this.#changeContext(policies.get(policy.metadata.uid), found);
-    const pendingAction = pending.map(summarise)[0]?.action;
+    const changes = this.#changeContext(policies.get(policy.metadata.uid), assessedCase);
+    const pendingAction = requests.map(summarise)[0]?.action;
+    // Until the verification confirms that the earlier fix has failed, the next fix needs approval.
     const plans = plansFor(remedies, { ...problem, changes, pendingAction }).map((plan) =>
-      useless.length > 0 ? asking(plan, 'EarlierFix') : plan,
+      unhelpful.length > 0 ? asking(plan, 'EarlierFix') : plan,
     );
-    // The pods of a running trial would change the verdict that has led to it.
-    const restart = trials.some((each) => each.open) ? undefined : problem.trial?.restart;
-    return { policy, restart, ...due(plans) };
+    // The pods of a running trial would change the restart verdict that has led to the trial.
+    const restart = trials.some(({ open }) => open) ? undefined : problem.trial?.restart;
+    return { policy, restart, ...untilFirstWaitingRevert(plans) };
   }
 
+  /**
+   * Sorts the actions of an Incident. Only the `fixes` hold up other plans. Trials, and the approval `requests` that a
+   * better remedy may overtake, must not delay a rollback or a revert that has become possible.
+   */
+  #sortActions(assessedCase: AssessedCase, actions: readonly HealingAction[]) {
+    const requests = isFinding(assessedCase)
+      ? []
+      : actions.filter((each) => isDoubtedRestart(each) || isOvertaken(each, assessedCase));
+    const fixes = actions.filter(
+      (each) => !requests.includes(each) && !isTrial(each) && !this.#belongsToEarlierDeploy(each),
+    );
+    return { requests, fixes, trials: actions.filter(isTrial).map(summarise) };
+  }
+
+  /** Returns what a remedy needs to undo a change; `undefined` if no change may be undone. */
   #changeContext(
     watched: WatchedPolicy | undefined,
-    found: AssessedCase,
-    symptoms: readonly Evidence[] = found.symptoms,
+    assessedCase: AssessedCase,
+    symptoms: readonly Evidence[] = assessedCase.symptoms,
   ): ChangeContext | undefined {
-    if (!watched || !this.#versions || isFinding(found)) return undefined;
+    if (!watched || !this.#versions || isFinding(assessedCase)) return undefined;
     const { uid, namespace } = watched.policy.metadata;
-    if (found.incident?.metadata.namespace !== namespace) return undefined;
+    if (assessedCase.incident?.metadata.namespace !== namespace) return undefined;
     return {
       state: this.#ports.state,
       targets: watched.targets,
       versions: this.#versions,
       symptoms: symptoms.filter(({ trigger }) => trigger.policyUid === uid),
-      weighed: found.assessment.weighing?.weighed ?? [],
-      suspectRows: suspectRows(found.assessment),
-      cause: found.actionableCause,
+      weighed: assessedCase.assessment.weighing?.weighed ?? [],
+      suspectRows: suspectRows(assessedCase.assessment),
+      cause: assessedCase.actionableCause,
     };
   }
 
-  /** An undo that was overwritten, or cut short by the return of its release, has tried nothing, so that deploy gets its own. */
+  /**
+   * Returns whether an undo does not count as an attempt, so that the current deploy gets its own. That is so if a new
+   * deploy followed an overwritten undo, or if someone cut a rollback short by bringing its release back.
+   */
   #belongsToEarlierDeploy(record: HealingAction): boolean {
     const { action, reason, overwritten, actedAtMs, finishedAtMs } = summarise(record);
     if (finishedAtMs === null || actedAtMs === null) return false;
+    const { changes } = this.#ports.state;
     const workload = { ...record.spec.workload, namespace: record.metadata.namespace };
-    if (overwritten === undefined)
-      return (
-        restoresTemplate(action) &&
-        (reason === 'TargetChanged' || reason === 'SettleTimeout') &&
-        this.#ports.state.changes
-          .of(workload, actedAtMs)
-          .some(
-            (each) =>
-              each.kind === 'Template' &&
-              each.isUndo &&
-              each.manager !== '' &&
-              !isOwnChange(each) &&
-              each.atMs <= finishedAtMs,
-          )
-      );
-    return isDeployedAfter(this.#ports.state.changes.of(workload, finishedAtMs), finishedAtMs);
+    if (overwritten !== undefined)
+      return isDeployedAfter(changes.of(workload, finishedAtMs), finishedAtMs);
+    const wasCutShort = reason === 'TargetChanged' || reason === 'SettleTimeout';
+    if (!restoresTemplate(action) || !wasCutShort) return false;
+    return changes
+      .of(workload, actedAtMs)
+      .some((change) => isUndoByOthers(change) && change.atMs <= finishedAtMs);
   }
 
-  #trialContext(watched: WatchedPolicy | undefined, found: AssessedCase): PlanInput['trial'] {
+  #trialContext(
+    watched: WatchedPolicy | undefined,
+    assessedCase: AssessedCase,
+  ): PlanInput['trial'] {
     const { remedies, state } = this.#ports;
-    const hasStep = watched?.policy.spec.actions.some((step) =>
+    const hasTrialStep = watched?.policy.spec.actions.some((step) =>
       remedies.some(({ id, treats }) => treats === 'Trial' && id in step),
     );
-    const context = watched && hasStep ? trialContextOf(state, watched, found) : undefined;
+    if (!watched || !hasTrialStep) return undefined;
+    const context = trialContextOf(state, watched, assessedCase);
     return context && trialFactsOf(context, this.#ports.clock.wallMs());
   }
 
-  #problem(policy: HealingPolicy, found: AssessedCase, workloadUid: string): PlanInput {
+  /** Builds the planner's input for one policy and workload. */
+  #problem(policy: HealingPolicy, assessedCase: AssessedCase, workloadUid: string): PlanInput {
     const input = {
       nowMs: this.#ports.clock.wallMs(),
       policy,
       mode: modeOf(this.#ports, this.#options, policy),
-      incident: found.incident ?? undefined,
-      suspects: found.assessment.suspects,
-      releaseVerdict: found.assessment.releaseVerdict,
+      incident: assessedCase.incident ?? undefined,
+      suspects: assessedCase.assessment.suspects,
+      releaseVerdict: assessedCase.assessment.releaseVerdict,
     };
-    const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
-    const isOwn = found.incident?.spec.subject.workload.uid === workloadUidOf(found);
+    const symptoms = assessedCase.symptoms.filter((each) => subjectKey(each) === workloadUid);
+    const isIncidentsWorkload =
+      assessedCase.incident?.spec.subject.workload.uid === workloadUidOf(assessedCase);
     const isHealable = symptoms.every(
       ({ subject: { workload } }) => !workload || !isOnlyWatched(workload),
     );
-    const own = symptoms.filter(
+    const policySymptoms = symptoms.filter(
       (each) => each.trigger.policyUid === policy.metadata.uid && !isReportedByCallers(each),
     );
-    if (!isOwn || !isHealable || own.length === 0) return { ...input, diagnoses: [] };
+    if (!isIncidentsWorkload || !isHealable || policySymptoms.length === 0)
+      return { ...input, diagnoses: [] };
     const pods = this.#ports.state.podsOf(workloadUid).map(({ facts }) => facts);
     return {
       ...input,
-      diagnoses: isAtCause(found) ? this.#diagnoses(found, own) : [],
-      unconfirmed: plausibleDiagnoses({ ...input, found, symptoms: own, pods }),
+      diagnoses: isAtCause(assessedCase) ? this.#diagnoses(assessedCase, policySymptoms) : [],
+      unconfirmed: plausibleDiagnoses({ ...input, assessedCase, symptoms: policySymptoms, pods }),
     };
   }
 
   /** Returns the policies of the symptoms that may act, the most permissive first. */
-  #acting(symptoms: readonly Evidence[], policies: Policies): readonly HealingPolicy[] {
+  #actingPolicies(symptoms: readonly Evidence[], policies: Policies): readonly HealingPolicy[] {
+    // Approve and Auto rank alike. The lowest mode only observes, and has the rank 0.
     const modeRank = (policy: HealingPolicy): number =>
       Math.min(MODES.indexOf('Approve'), MODES.indexOf(modeOf(this.#ports, this.#options, policy)));
-    const pauses = ({ spec }: HealingPolicy): number =>
+    const pausedRank = ({ spec }: HealingPolicy): number =>
       Number(spec.suspend || spec.pauseRequests.length > 0);
-    // Rules are planned for every policy, and the other steps only for one.
-    const onlyRules = ({ spec }: HealingPolicy): number => Number(spec.actions.every(isRule));
+    // Rules are planned for every policy anyway, so a policy that has other steps too is preferred.
+    const onlyRulesRank = ({ spec }: HealingPolicy): number => Number(spec.actions.every(isRule));
     return [...new Set(symptoms.map(({ trigger }) => trigger.policyUid))]
       .flatMap((uid) => policies.get(uid)?.policy ?? [])
       .filter((policy) => modeRank(policy) > 0)
       .toSorted(
         (a, b) =>
-          pauses(a) - pauses(b) ||
+          pausedRank(a) - pausedRank(b) ||
           modeRank(b) - modeRank(a) ||
-          onlyRules(a) - onlyRules(b) ||
+          onlyRulesRank(a) - onlyRulesRank(b) ||
           b.spec.priority - a.spec.priority,
       );
   }
 
-  #diagnoses(found: AssessedCase, symptoms: readonly Evidence[]): readonly Diagnosis[] {
+  /**
+   * Returns a diagnosis for each symptom. It has a `fault`, which remedies need, only if there is an actionable cause.
+   */
+  #diagnoses(assessedCase: AssessedCase, symptoms: readonly Evidence[]): readonly Diagnosis[] {
     const { state } = this.#ports;
-    const { actionableCause: cause, incident } = found;
+    const { actionableCause: cause, incident } = assessedCase;
     if (incident === null) return [];
     // An outage is no evidence for an automatic action.
-    const plain = symptoms
+    const withoutFault = symptoms
       .filter((each) => !isOutage(each))
       .map((evidence) => diagnosisOf(incident.metadata.name, evidence));
-    if (cause === null) return plain;
-    const fault = located(
-      cause,
-      state.podsOf(workloadUidOf(found)).map(({ facts }) => facts),
-    );
+    if (cause === null) return withoutFault;
+    const pods = state.podsOf(workloadUidOf(assessedCase)).map(({ facts }) => facts);
+    const fault = located(cause, pods);
     // The only pod does worse than the previous release did, and so would its replacement.
     const isOnlyPodRegressed =
-      state.podsOf(workloadUidOf(found)).length === 1 &&
-      symptoms.some(({ detector }) => detector === 'RolloutRegression');
-    if (fault.kind === 'Code' && isOnlyPodRegressed) return plain;
+      pods.length === 1 && symptoms.some(({ detector }) => detector === 'RolloutRegression');
+    if (fault.kind === 'Code' && isOnlyPodRegressed) return withoutFault;
     // The detector reports the pod with the strongest symptom, but the diagnosis knows which replica is at fault.
     const faulty = state.pod(fault.podUid ?? '')?.facts;
-    const pod = faulty && {
+    const atFaultyPod = faulty && {
       pod: { namespace: faulty.namespace, name: faulty.name, uid: faulty.uid },
     };
-    return plain.map((each) => ({ ...each, fault, subject: { ...each.subject, ...pod } }));
+    return withoutFault.map((each) => ({
+      ...each,
+      fault,
+      subject: { ...each.subject, ...atFaultyPod },
+    }));
   }
 }

@@ -1,4 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Remembers why the guards refused a plan, so that the plan is retried with backoff and its refusal is reported only
+ * once.
+ *
+ * The key of a refusal is the name of its Incident or, for a leak, the container run. A suffix keeps the refusals of a
+ * stopgap, a rule and an early check apart from that of the fix.
+ */
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import { isStopgap, restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
@@ -15,20 +22,24 @@ interface RefusalEntry extends Refusal {
   /** The actions that were on offer at this refusal or an earlier one. */
   readonly offered: readonly string[];
   readonly delayMs: number;
-  /** The first refusal in a row, whatever its reason. */
+  /** When the first of these refusals in a row came, whatever its reason. */
   readonly sinceMs: MonoMs;
+  /** When the backoff ends. */
   readonly untilMs: MonoMs;
   /** When the guard's verdict will change; Infinity if that is unknown. */
   readonly endsAtMs: MonoMs;
 }
 
 const BACKOFF = { firstMs: 1_000, maxMs: 15_000 };
-/** The verdict on a release is usually due within a minute, and requests may fail until the rollback. */
-const FOR_VERDICT = { maxMs: 3_000, forMs: 90_000 };
+/**
+ * A rollback that waits for the verdict on its release is retried more often, for the first `forMs`. The verdict is
+ * usually due within a minute, and requests may fail until the rollback.
+ */
+const VERDICT_BACKOFF = { maxMs: 3_000, forMs: 90_000 };
 
 const STOPGAP_SUFFIX = '/stopgap';
 const RULE_SUFFIX = '/#rule';
-const AHEAD = '/ahead';
+const AHEAD_SUFFIX = '/ahead';
 
 /** Names the container run that evidence of one policy is about. The pods of a leak share an Incident, but not a refusal. */
 export const runKey = ({ trigger, subject, measures }: Evidence): string =>
@@ -40,23 +51,27 @@ export const stopgapKey = (key: string): string => `${key}${STOPGAP_SUFFIX}`;
 /** Returns the key for the refusal of a rule on a leak, which must neither delay the restart nor page. */
 export const ruleKey = (key: string): string => `${key}${RULE_SUFFIX}`;
 
-/** Returns the key for the refusal that a restart would get, which is not due yet. */
-export const aheadKey = (key: string): string => `${key}${AHEAD}`;
+/** Returns the key for the result of an early check: the refusal that a restart would get if it were due now. */
+export const aheadKey = (key: string): string => `${key}${AHEAD_SUFFIX}`;
 
 /** Returns the key under which the refusal of a plan is stored: its container run for a leak, else its Incident. */
 export const refusalKey = ({ incident, step, rule, diagnosis: { evidence } }: Plan): string => {
-  const key = evidence.symptom === undefined ? runKey(evidence) : incident;
-  if (rule && evidence.symptom === undefined) return ruleKey(key);
+  const isLeak = evidence.symptom === undefined;
+  const key = isLeak ? runKey(evidence) : incident;
+  if (rule && isLeak) return ruleKey(key);
   return isStopgap(step.action) ? stopgapKey(key) : key;
 };
 
 /**
- * Remembers the last refusal under each {@link refusalKey}, so that a refused plan is retried with backoff and is reported only
- * once. It is kept in memory: losing it only costs one more evaluation of the guards.
+ * The last refusal under each {@link refusalKey}. It is kept in memory: losing it only costs one more evaluation of the
+ * guards.
  */
 export class Refusals {
   readonly #byKey = new Map<string, RefusalEntry>();
-  /** By Incident; `undefined`: none will follow. It is kept apart, because the refusal of a later step replaces that of a revert. */
+  /**
+   * The planned revert of each Incident; `undefined` if no revert will follow. It is kept apart from the refusals,
+   * because the refusal of a later step replaces that of the revert.
+   */
   readonly reverts = new Map<string, PlannedRevert | undefined>();
 
   /** Returns the last refusal; `null` if there is none, or a HealingAction was created since. */
@@ -75,9 +90,10 @@ export class Refusals {
 
   /** Returns the refusal that a run's restart has got or would get, and for how long it has been refused. */
   expected(key: string, nowMs: MonoMs): (Refusal & { readonly forMs: number }) | null {
-    const all = [key, aheadKey(key)].flatMap((each) => this.#byKey.get(each) ?? []);
-    const forMs = nowMs - Math.min(...all.map(({ sinceMs }) => sinceMs));
-    return all[0] === undefined ? null : { ...all[0], forMs };
+    const refusals = [key, aheadKey(key)].flatMap((each) => this.#byKey.get(each) ?? []);
+    if (refusals[0] === undefined) return null;
+    const forMs = nowMs - Math.min(...refusals.map(({ sinceMs }) => sinceMs));
+    return { ...refusals[0], forMs };
   }
 
   /** Returns the step that was refused last. */
@@ -87,7 +103,8 @@ export class Refusals {
 
   /** Returns the last refusal for display, including that of the stopgap if it differs. */
   forDisplay(key: string): Refusal | null {
-    const [fix, stopgap] = [this.of(key), this.of(stopgapKey(key))];
+    const fix = this.of(key);
+    const stopgap = this.of(stopgapKey(key));
     if (stopgap === null || stopgap.message === fix?.message) return fix;
     const message = `no resize: ${stopgap.message}`;
     return fix === null
@@ -111,13 +128,15 @@ export class Refusals {
   /** Notes the plans that have just been refused. */
   noteOffer(key: string, plans: readonly Plan[]): void {
     const refusal = this.#byKey.get(key);
-    const offered = [
-      ...new Set([...(refusal?.offered ?? []), ...plans.map(({ step }) => step.action)]),
-    ];
-    if (refusal) this.#byKey.set(key, { ...refusal, offered });
+    if (refusal === undefined) return;
+    const offered = new Set([...refusal.offered, ...plans.map(({ step }) => step.action)]);
+    this.#byKey.set(key, { ...refusal, offered: [...offered] });
   }
 
-  /** A remedy that has just become possible does not wait out the backoff of another. */
+  /**
+   * Returns whether a remedy has become possible since the last refusal. It does not wait out the backoff of another
+   * remedy.
+   */
   isNewOffer(key: string, plans: readonly Plan[]): boolean {
     const { offered } = this.#byKey.get(key) ?? {};
     return plans.some(({ step }) => offered?.includes(step.action) === false);
@@ -143,9 +162,9 @@ export class Refusals {
       refusal.reason === 'NotCorroborated' &&
       refusal.step !== undefined &&
       restoresTemplate(refusal.step.action) &&
-      nowMs - sinceMs < FOR_VERDICT.forMs;
-    const mostMs = awaitsVerdict ? FOR_VERDICT.maxMs : delayMs;
-    const waitMs = Math.min(delayMs, mostMs, wait.againInMs ?? delayMs);
+      nowMs - sinceMs < VERDICT_BACKOFF.forMs;
+    const maxWaitMs = awaitsVerdict ? VERDICT_BACKOFF.maxMs : delayMs;
+    const waitMs = Math.min(delayMs, maxWaitMs, wait.againInMs ?? delayMs);
     const untilMs = nowMs + Math.max(waitMs, wait.retryAfterMs ?? 0);
     const endsAtMs = nowMs + (wait.againInMs ?? Number.POSITIVE_INFINITY);
     this.#byKey.set(key, {
@@ -166,9 +185,13 @@ export class Refusals {
 
   /** Forgets every refusal whose key is not among `keys`. */
   retain(keys: ReadonlySet<string>): void {
-    for (const name of this.#byKey.keys())
-      if (!keys.has(name.replace(STOPGAP_SUFFIX, '').replace(AHEAD, '').replace(RULE_SUFFIX, '')))
-        this.#byKey.delete(name);
+    for (const key of this.#byKey.keys()) {
+      const baseKey = key
+        .replace(STOPGAP_SUFFIX, '')
+        .replace(AHEAD_SUFFIX, '')
+        .replace(RULE_SUFFIX, '');
+      if (!keys.has(baseKey)) this.#byKey.delete(key);
+    }
     for (const name of this.reverts.keys()) if (!keys.has(name)) this.reverts.delete(name);
   }
 }

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the planner knows of a problem, and what a remedy answers. Both are pure: the guards decide later. */
+/**
+ * The contract between the planner and the remedies in ../actions. A remedy gets a `PlanInput`, which describes one
+ * problem, and proposes candidate plans for it. It reads nothing else and changes nothing. The guards decide later
+ * whether a plan may run.
+ */
 
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
@@ -31,16 +35,23 @@ export interface Blocker {
 /** A firing leak, with the plan that one step of the policy would make for it. */
 export interface PlannedLeak {
   readonly plan: Plan;
-  /** The lower end of the 80 % interval; finite. */
+  /** The lower end of the 80 % interval for the time until the OOM kill. Always finite. */
   readonly timeToOomMs: number;
-  /** NaN if the evidence has no horizon, so that every comparison with it is false. */
+  /**
+   * The fix is due once the kill is nearer than this. NaN if the evidence has no horizon, so that every comparison is
+   * false.
+   */
   readonly horizonMs: number;
 }
 
+/** How fast the leaking pods of one workload can be replaced. */
 export interface Pace {
   /** From the start of one restart until the next can begin. */
   readonly turnMs: number;
-  /** Set if the default limits apply to its restarts: the time until they allow the first, and between two. */
+  /**
+   * Set if the default cooldowns and budget apply: the time until they allow the first restart, and the pause between
+   * two.
+   */
   readonly limited?: { readonly waitMs: number; readonly pauseMs: number };
   /** An exception from these limits has been requested, or rejected. */
   readonly isAsked: boolean;
@@ -51,7 +62,7 @@ export interface ChangeContext {
   readonly state: ClusterState;
   readonly targets: WatchedPolicy['targets'];
   readonly versions: Versions;
-  /** Those that the policy's triggers have found, in any workload of the Incident. */
+  /** The symptoms that the policy's triggers report, in any workload of the Incident. */
   readonly symptoms: readonly Evidence[];
   /** The recent changes of the namespace, each with the part that its workload has in the fault. */
   readonly weighed: readonly WeighedChange[];
@@ -78,37 +89,39 @@ export interface PlanInput {
   readonly records?: readonly ActionSummary[];
   /** The trials of the Incident, which `records` leaves out. */
   readonly trials?: readonly ActionSummary[];
-  /** Absent where no trial fits: for a leak, a deadlock, or a workload that is only watched. */
+  /**
+   * What a trial needs to know. Absent where no trial fits: for a leak, a deadlock, or a workload that is only watched.
+   */
   readonly trial?: TrialFacts | undefined;
   /** The action of a request that waits for approval, and that a better remedy may overtake. */
   readonly pendingAction?: string | undefined;
-  /** By the evidence of the diagnosis. */
+  /** For leaks: the last refusal of each fix, by the evidence of its diagnosis. */
   readonly blockers?: ReadonlyMap<Evidence, Blocker | null>;
   /** Returns whether a plan will need approval even in mode Auto. */
   readonly willNeedApproval?: (plan: Plan) => boolean;
-  /** Returns whether that is because its pod may hold data. */
+  /** Returns whether the pod of a plan may hold data, which is one reason to need approval. */
   readonly risksData?: (plan: Plan) => boolean;
-  /** Returns how fast the leaking pods of its workload can be replaced. */
+  /** Returns how fast the leaking pods of a plan's workload can be replaced. */
   readonly paceOf?: (plan: Plan) => Pace;
-  /** Returns whether the policy resizes its pod without approval, as far as is known. */
+  /** Returns whether the policy resizes the pod of a plan without approval, as far as is known. */
   readonly mayResize?: (plan: Plan) => boolean;
 }
 
-/** What a remedy says about its place among the others. */
+/** What a remedy says about the place of its plan among the others. planner.ts reads these flags. */
 export interface RemedyRank {
-  /** It is offered after all others, in case they are refused. */
+  /** The plan is offered after all others, in case they are refused. */
   readonly isLastResort?: boolean;
-  /** It does not wait for the verdict on a release, because no rollback would follow, or only minutes later. */
+  /** The plan does not wait for the verdict on a release, because no rollback would follow, or only minutes later. */
   readonly needsNoVerdict?: boolean;
-  /** It undoes a release too, and more of its deploy than a rollback would. */
+  /** The plan undoes a release too, and more of its deploy than a rollback would. */
   readonly coversRelease?: boolean;
-  /** It will be refused, and only adds its reason. */
+  /** The plan will be refused. It is offered only so that the Incident shows the reason. */
   readonly isImpossible?: boolean;
   /** No other remedy may run instead. */
   readonly isExclusive?: boolean;
-  /** Only telemetry points to its pod, so a trial goes first. */
+  /** Only telemetry points to the plan's pod, so a trial goes first. */
   readonly isGuess?: boolean;
-  /** The pods speak against the suspect change, so it goes before a request to undo that. */
+  /** The pods ran well with the suspect change, so this trial goes before a request to undo the change. */
   readonly precedesUndo?: boolean;
 }
 
@@ -124,10 +137,16 @@ export interface Remedy {
   readonly id: string;
   /** The problems that it is proposed for, as a sentence for the reference. */
   readonly fits: string;
-  /** What it takes for the cause: the state of a pod, a release, or another change. A trial assumes none. Remedies are ranked by this. */
+  /**
+   * What the remedy takes for the cause: the state of a pod, a release, or another change. A trial assumes no cause.
+   * Remedies are ranked by this.
+   */
   readonly treats: 'Pod' | 'Release' | 'Change' | 'Trial';
-  /** The most urgent first. It need not consider other remedies. */
+  /** Returns the candidates, the most urgent first. It need not consider other remedies. */
   propose(problem: PlanInput, steps: Steps): readonly CandidatePlan[];
-  /** For a rule whose plan needs more than its trigger, which is the only symptom in `problem.changes`. */
+  /**
+   * Plans a rule that needs more than the pod of its trigger. That trigger's symptom is the only one in
+   * `problem.changes`.
+   */
   proposeForRule?(problem: PlanInput, step: PlanStep): readonly CandidatePlan[];
 }

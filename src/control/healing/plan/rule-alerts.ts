@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Relates the HealingActions of a rule to the alerts of its trigger. Each action follows the one that started it. Pure. */
+/**
+ * Relates the HealingActions of a rule to the alerts of its trigger. One trigger can cover many alerts, such as one for
+ * each pod. An action is judged only by the alert that started it, and the other alerts do not count for or against it.
+ */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { traitsOf } from '../../../base/domain/actions/action-traits.ts';
 import {
@@ -12,32 +16,41 @@ import {
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import { actionIdOf, isOpen, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 
-/** Scrapes, evaluations and the starts of pods shift an alert by about `slackMs`. Hardly any `for` exceeds `mostMs`. */
-const RETURN = { slackMs: 90_000, mostMs: 2 * 3_600_000 } as const;
+/** Scrapes, evaluations and the starts of pods shift the time of an alert by about this much. */
+const ALERT_JITTER_MS = 90_000;
+/** Hardly any alerting rule has a longer `for`. */
+const MAX_ALERT_FOR_MS = 2 * 3_600_000;
 
 const writesOf = (record: HealingAction) => traitsOf(actionIdOf(record)).writes;
 
 const appliedAtMs = ({ status }: HealingAction): number =>
   Date.parse(status?.verification?.startedAt ?? '');
 
-/** Returns whether an action was meant to end an alert. A replacement inherits the alert of its pod. */
-const isFor = (record: HealingAction, alert: Omit<SeenAlert, 'state' | 'sinceMs'>): boolean => {
-  const { rule, peersBefore } = record.spec;
+/** Returns whether an action was meant to end an alert. */
+const isMeantToEnd = (
+  record: HealingAction,
+  alert: Omit<SeenAlert, 'state' | 'sinceMs'>,
+): boolean => {
+  const { rule, peersBefore, job } = record.spec;
   if (rule?.alert === undefined) return true;
   if (rule.alert.name !== alert.name) return false;
-  // A query without a result says nothing about any pod.
+  // A query without a result cannot say that it is about another pod.
   if (alert.unevaluated && alert.podUid === undefined) return true;
-  const isForContainer = traitsOf(actionIdOf(record)).effect === 'LimitRaised';
-  if (isForContainer && rule.container && (alert.container ?? rule.container) !== rule.container)
-    return false;
-  if (!rule.alert.object || !(writesOf(record) === 'Pod' || record.spec.job)) return true;
-  return (
-    alertKey(rule.alert) === alertKey(alert) ||
-    (alert.object?.kind === 'Pod' && !peersBefore.includes(alert.podUid ?? ''))
-  );
+
+  const raisesLimit = traitsOf(actionIdOf(record)).effect === 'LimitRaised';
+  const namesOtherContainer =
+    rule.container && (alert.container ?? rule.container) !== rule.container;
+  if (raisesLimit && namesOtherContainer) return false;
+
+  const actsOnOneObject = rule.alert.object && (writesOf(record) === 'Pod' || job);
+  if (!actsOnOneObject) return true;
+  // A replacement inherits the alert of the pod that it replaces.
+  const namesNewPod = alert.object?.kind === 'Pod' && !peersBefore.includes(alert.podUid ?? '');
+  return alertKey(rule.alert) === alertKey(alert) || namesNewPod;
 };
 
-const isComplete = (alerts: readonly SeenAlert[]): boolean =>
+/** A list at its size limit may have been cut, so a missing alert proves nothing. */
+const isCompleteList = (alerts: readonly SeenAlert[]): boolean =>
   alerts.length > 0 && alerts.length < MAX_LISTED_ALERTS;
 
 const whyNotEnded = (alert: SeenAlert | undefined): string => {
@@ -45,68 +58,78 @@ const whyNotEnded = (alert: SeenAlert | undefined): string => {
   return alert?.state === 'Pending' ? 'is pending again' : 'has not clearly ended';
 };
 
-/** Returns the evidence as it would be without the alerts that an action is not for. */
+/** Returns the evidence as the verification of an action sees it: with only the alerts that the action was meant to end. */
 export const asFollowedBy = (record: HealingAction, evidence: Evidence): Evidence => {
-  const [{ symptom, window, measures }, { rule, workload }] = [evidence, record.spec];
-  if (!symptom?.alerts || !rule?.alert || !isComplete(symptom.alerts)) return evidence;
-  const alerts = symptom.alerts.filter((each) => isFor(record, each));
-  const own = { ...evidence, symptom: { ...symptom, alerts } };
-  // A query without a result confirms no true alert. But an action may have been approved for just that.
-  const wasTrue = rule.alert.unevaluated === undefined;
-  const goesOn = ({ state, unevaluated }: SeenAlert): boolean =>
-    !(unevaluated && wasTrue) &&
-    (state === 'Firing' || (state === 'Suppressed' && !evidence.firing));
-  if (alerts.some(goesOn)) return own;
+  const { symptom, window, measures } = evidence;
+  const { rule, workload } = record.spec;
+  if (!symptom?.alerts || !rule?.alert || !isCompleteList(symptom.alerts)) return evidence;
+  const alerts = symptom.alerts.filter((each) => isMeantToEnd(record, each));
+  const narrowed = { ...evidence, symptom: { ...symptom, alerts } };
+
+  // A query without a result does not show that the alert goes on, unless the action was started by just such a query.
+  const startedWithResult = rule.alert.unevaluated === undefined;
+  const goesOn = ({ state, unevaluated }: SeenAlert): boolean => {
+    if (unevaluated && startedWithResult) return false;
+    return state === 'Firing' || (state === 'Suppressed' && !evidence.firing);
+  };
+  if (alerts.some(goesOn)) return narrowed;
+
   const hasEnded = alerts.length === 0 && window.toMs - window.fromMs >= QUIET_MS;
   const { name, object } = rule.alert;
+  const about = object ? ` about ${object.kind} ${object.name}` : '';
+  const outcome = hasEnded ? 'has ended' : whyNotEnded(alerts[0]);
   return {
-    ...own,
+    ...narrowed,
     firing: false,
     classification: hasEnded ? 'healthy' : 'unknown',
-    summary: `${workload.name}: the alert ${name}${object ? ` about ${object.kind} ${object.name}` : ''} ${hasEnded ? 'has ended' : whyNotEnded(alerts[0])}`,
+    summary: `${workload.name}: the alert ${name}${about} ${outcome}`,
     measures: { ...measures, confirmations: 0 },
   };
 };
 
+/** Returns whether an action that is being verified cannot end an alert about another pod, and so need not be waited for. */
+const cannotEnd = (record: HealingAction, alert: SeenAlert | undefined): boolean => {
+  if (phaseOf(record) !== 'Verifying' || alert?.podUid === undefined) return false;
+  if (alert.podUid === record.spec.target.uid) return false;
+  // A Job may also have ended the alerts that fired before it, which only its verification shows.
+  return writesOf(record) === 'Pod' || alert.sinceMs > appliedAtMs(record);
+};
+
 /**
  * Picks the alert to act on, and the actions that decide its next step. Another alert begins with the first step only
- * when the previous one has ended, so that a remedy that does not help is not repeated for every pod.
+ * when the previous alert has ended, so that a remedy that does not help is not repeated for every pod.
  */
 export const nextAlert = ({ symptom }: Evidence, actions: readonly HealingAction[]) => {
   const alerts = symptom?.alerts ?? [];
   const firing = alerts.filter(({ state }) => state === 'Firing');
-  if (!isComplete(alerts)) return { alert: firing[0], actions };
-  const lasting = actions.filter((record) => alerts.some((each) => isFor(record, each)));
-  const last = lasting.at(-1);
-  const alert = firing.find((each) => last && isFor(last, each)) ?? firing[0];
-  // A Job may also have ended what fired before it, which only its verification shows.
-  const isBeyond = (record: HealingAction): boolean =>
-    phaseOf(record) === 'Verifying' &&
-    alert?.podUid !== undefined &&
-    alert.podUid !== record.spec.target.uid &&
-    (writesOf(record) === 'Pod' || alert.sinceMs > appliedAtMs(record));
-  return {
-    alert,
-    actions: actions.filter((each) => lasting.includes(each) || (isOpen(each) && !isBeyond(each))),
-  };
+  if (!isCompleteList(alerts)) return { alert: firing[0], actions };
+  const withAlertLeft = actions.filter((record) =>
+    alerts.some((each) => isMeantToEnd(record, each)),
+  );
+  const last = withAlertLeft.at(-1);
+  const alert = firing.find((each) => last && isMeantToEnd(last, each)) ?? firing[0];
+  const isRelevant = (record: HealingAction): boolean =>
+    withAlertLeft.includes(record) || (isOpen(record) && !cannotEnd(record, alert));
+  return { alert, actions: actions.filter(isRelevant) };
 };
 
 /**
- * Finds a step that has only restarted the `for` of an alert. Alertmanager does not show that, but the alert then
- * comes back after the same time.
+ * Finds a step that has not ended an alert, but only reset the timer of its `for`. Alertmanager does not show that. The
+ * sign is that the step has succeeded twice, and both times the alert came back after the same delay.
  * @param history the actions of the trigger on the workload, oldest first
  */
 export const onlyDelayedBy = (alert: SeenAlert, history: readonly HealingAction[]) => {
   const [first, second] = history.filter(({ status }) => status?.actedAt).slice(-2);
-  const between = second?.spec.rule?.alert;
-  if (!first || !between || first.spec.step.name !== second.spec.step.name) return undefined;
-  const afterMs = alert.sinceMs - appliedAtMs(second);
-  const beforeMs = Date.parse(second.spec.cause.since ?? '') - appliedAtMs(first);
-  const isSame =
-    [first, second].every((each) => phaseOf(each) === 'Succeeded') &&
-    isFor(first, { ...between, podUid: second.spec.target.uid }) &&
-    isFor(second, alert) &&
-    afterMs <= RETURN.mostMs &&
-    Math.abs(afterMs - beforeMs) <= RETURN.slackMs;
-  return isSame ? { step: second.spec.step.name, afterMs } : undefined;
+  const alertOfSecond = second?.spec.rule?.alert;
+  if (!first || !alertOfSecond || first.spec.step.name !== second.spec.step.name) return undefined;
+  if (phaseOf(first) !== 'Succeeded' || phaseOf(second) !== 'Succeeded') return undefined;
+  const isSameAlert =
+    isMeantToEnd(first, { ...alertOfSecond, podUid: second.spec.target.uid }) &&
+    isMeantToEnd(second, alert);
+  const firstDelayMs = Date.parse(second.spec.cause.since ?? '') - appliedAtMs(first);
+  const secondDelayMs = alert.sinceMs - appliedAtMs(second);
+  const isSameDelay =
+    secondDelayMs <= MAX_ALERT_FOR_MS && Math.abs(secondDelayMs - firstDelayMs) <= ALERT_JITTER_MS;
+  if (!isSameAlert || !isSameDelay) return undefined;
+  return { step: second.spec.step.name, afterMs: secondDelayMs };
 };

@@ -1,24 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Compares the `causes` of a rule with what Homeostat has found in a workload. Pure. */
+/**
+ * A rule can be limited to some `causes`. This file compares them with what the kubelet reports, and with the
+ * diagnosis.
+ */
+
 import type { PolicyActionStep } from '../../../api/healing-policy.ts';
 import type { PodFacts } from '../../../base/domain/actions/healing.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence/evidence.ts';
 import type { AssessedCase } from '../diagnose/model.ts';
 
-const fullVolumeOf = (found: AssessedCase | undefined) =>
-  found?.assessment.shortages.reached?.find(({ type }) => type === 'Volume');
+const fullVolumeOf = (assessedCase: AssessedCase | undefined) =>
+  assessedCase?.assessment.shortages.reached?.find(({ type }) => type === 'Volume');
 
-/** A kill this long before a trigger began may have caused it. */
+/** An OOM kill up to this long before a trigger began to fire may have caused it. */
 const KILL_LEAD_MS = 900_000;
 
-/** What the kubelet reports, also if no policy has the trigger `unavailable`. */
-const reportedCauses = (
+/** Returns the causes that the kubelet reports, even if no policy has the trigger `unavailable`. */
+const causesFromKubelet = (
   evidence: Evidence,
-  own: readonly Evidence[],
+  symptoms: readonly Evidence[],
   pods: readonly PodFacts[],
 ): readonly string[] => {
-  const ofOutages = own.flatMap(({ outage }) => outage?.reason ?? []);
-  if (ofOutages.length > 0) return ofOutages;
+  const outageReasons = symptoms.flatMap(({ outage }) => outage?.reason ?? []);
+  if (outageReasons.length > 0) return outageReasons;
   const wasKilled = pods
     .flatMap(({ containers }) => containers)
     .some(
@@ -26,41 +30,45 @@ const reportedCauses = (
         end?.reason === 'OOMKilled' && end.finishedAtMs > beganAtMs(evidence) - KILL_LEAD_MS,
     );
   if (wasKilled) return ['OOMKilled'];
-  return own.some(({ detector }) => detector === 'CrashLoop') ? ['Crashing'] : [];
+  return symptoms.some(({ detector }) => detector === 'CrashLoop') ? ['Crashing'] : [];
 };
 
-/** `null`: the step is for other causes. A diagnosis may rest on a log, so the plan records that it was needed. */
+/**
+ * Returns `null` if the step is for other causes. If only the diagnosis matches, the result names that cause for the
+ * plan to record, because a diagnosis may rest on a log.
+ */
 export const matchCauses = (
   { causes }: Pick<PolicyActionStep, 'causes'>,
   evidence: Evidence,
   pods: () => readonly PodFacts[],
-  found: AssessedCase | undefined,
+  assessedCase: AssessedCase | undefined,
 ): { readonly diagnosedCause?: string } | null => {
   if (causes === undefined) return {};
   const uid = subjectKey(evidence);
-  const own = found?.symptoms.filter((each) => subjectKey(each) === uid) ?? [];
-  const reported = reportedCauses(evidence, own, pods());
-  if (causes.some((cause) => reported.includes(cause))) return {};
-  const { cause, doubt } = found?.assessment.reportedCause ?? {};
-  const diagnosedCause = causes.find(
-    (each) =>
-      each === fullVolumeOf(found)?.type ||
-      each === cause?.errorClass ||
-      (doubt === undefined && cause?.workloadUid === uid && cause.kind === each),
-  );
+  const symptoms = assessedCase?.symptoms.filter((each) => subjectKey(each) === uid) ?? [];
+  const kubeletCauses = causesFromKubelet(evidence, symptoms, pods());
+  if (causes.some((cause) => kubeletCauses.includes(cause))) return {};
+
+  const { cause, doubt } = assessedCase?.assessment.reportedCause ?? {};
+  const isConfirmedHere = doubt === undefined && cause?.workloadUid === uid;
+  const diagnosed: readonly (string | undefined)[] = [
+    fullVolumeOf(assessedCase)?.type,
+    cause?.errorClass,
+    isConfirmedHere ? cause?.kind : undefined,
+  ];
+  const diagnosedCause = causes.find((each) => diagnosed.includes(each));
   return diagnosedCause ? { diagnosedCause } : null;
 };
 
-/** The claim of a workload that is full or filling up. The key of that symptom is what runs out, and the claim. */
+/** Returns the name of the workload's PersistentVolumeClaim that is full or filling up. */
 export const fullClaim = (
   { detector, symptom }: Evidence,
   pods: readonly PodFacts[],
-  found: AssessedCase | undefined,
-): string | undefined =>
-  pods
-    .flatMap(({ claims }) => claims)
-    .find((name) =>
-      detector === 'VolumeFilling'
-        ? symptom?.key?.endsWith(` ${name}`)
-        : name === fullVolumeOf(found)?.name,
-    );
+  assessedCase: AssessedCase | undefined,
+): string | undefined => {
+  const claims = pods.flatMap((pod) => pod.claims);
+  // The key of this symptom is what runs out, a space, and the name of the claim.
+  if (detector === 'VolumeFilling')
+    return claims.find((name) => symptom?.key?.endsWith(` ${name}`));
+  return claims.find((name) => name === fullVolumeOf(assessedCase)?.name);
+};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Chooses the pod and the container that a rule acts on. Pure. */
+/** Chooses the pod and the container that a rule acts on. */
 
 import type { PodFacts, WorkloadFacts } from '../../../base/domain/actions/healing.ts';
 import { containerKey } from '../../../base/domain/cluster/entity.ts';
@@ -11,26 +11,26 @@ import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isLiving } from '../../gather/population.ts';
 import { API_SERVER_DETECTORS } from '../../safety/signal-trust.ts';
 
-interface RuleTarget {
+export interface RuleTarget {
   readonly pod: Pick<PodFacts, 'namespace' | 'name' | 'uid' | 'templateHash'>;
   readonly container: string;
-  /** The container that is known to be meant. Without it, `container` is a guess. */
-  readonly meant?: string | undefined;
+  /** Set if it is known which container the trigger is about. Otherwise `container` is a guess. */
+  readonly knownContainer?: string | undefined;
 }
 
-/** Returns whether a trigger says itself which pod it is about. */
+/** Returns whether a trigger itself says which pod it is about. */
 export const namesPod = (
   { detector, deadlock }: Evidence,
   alert: Pick<SeenAlert, 'podUid'> | undefined,
-): boolean =>
-  alert
-    ? alert.podUid !== undefined
-    : deadlock !== undefined ||
-      [...API_SERVER_DETECTORS, LOG_TEXT, 'MemoryLeak', 'VolumeFilling'].includes(detector);
+): boolean => {
+  if (alert) return alert.podUid !== undefined;
+  if (deadlock !== undefined) return true;
+  return [...API_SERVER_DETECTORS, LOG_TEXT, 'MemoryLeak', 'VolumeFilling'].includes(detector);
+};
 
 /**
- * Prefers the pod where the trigger shows most. A Job or CronJob may have none left, and stands for itself.
- * @param alert if it names no pod, one that is not Ready goes first
+ * Prefers the pod that the alert names or, without an alert, the pod where the trigger shows most. Next come the pods
+ * that are not Ready. A Job or CronJob may have no pod left, so it is its own target.
  */
 export const ruleTargetOf = (
   { subject, detector }: Evidence,
@@ -39,22 +39,26 @@ export const ruleTargetOf = (
   alert?: Pick<SeenAlert, 'podUid' | 'container'>,
 ): RuleTarget | undefined => {
   if (isBatch(workload.ref)) return { pod: { ...workload.ref, templateHash: '' }, container: '' };
-  const [podUid, named] = [alert ? alert.podUid : subject.pod.uid, alert?.container];
-  const watched = new Set(targets.containers);
-  const watchedIn = ({ uid, containers }: PodFacts) =>
-    containers.flatMap(({ name }) => (watched.has(containerKey(uid, name)) ? name : []));
-  const rank = ({ ready, uid }: PodFacts): number =>
-    4 * Number(uid !== podUid) + 2 * Number(ready) + Number(uid !== subject.pod.uid);
+  const watchedKeys = new Set(targets.containers);
+  const watchedContainers = ({ uid, containers }: PodFacts) =>
+    containers.map(({ name }) => name).filter((name) => watchedKeys.has(containerKey(uid, name)));
+
+  const preferredUid = alert ? alert.podUid : subject.pod.uid;
+  const byPreference = (a: PodFacts, b: PodFacts): number =>
+    Number(b.uid === preferredUid) - Number(a.uid === preferredUid) ||
+    Number(a.ready) - Number(b.ready) ||
+    Number(b.uid === subject.pod.uid) - Number(a.uid === subject.pod.uid);
   const pod = pods
     .filter((each) => isLiving(each) && !Object.hasOwn(each.annotations, RELEASED))
-    .sort((a, b) => rank(a) - rank(b))
-    .find((each) => watchedIn(each).length > 0);
+    .sort(byPreference)
+    .find((each) => watchedContainers(each).length > 0);
   if (pod === undefined) return undefined;
-  const names = watchedIn(pod);
-  const container =
-    [named, subject.container, ...names].find((each) => each && names.includes(each)) ?? '';
-  const isShown =
-    names.length === 1 ||
-    (API_SERVER_DETECTORS.includes(detector) && container === subject.container);
-  return { pod, container, meant: named ?? (isShown ? container : undefined) };
+
+  const names = watchedContainers(pod);
+  const preferredNames = [alert?.container, subject.container, ...names];
+  const container = preferredNames.find((name) => name && names.includes(name)) ?? '';
+  const isNamedByKubelet =
+    API_SERVER_DETECTORS.includes(detector) && container === subject.container;
+  const certainContainer = names.length === 1 || isNamedByKubelet ? container : undefined;
+  return { pod, container, knownContainer: alert?.container ?? certainContainer };
 };

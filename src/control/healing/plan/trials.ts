@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Plans a trial, and says which other remedies it takes the place of. Pure. */
+/**
+ * Plans a *trial*: a remedy is applied to one pod, which is then compared with the others. Trials are for faults whose
+ * cause is only suspected. This file also says which other remedies give way to a trial.
+ */
 
 import { isActingMode } from '../../../api/healing-policy.ts';
 import { hasHelped } from '../../../base/domain/actions/action-result.ts';
@@ -21,12 +24,16 @@ import { attemptsOf, planOn } from './candidates.ts';
 import type { CandidatePlan, PlanInput } from './remedy.ts';
 import { hadTrial, helpedBefore, isAttempt, isRecovering } from './trial-history.ts';
 
-/** The suspicion that the pods ran well with a suspect setting, and have needed more since. It is tried before the undo. */
+/**
+ * The suspicion that the pods ran well with a suspect setting, and have needed more resources since. Its trial goes
+ * before the undo of that setting.
+ */
 export const OUTGROWN = 'Outgrown';
 
 const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts): TrialSpec => {
   const { evidence, pod, measure, suspicion, minSeconds = MIN_TRIAL_SECONDS } = proposal;
-  const [{ boundMs }, { client, errorClass, singledOutBy }] = [evidence.measures, proposal];
+  const { client, errorClass, singledOutBy } = proposal;
+  const { boundMs } = evidence.measures;
   return {
     measure,
     minSeconds: Math.ceil(minSeconds),
@@ -40,15 +47,32 @@ const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts
   };
 };
 
-/** A pod that an undo has started lacks memory too, so there is no need to wait for the end of its verification. */
+/** Pods have their times in whole seconds. */
+const CLOCK_SLACK_MS = 2_000;
+
+/**
+ * Returns whether a memory shortage has outlasted an undo: a pod that the undo started lacks memory too. There is then
+ * no need to wait for the end of the undo's verification.
+ */
 export const isOutlasted = (
   { action, phase, actedAtMs }: ActionSummary,
   { shortage }: Shortages,
-): boolean =>
-  isUndo(action) &&
-  (phase === 'Verifying' || phase === 'Failed') &&
-  shortage?.resource === 'memory' &&
-  shortage.pod.createdAtMs > (actedAtMs ?? Infinity) - 2_000;
+): boolean => {
+  const isAppliedUndo = isUndo(action) && (phase === 'Verifying' || phase === 'Failed');
+  if (!isAppliedUndo || shortage?.resource !== 'memory') return false;
+  return shortage.pod.createdAtMs > (actedAtMs ?? Infinity) - CLOCK_SLACK_MS;
+};
+
+/** Returns whether a trial of the Incident is still undecided, or its effect is still spreading. */
+const awaitsOtherTrial = ({ trials = [], nowMs }: PlanInput): boolean =>
+  trials.some((record) => {
+    const isUndecided = record.finishedAtMs === null && !hasHelped(record);
+    return isUndecided || isRecovering(record, nowMs);
+  });
+
+/** An unfinished action on the workload holds up a trial, unless it is only being verified and is no trial of this Incident. */
+const holdsUpTrial = ({ finishedAtMs, phase, trial }: ActionSummary, incident: string): boolean =>
+  finishedAtMs === null && (phase !== 'Verifying' || trial?.incident === incident);
 
 /** Returns one plan, or none if a change explains the fault or the problem has had its trial. */
 export const planTrial = (
@@ -59,35 +83,32 @@ export const planTrial = (
   const { trial: context, incident, mode } = problem;
   if (context === undefined || context.awaitsCpu || incident === undefined) return [];
   const { evidence, pod, suspicion, workload = context.workload } = proposal;
+  const { name } = incident.metadata;
+
   const hasUndoFailed = attemptsOf(problem).some(
     (each) => (isUndo(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
   );
-  const isDespiteChange = hasUndoFailed || proposal.followsFix || suspicion === OUTGROWN;
-  if (context.isExplainedByChange && !isDespiteChange) return [];
+  const runsDespiteChange = hasUndoFailed || proposal.followsFix || suspicion === OUTGROWN;
+  if (context.isExplainedByChange && !runsDespiteChange) return [];
+
   const history = context.history.filter(
     ({ workloadUid, live }) => workloadUid === workload.ref.uid && live === isActingMode(mode),
   );
-  const own = history.filter(({ action }) => action === step.action);
-  const { name } = incident.metadata;
-  // A second symptom of the same fault may begin much later.
+  if (Object.hasOwn(pod.annotations, RELEASED) || awaitsOtherTrial(problem)) return [];
+  if (history.some((record) => holdsUpTrial(record, name))) return [];
+
+  const sameRemedy = history.filter(({ action }) => action === step.action);
+  // A second symptom of the same fault may begin much later than the Incident.
   const onsetMs = Math.min(beganAtMs(evidence), occurredAtMs(incident));
-  const isBusy =
-    Object.hasOwn(pod.annotations, RELEASED) ||
-    problem.trials?.some(
-      (record) =>
-        (record.finishedAtMs === null && !hasHelped(record)) || isRecovering(record, problem.nowMs),
-    ) ||
-    history.some(
-      ({ finishedAtMs, phase, trial }) =>
-        finishedAtMs === null && (phase !== 'Verifying' || trial?.incident === name),
-    );
-  if (isBusy || hadTrial(own, { incident: name, suspicion, onsetMs })) return [];
-  const names = proposal.container
+  if (hadTrial(sameRemedy, { incident: name, suspicion, onsetMs })) return [];
+
+  const containerNames = proposal.container
     ? [proposal.container]
     : [evidence.subject.container, ...pod.containers.map((each) => each.name)];
-  const container = names.find((each) => context.isWatched(pod, each));
+  const container = containerNames.find((each) => context.isWatched(pod, each));
   if (container === undefined) return [];
-  const helped = helpedBefore(own, onsetMs);
+
+  const helped = helpedBefore(sameRemedy, onsetMs);
   const trial = { ...specOf(proposal, workload), ...(helped && { helped }) };
   const target = {
     pod: { namespace: pod.namespace, name: pod.name, uid: pod.uid },
@@ -101,38 +122,47 @@ export const planTrial = (
   }));
 };
 
-/** Returns whether a remedy for one pod has only telemetry for it, and so would ask for approval too. */
+/** Returns whether the pod of a plan is Ready, so that only telemetry points to it. Such a plan needs approval, like a trial. */
 export const isGuess = ({ trial }: PlanInput, { target }: Plan): boolean =>
   trial?.pods.some(({ uid, ready }) => ready && uid === target.pod.uid) === true;
 
-/** A new pod would have the same limits. */
-const mayLackResources = ({ trial }: PlanInput): boolean =>
-  Boolean(trial?.shortage ?? trial?.awaitsCpu);
+/** Returns whether a guess should wait, because a trial may turn out to fit better. */
+const mayGetBetterTrial = ({ incident, trial }: PlanInput): boolean => {
+  const isNotReportedYet = incident?.status === undefined;
+  // A new pod would have the same limits.
+  const mayLackResources = Boolean(trial?.shortage ?? trial?.awaitsCpu);
+  return isNotReportedYet || mayLackResources || trial?.mayBeOfBackend === true;
+};
 
-/** Returns whether a trial of the Incident has answered, or is about to answer, what a remedy for one pod would. */
-export const isLeftToTrial = (problem: PlanInput, plan: Plan): boolean =>
-  ((problem.incident?.status === undefined ||
-    mayLackResources(problem) ||
-    problem.trial?.mayBeOfBackend === true) &&
-    isGuess(problem, plan)) ||
-  attemptsOf({ ...problem, records: problem.trials ?? [] })
+/** Returns the trials of the Incident that count in the current mode. */
+const trialsOf = (problem: PlanInput): readonly ActionSummary[] =>
+  attemptsOf({ ...problem, records: problem.trials ?? [] });
+
+/** `ReplacementNotReady` proves something too: if one new pod does not become Ready, neither does the next. */
+const hasProvedNothing = ({ actedAtMs, open, reason }: ActionSummary): boolean =>
+  actedAtMs !== null && !open && reason !== 'Ineffective' && reason !== 'ReplacementNotReady';
+
+/** Returns whether a plan for one pod is dropped, because a trial has shown, or is about to show, whether it would help. */
+export const isLeftToTrial = (problem: PlanInput, plan: Plan): boolean => {
+  const isOnlyGuess = isGuess(problem, plan);
+  if (isOnlyGuess && mayGetBetterTrial(problem)) return true;
+  return trialsOf(problem)
     .filter(isAttempt)
     .some((record) => {
-      // If a new pod does not become Ready, neither does the next.
-      const hasProvedNothing =
-        record.actedAtMs !== null &&
-        !record.open &&
-        record.reason !== 'Ineffective' &&
-        record.reason !== 'ReplacementNotReady';
-      if (record.open && !(hasHelped(record) && record.phase === 'Verifying')) return true;
-      return isGuess(problem, plan) && !hasProvedNothing;
+      const isConfirmingSuccess = hasHelped(record) && record.phase === 'Verifying';
+      if (record.open && !isConfirmingSuccess) return true;
+      return isOnlyGuess && !hasProvedNothing(record);
     });
+};
 
-/** Returns whether a trial that goes before the undo is requested, runs or has helped. A later deploy does not wait for it. */
+/** Returns whether the undo of a change waits, because an `OUTGROWN` trial is requested, runs or has helped. */
 export const defersUndo = (problem: PlanInput): boolean =>
-  attemptsOf({ ...problem, records: problem.trials ?? [] }).some(
-    (each) =>
-      each.trial?.suspicion === OUTGROWN &&
-      (each.finishedAtMs === null || hasHelped(each)) &&
-      !problem.suspects?.some(({ change }) => change.atMs > each.createdAtMs),
-  );
+  trialsOf(problem).some((record) => {
+    if (record.trial?.suspicion !== OUTGROWN) return false;
+    const mayHelp = record.finishedAtMs === null || hasHelped(record);
+    // The undo of a deploy that came after the trial does not wait for it.
+    const hasLaterSuspect = problem.suspects?.some(
+      ({ change }) => change.atMs > record.createdAtMs,
+    );
+    return mayHelp && !hasLaterSuspect;
+  });

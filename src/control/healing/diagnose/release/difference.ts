@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Computes the JSON patch between two templates, so that the record shows exactly what is rolled back. */
+/** Computes the JSON patch between two pod templates, so that a HealingAction shows exactly what is rolled back. */
+
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 
 /** One operation of a JSON patch. */
@@ -15,6 +16,10 @@ const isTree = (value: unknown): value is object => typeof value === 'object' &&
 const isComparable = (a: object, b: object): boolean =>
   Array.isArray(a) ? Array.isArray(b) && a.length === b.length : !Array.isArray(b);
 
+// The keys in a path are escaped as in a JSON pointer (RFC 6901).
+const escapeKey = (key: string): string => key.replaceAll('~', '~0').replaceAll('/', '~1');
+const unescapeKey = (key: string): string => key.replaceAll('~1', '/').replaceAll('~0', '~');
+
 /** Lists the operations that turn one value into another. As in the API server, `null` equals absent. */
 export const difference = (from: unknown, to: unknown, path = ''): readonly PatchOperation[] => {
   if ((from ?? null) === (to ?? null)) return [];
@@ -22,18 +27,16 @@ export const difference = (from: unknown, to: unknown, path = ''): readonly Patc
   if (from === undefined) return [{ op: 'add', path, value: to }];
   if (!isTree(from) || !isTree(to) || !isComparable(from, to))
     return [{ op: 'replace', path, value: to }];
-  return [...new Set([...Object.keys(from), ...Object.keys(to)])].flatMap((key) =>
-    difference(
-      at(from, key),
-      at(to, key),
-      `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`,
-    ),
+  const keys = new Set([...Object.keys(from), ...Object.keys(to)]);
+  return [...keys].flatMap((key) =>
+    difference(at(from, key), at(to, key), `${path}/${escapeKey(key)}`),
   );
 };
 
 /**
- * Changes in `written` only what differs between `from` and `to`. Those have the defaults of the API server, which a
- * custom resource lacks, and which would outlast the next deploy.
+ * Applies the differences between `from` and `to` to `written`, and leaves the rest of `written` as it is. `to` cannot
+ * simply replace it: `from` and `to` include the API server's defaults, which a custom resource lacks, and which would
+ * then stay in it after the next deploy.
  */
 export const rebased = (written: unknown, from: unknown, to: unknown): unknown => {
   if (difference(from, to).length === 0) return written;
@@ -46,14 +49,10 @@ export const rebased = (written: unknown, from: unknown, to: unknown): unknown =
 };
 
 /** Reads the value at the path of an operation. */
-export const valueAt = (object: unknown, path: string): unknown =>
-  at(
-    object,
-    ...path
-      .split('/')
-      .slice(1)
-      .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~')),
-  );
+export const valueAt = (object: unknown, path: string): unknown => {
+  const keys = path.split('/').slice(1).map(unescapeKey);
+  return at(object, ...keys);
+};
 
 /** Returns whether an operation is already applied to an object. */
 export const hasChange = (object: unknown, { path, value }: PatchOperation): boolean =>

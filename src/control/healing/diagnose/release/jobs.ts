@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads the Jobs of a namespace. Hooks are often deleted the moment they succeed, so those that ran are remembered. */
+/**
+ * Reads the Jobs of a namespace, since new pods may be waiting for a migration. The Job of a deploy hook is often
+ * deleted the moment it succeeds, so the reader remembers the Jobs that it has seen.
+ */
 
 import { type Fact, known, unknown } from '../../../../base/domain/actions/fact.ts';
 import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
@@ -8,21 +11,25 @@ import { type JobFacts, jobFacts, jobOfPod } from '../../../../kubernetes/object
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { mapFact, type ReadPorts, readList } from '../../../gather/reads.ts';
 
-const KEPT = { workloads: 256, jobs: 16 } as const;
+const MAX_WORKLOADS = 256;
+const MAX_JOBS_PER_WORKLOAD = 16;
 /** A Job that is missing after a longer pause between two reads may have ended long ago. */
 const MEMORY_MS = 300_000;
 
-/** Without the permission, as after an upgrade that kept the previous roles, their pods stand in for the Jobs. */
+/**
+ * Without the permission to list Jobs, as after an upgrade that kept the previous roles, it derives them from their
+ * pods.
+ */
 const listJobs = async (
   ports: ReadPorts,
   namespace: string,
 ): Promise<Fact<readonly JobFacts[]>> => {
-  const all = { version: 'v1', namespace, isWhole: true };
+  const listOptions = { version: 'v1', namespace, isWhole: true };
   const reply = await ports.cluster.send({
     verb: 'list',
     group: 'batch',
     resource: 'jobs',
-    ...all,
+    ...listOptions,
   });
   const source = `LIST jobs/${namespace}`;
   if (reply.kind === 'ok')
@@ -31,38 +38,45 @@ const listJobs = async (
       ports.clock.wallMs(),
       source,
     );
-  if (reply.kind !== 'refused' || reply.status !== 403)
-    return unknown(`${source}: ${reply.message}`);
+  const isForbidden = reply.kind === 'refused' && reply.status === 403;
+  if (!isForbidden) return unknown(`${source}: ${reply.message}`);
   const pods = await readList(ports, {
     group: '',
     resource: 'pods',
     labelSelector: 'job-name',
-    ...all,
+    ...listOptions,
   });
   return mapFact(pods, (items) => items.flatMap((each) => jobOfPod(each) ?? []));
 };
 
-export class JobReader {
-  readonly #seen = new FairMap<{ readonly atMs: UnixMs; readonly jobs: readonly JobFacts[] }>(
-    KEPT.workloads,
-  );
+interface LastRead {
+  readonly atMs: UnixMs;
+  readonly jobs: readonly JobFacts[];
+}
 
-  /** Lists the Jobs that matter to a workload, those that run first. One that has vanished counts as just succeeded. */
+export class JobReader {
+  /** By the uid of the workload. */
+  readonly #lastReads = new FairMap<LastRead>(MAX_WORKLOADS);
+
+  /** Lists the Jobs that matter to a workload, the running ones first. A Job that has vanished counts as just succeeded. */
   async read(
     ports: ReadPorts,
     { namespace, uid }: { readonly namespace: string; readonly uid: string },
     matters: (job: JobFacts) => boolean,
   ): Promise<Fact<readonly JobFacts[]>> {
     return mapFact(await listJobs(ports, namespace), (listed) => {
-      const [atMs, before] = [ports.clock.wallMs(), this.#seen.get(uid)];
-      const gone = (before !== undefined && atMs - before.atMs <= MEMORY_MS ? before.jobs : [])
+      const nowMs = ports.clock.wallMs();
+      const lastRead = this.#lastReads.get(uid);
+      const remembered = lastRead && nowMs - lastRead.atMs <= MEMORY_MS ? lastRead.jobs : [];
+      const vanished = remembered
         .filter((job) => listed.every((each) => each.uid !== job.uid))
-        .map((job) => ({ ...job, endMs: Math.min(job.endMs, atMs) }));
-      const jobs = [...listed, ...gone]
+        .map((job) => ({ ...job, endMs: Math.min(job.endMs, nowMs) }));
+      // A running Job ends at Infinity, so the difference of two is NaN.
+      const jobs = [...listed, ...vanished]
         .filter(matters)
         .sort((a, b) => b.endMs - a.endMs || 0)
-        .slice(0, KEPT.jobs);
-      this.#seen.set(namespace, uid, { atMs, jobs });
+        .slice(0, MAX_JOBS_PER_WORKLOAD);
+      this.#lastReads.set(namespace, uid, { atMs: nowMs, jobs });
       return jobs;
     });
   }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A resize in place changes pods and not their template, so the next deploy brings the low limit back. Its pods then do
- * worse than the previous ones, and so would those that an undo starts. Pure.
+ * Finds resource limits that make an undo pointless or harmful.
+ *
+ * - `lostLimit`: an in-place resize changes pods but not their template, so the next deploy brings the low limit back.
+ *   Its pods then do worse than the previous ones, and so would the pods that an undo starts.
+ * - `outgrownLimit`: the deploy has adopted a raised limit, and an undo would bring the low limit back.
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -25,48 +28,57 @@ const limitIn = (template: unknown, name: string, resource: Resource): number =>
   return parseQuantity(textAt(container, 'resources', 'limits', resource)) ?? Infinity;
 };
 
-/** A later template may need less. */
-const raisesOf = ({ deploy, previousMs }: Undo): readonly Raise[] =>
+/** Leaves out the raises from before the previous template, which may need less than the templates before it. */
+const recentRaises = ({ deploy, previousMs }: Undo): readonly Raise[] =>
   deploy?.raises?.filter(({ atMs }) => atMs >= previousMs - REVISION_MS) ?? [];
 
-const isShort = ({ release }: Undo, { lastTermination }: Container, resource: Resource): boolean =>
-  resource === 'memory'
-    ? lastTermination?.reason === 'OOMKilled'
-    : release?.fault === 'latency' || lastTermination?.isStopped === true;
+const showsShortage = (
+  { release }: Undo,
+  { lastTermination }: Container,
+  resource: Resource,
+): boolean => {
+  if (resource === 'memory') return lastTermination?.reason === 'OOMKilled';
+  return release?.fault === 'latency' || lastTermination?.isStopped === true;
+};
 
-/** The limit of the previous pods, which shows a resize after its HealingAction has been deleted; 0: not known. */
+/** Returns the limit of the previous pods, or 0 if it is unknown. It shows a resize whose HealingAction has been deleted. */
 const previousLimit = ({ peers, isNew, release }: Undo, name: string, resource: Resource) => {
   const running = peers
     .filter((pod) => pod.ready && !isNew(pod))
     .flatMap(({ containers }) => containers);
-  const limits = (running.length > 0 ? running : (release?.previousLimits ?? []))
+  const containers = running.length > 0 ? running : (release?.previousLimits ?? []);
+  const limits = containers
     .filter((each) => each.name === name)
     .map((each) => (resource === 'cpu' ? each.cpuLimitCores : each.memoryLimitBytes) ?? 0);
   return limits.length === 0 ? 0 : Math.min(...limits);
 };
 
 /** Returns the higher limit whose loss explains the fault of a new container. */
-const lostBy = (undo: Undo, container: Container, resource: Resource): number | undefined => {
+const limitLostBy = (undo: Undo, container: Container, resource: Resource): number | undefined => {
   const { name } = container;
-  const stated = limitIn(undo.from, name, resource);
-  const raises = raisesOf(undo).filter(
+  const deployedLimit = limitIn(undo.from, name, resource);
+  const raises = recentRaises(undo).filter(
     (each) => each.container === name && each.resource === resource,
   );
   const failsAsBefore = undo.release?.fault === 'errors' && raises.some((each) => each.isForErrors);
-  if (!failsAsBefore && !isShort(undo, container, resource)) return undefined;
-  const raise = raises.find(({ from, to }) => from <= stated && stated < to);
-  if (raise !== undefined) return raise.to;
+  if (!failsAsBefore && !showsShortage(undo, container, resource)) return undefined;
+
+  const lostRaise = raises.find(({ from, to }) => from <= deployedLimit && deployedLimit < to);
+  if (lostRaise !== undefined) return lostRaise.to;
+
   const previous = previousLimit(undo, name, resource);
-  const hadMore = previous > (limitOf(resource, container) || Infinity);
-  return hadMore && limitIn(undo.to, name, resource) <= stated ? previous : undefined;
+  const previousPodsHadMore = previous > (limitOf(resource, container) || Infinity);
+  // If the deploy itself has lowered the limit, an undo does help.
+  const deployKeptLimit = limitIn(undo.to, name, resource) <= deployedLimit;
+  return previousPodsHadMore && deployKeptLimit ? previous : undefined;
 };
 
-/** Says why the fault of the new pods is not that of their deploy; `null`: it may be. */
+/** Says which lost limit explains the fault of the new pods, and so clears their deploy; `null` if none does. */
 export const lostLimit = (undo: Undo): string | null => {
   const containers = undo.peers.filter(undo.isNew).flatMap((pod) => pod.containers);
   for (const resource of ['memory', 'cpu'] as const)
     for (const container of containers) {
-      const limit = lostBy(undo, container, resource);
+      const limit = limitLostBy(undo, container, resource);
       if (limit !== undefined)
         return `container ${container.name} of the previous pods had a raised ${RESOURCES[resource].noun} limit of ${amountText(resource, limit)}, which the new pods lack: set it in the manifest`;
     }
@@ -76,19 +88,19 @@ export const lostLimit = (undo: Undo): string | null => {
 /** Says why pods of the previous template would be OOM-killed, where the deploy has adopted a raised limit. */
 export const outgrownLimit = (undo: Undo): string | null => {
   const { peers, fromMs, workload } = undo;
-  const staying = peers.filter((pod) => serves(pod) && !undo.isNew(pod));
-  const raise = raisesOf(undo).find(
-    ({ container, resource, from, atMs }) =>
-      resource === 'memory' &&
-      atMs < fromMs &&
-      limitIn(undo.to, container, resource) <= from &&
-      limitIn(undo.from, container, resource) > from,
-  );
-  return raise === undefined || staying.length >= workload.desiredReplicas
-    ? null
-    : `container ${raise.container} has outgrown the memory limit of the previous template: deploy the previous version with a limit of ${amountText('memory', raise.to)}`;
+  const adoptedRaise = recentRaises(undo).find(({ container, resource, from: lowLimit, atMs }) => {
+    const isBeforeDeploy = atMs < fromMs;
+    if (resource !== 'memory' || !isBeforeDeploy) return false;
+    const previousHasLowLimit = limitIn(undo.to, container, resource) <= lowLimit;
+    return previousHasLowLimit && limitIn(undo.from, container, resource) > lowLimit;
+  });
+  // If enough previous pods still serve, an undo starts no pod with the low limit.
+  const previousPods = peers.filter((pod) => serves(pod) && !undo.isNew(pod));
+  if (adoptedRaise === undefined || previousPods.length >= workload.desiredReplicas) return null;
+  return `container ${adoptedRaise.container} has outgrown the memory limit of the previous template: deploy the previous version with a limit of ${amountText('memory', adoptedRaise.to)}`;
 };
 
+/** Returns the limits that Homeostat has raised in a workload, and that have helped or are still being tried. */
 export const raisesOn = (uid: string, records: readonly HealingAction[]): readonly Raise[] =>
   records.flatMap((record) => {
     const { raisedLimit, workload, target, trial } = record.spec;

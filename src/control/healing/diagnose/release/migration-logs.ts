@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Searches the start of the new pods' logs for a migration. A node keeps only two runs of a container, so a find is remembered. */
+/**
+ * Searches the start of the new pods' logs for a database migration, after which a rollback would run the previous code
+ * on the new schema. A node keeps the logs of only two runs of a container, so a match is remembered.
+ */
 
 import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
@@ -9,8 +12,11 @@ import { ReadCache } from '../../../../base/domain/runtime/read-cache.ts';
 import { showsMigration } from '../../../../base/domain/telemetry/logs/migrations.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 
-/** The first pod to start usually migrates, but any of those that start together may get the lock. */
-const MAX = { pods: 8, logs: 24, workloads: 256, cachedReads: 1_024 } as const;
+/** The first pod to start usually migrates, but any of the pods that start together may get the lock. */
+const MAX_PODS = 8;
+const MAX_LOGS = 24;
+const MAX_WORKLOADS = 256;
+const MAX_CACHED_READS = 1_024;
 const REREAD_MS = 10_000;
 /** Pods have their times in whole seconds. */
 const CLOCK_SLACK_MS = 2_000;
@@ -28,24 +34,34 @@ interface Subject {
   readonly read?: Readonly<Record<string, unknown>>;
 }
 
+/** One run of a container, whose log is searched. */
 interface Run {
   readonly request: LogRequest;
-  /** The log of another run may be gone, or not exist yet. */
+  /** Only a running container must have a log. That of any other run may be gone, or not exist yet. */
   readonly isRunning: boolean;
 }
 
 const runsOf = (pod: PodFacts, initContainers: readonly string[]): readonly Run[] => {
-  const run = (container: string, previous: boolean, isRunning = false): Run => {
-    const sinceMs = pod.createdAtMs - CLOCK_SLACK_MS;
-    const request = { namespace: pod.namespace, pod: pod.name, container, previous, sinceMs };
-    return { request, isRunning };
-  };
-  const main = pod.containers.flatMap(({ name, startedAtMs, lastTermination, restartCount }) => [
-    ...(startedAtMs !== null || lastTermination ? [run(name, false, startedAtMs !== null)] : []),
-    ...(restartCount > 0 ? [run(name, true)] : []),
-  ]);
-  const others = initContainers.filter((name) => pod.containers.every((one) => one.name !== name));
-  return [...main, ...others.map((name) => run(name, false))];
+  const sinceMs = pod.createdAtMs - CLOCK_SLACK_MS;
+  const requestFor = (container: string, { previous = false } = {}): LogRequest => ({
+    namespace: pod.namespace,
+    pod: pod.name,
+    container,
+    previous,
+    sinceMs,
+  });
+  const runs: Run[] = [];
+  for (const { name, startedAtMs, lastTermination, restartCount } of pod.containers) {
+    const isRunning = startedAtMs !== null;
+    if (isRunning || lastTermination) runs.push({ request: requestFor(name), isRunning });
+    if (restartCount > 0)
+      runs.push({ request: requestFor(name, { previous: true }), isRunning: false });
+  }
+  for (const name of initContainers) {
+    const isListed = pod.containers.some((container) => container.name === name);
+    if (!isListed) runs.push({ request: requestFor(name), isRunning: false });
+  }
+  return runs;
 };
 
 const runsSince = ({ peers, read }: Subject, sinceMs: UnixMs): readonly Run[] => {
@@ -54,32 +70,37 @@ const runsSince = ({ peers, read }: Subject, sinceMs: UnixMs): readonly Run[] =>
   return peers
     .filter(({ createdAtMs }) => createdAtMs > sinceMs - CLOCK_SLACK_MS)
     .toSorted((a, b) => a.createdAtMs - b.createdAtMs)
-    .slice(0, MAX.pods)
+    .slice(0, MAX_PODS)
     .flatMap((pod) => runsOf(pod, initContainers))
-    .slice(0, MAX.logs);
+    .slice(0, MAX_LOGS);
 };
 
 export class MigrationLogReader {
   readonly #readLog: (from: LogRequest) => Promise<string>;
   readonly #reads: ReadCache;
+  /** The last pod that was seen to migrate, by the uid of its workload. */
   readonly #migrations = new FairMap<{ readonly pod: string; readonly createdMs: UnixMs }>(
-    MAX.workloads,
+    MAX_WORKLOADS,
   );
 
   constructor(clock: Clock, readLog: (from: LogRequest) => Promise<string>) {
     this.#readLog = readLog;
-    this.#reads = new ReadCache(clock, MAX.cachedReads);
+    this.#reads = new ReadCache(clock, MAX_CACHED_READS);
   }
 
-  /** Never rejects. @param sinceMs when the deploy began */
+  /**
+   * Never rejects.
+   * @param sinceMs when the deploy began
+   */
   async read(subject: Subject, sinceMs: UnixMs): Promise<MigrationLogs> {
     const { namespace, uid } = subject.workload.ref;
-    const known = this.#migrations.get(uid);
-    if (known && known.createdMs > sinceMs - CLOCK_SLACK_MS) return { migratedBy: known.pod };
+    const remembered = this.#migrations.get(uid);
+    if (remembered && remembered.createdMs > sinceMs - CLOCK_SLACK_MS)
+      return { migratedBy: remembered.pod };
     const runs = runsSince(subject, sinceMs);
     const results = await Promise.all(runs.map(({ request }) => this.#search(request)));
-    const migrating = runs.find((_, index) => results[index] === 'migration')?.request.pod;
-    const pod = subject.peers.find(({ name }) => name === migrating);
+    const migratingPodName = runs.find((_, index) => results[index] === 'migration')?.request.pod;
+    const pod = subject.peers.find(({ name }) => name === migratingPodName);
     if (pod !== undefined) {
       this.#migrations.set(namespace, uid, { pod: pod.name, createdMs: pod.createdAtMs });
       return { migratedBy: pod.name };

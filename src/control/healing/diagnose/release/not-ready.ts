@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether the change of a template explains why its pod is not Ready. Pure. */
+/**
+ * Judges a release of which no pod has been Ready. There is no telemetry to compare, so it asks whether the changes of
+ * the template explain the state of the pod. verdict.ts calls it.
+ */
 
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -19,17 +22,21 @@ import type { VerdictFacts } from './facts.ts';
 import type { RollbackPlan } from './revisions.ts';
 import { failedVolume, podEvents } from './surroundings.ts';
 
-/** What to do about a release, and why, in a clause. */
+/** Whether to roll a release back (`act`), to `wait`, or to `ask` for approval. `text` says why, as a clause. */
 export interface ReleaseDecision {
   readonly kind: 'act' | 'wait' | 'ask';
   readonly text: string;
   /** The kubelet itself names what is wrong with the template, so no other change competes. */
   readonly isConclusive?: boolean;
+  /** The image cannot be pulled, but may exist. */
   readonly blamesRegistry?: boolean;
 }
 
 const containersOf = (object: unknown): readonly unknown[] =>
   ['initContainers', 'containers'].flatMap((field) => listAt(object, 'spec', field));
+
+const containerStatusesOf = (pod: unknown): readonly unknown[] =>
+  ['initContainerStatuses', 'containerStatuses'].flatMap((field) => listAt(pod, 'status', field));
 
 /** Returns whether the release changed one of these fields of a container. */
 const hasChanged = (
@@ -44,115 +51,155 @@ const hasChanged = (
 };
 
 /** Returns whether the release changed which nodes its pods may run on. */
-const hasMoved = ({ from, to }: RollbackPlan): boolean =>
+const hasChangedPlacement = ({ from, to }: RollbackPlan): boolean =>
   ['nodeSelector', 'affinity', 'tolerations'].some(
     (field) =>
       difference(at(from.template, 'spec', field), at(to.template, 'spec', field)).length > 0,
   );
 
+/** Returns the objects, such as ConfigMaps and Secrets, that only the new template refers to. */
 const newReferences = ({ from, to }: RollbackPlan) => {
   const previous = new Set(referencesOf(to.template).map(referenceKey));
   return referencesOf(from.template).filter((each) => !previous.has(referenceKey(each)));
 };
 
+/** The status of a pod in back-off may not say why the pull failed. Its Events do, or else what the analysis saw last. */
 const wasImageMissing = (facts: VerdictFacts): boolean => {
   const failure = podEvents(facts).find(({ message }) => message.startsWith('Failed to pull'));
-  return (failure ? isImageMissing('', failure.message) : facts.release?.isImageMissing) === true;
+  if (failure) return isImageMissing('', failure.message) === true;
+  return facts.release?.isImageMissing === true;
 };
 
-/** An object that a volume needs is mounted before the pull begins. */
 const isPulling = (facts: VerdictFacts): boolean =>
   podEvents(facts).some(({ reason }) => reason === 'Pulling');
 
-/** A container that the kubelet cannot create. */
-const ofStuck = (plan: RollbackPlan, status: unknown, facts: VerdictFacts): ReleaseDecision => {
+/** Decides on a container that the kubelet cannot create. */
+const decideOnStuckContainer = (
+  plan: RollbackPlan,
+  status: unknown,
+  facts: VerdictFacts,
+): ReleaseDecision => {
   const name = textAt(status, 'name');
-  const [reason = '', message = ''] = ['reason', 'message'].map((field) =>
-    textAt(status, 'state', 'waiting', field),
-  );
+  const reason = textAt(status, 'state', 'waiting', 'reason');
+  const message = textAt(status, 'state', 'waiting', 'message');
   const text = `container ${name} is in ${reason}`;
-  const isPull = isPullError(reason);
-  if (isPull && !(isImageMissing(reason, message) ?? wasImageMissing(facts)))
-    return {
-      kind: 'ask',
-      text: `${text}, but the registry has not said that the image does not exist: check the registry and its credentials, which the previous image may need too`,
-      blamesRegistry: true,
-    };
-  const isExplained = isPull
-    ? hasChanged(plan, name, ['image', 'imagePullPolicy'])
-    : hasChanged(plan, name, ['command', 'securityContext']) ||
-      newReferences(plan).some((each) => message.includes(each.key ?? each.name));
-  return isExplained
-    ? { kind: 'act', text, isConclusive: true }
-    : { kind: 'ask', text: `${text}, which the changes of the template do not explain` };
+  const explained: ReleaseDecision = { kind: 'act', text, isConclusive: true };
+  const unexplained: ReleaseDecision = {
+    kind: 'ask',
+    text: `${text}, which the changes of the template do not explain`,
+  };
+
+  if (isPullError(reason)) {
+    const isMissing = isImageMissing(reason, message) ?? wasImageMissing(facts);
+    if (!isMissing)
+      return {
+        kind: 'ask',
+        text: `${text}, but the registry has not said that the image does not exist: check the registry and its credentials, which the previous image may need too`,
+        blamesRegistry: true,
+      };
+    return hasChanged(plan, name, ['image', 'imagePullPolicy']) ? explained : unexplained;
+  }
+  if (hasChanged(plan, name, ['command', 'securityContext'])) return explained;
+  const namesNewReference = newReferences(plan).some((each) =>
+    message.includes(each.key ?? each.name),
+  );
+  return namesNewReference ? explained : unexplained;
 };
 
-/** What a pod without an error is doing, until when its manifest allows that, and whether stopping it could do harm. */
-const progressOf = (plan: RollbackPlan, target: PodFacts, facts: VerdictFacts) => {
-  const { rawTarget: pod, evidence } = facts;
-  const deadlineMs =
+/** The state of a pod that is not Ready, but shows no error. */
+interface Progress {
+  /** What the pod is doing, as a clause. */
+  readonly doing: string;
+  /** Until when its manifest allows that. */
+  readonly untilMs: number;
+  /** The release may not be to blame, or stopping the pod could do harm. */
+  readonly needsApproval: boolean;
+}
+
+interface RunningContainer {
+  readonly name: string;
+  readonly spec: unknown;
+  readonly status: unknown;
+  readonly startedMs: number;
+}
+
+const runningContainersOf = (pod: unknown): readonly RunningContainer[] =>
+  containersOf(pod).flatMap((spec) => {
+    const name = textAt(spec, 'name');
+    const status = containerStatusesOf(pod).find((each) => textAt(each, 'name') === name);
+    const startedMs = timeAt(status, 'state', 'running', 'startedAt');
+    return startedMs === null ? [] : [{ spec, status, startedMs, name }];
+  });
+
+/** Returns until when the probes of a container allow it to start; 0 once its startup probe has passed. */
+const startupEndMs = ({ spec, status, startedMs }: RunningContainer): number => {
+  const hasPassedProbe = at(spec, 'startupProbe') !== undefined && at(status, 'started') === true;
+  return hasPassedProbe ? 0 : startedMs + startupMsOf(spec);
+};
+
+/** Returns when a pod should be Ready: after the time that its trigger allows, or else the progress deadline. */
+const readyDeadlineMs = (plan: RollbackPlan, pod: PodFacts, { evidence }: VerdictFacts): number => {
+  const progressDeadlineMs =
     1_000 * countAt(plan.raw, PROGRESS_DEADLINE_MS / 1_000, 'spec', 'progressDeadlineSeconds');
-  const untilMs =
-    (target.scheduledAtMs ?? target.createdAtMs) +
-    (evidence?.measures['readyWithinMs'] ?? deadlineMs);
+  const allowedMs = evidence?.measures['readyWithinMs'] ?? progressDeadlineMs;
+  return (pod.scheduledAtMs ?? pod.createdAtMs) + allowedMs;
+};
+
+const progressOf = (plan: RollbackPlan, target: PodFacts, facts: VerdictFacts): Progress => {
+  const pod = facts.rawTarget;
+  const untilMs = readyDeadlineMs(plan, target, facts);
+
   const wait = externalWaitOf(target);
-  if (wait?.for === 'ReadinessGate') return { doing: wait.text, untilMs, isInnocent: true };
+  if (wait?.for === 'ReadinessGate') return { doing: wait.text, untilMs, needsApproval: true };
+
   const scheduled = podCondition(pod, 'PodScheduled');
   if (textAt(scheduled, 'status') === 'False') {
-    const isMisplaced = hasMoved(plan) && !textAt(scheduled, 'message').includes('Insufficient');
-    return { doing: 'is waiting for a node', untilMs, isInnocent: !isMisplaced };
+    const lacksCapacity = textAt(scheduled, 'message').includes('Insufficient');
+    const needsApproval = lacksCapacity || !hasChangedPlacement(plan);
+    return { doing: 'is waiting for a node', untilMs, needsApproval };
   }
-  const running = containersOf(pod).flatMap((spec) => {
-    const status = ['initContainerStatuses', 'containerStatuses']
-      .flatMap((field) => listAt(pod, 'status', field))
-      .find((each) => textAt(each, 'name') === textAt(spec, 'name'));
-    const startedMs = timeAt(status, 'state', 'running', 'startedAt');
-    return startedMs === null ? [] : [{ spec, status, startedMs, name: textAt(spec, 'name') }];
-  });
+
+  const running = runningContainersOf(pod);
   const init = running.find(
     ({ spec }) => listAt(pod, 'spec', 'initContainers').includes(spec) && !isSidecar(spec),
   );
   if (init !== undefined)
-    return { doing: `is running its init container ${init.name}`, untilMs, isInnocent: true };
-  if (running.length === 0)
-    return {
-      doing: 'has not started',
-      untilMs,
-      isInnocent: newReferences(plan).length === 0 || isPulling(facts),
-    };
-  const probedMs = Math.max(
-    ...running.map(({ spec, status, startedMs }) =>
-      at(spec, 'startupProbe') !== undefined && at(status, 'started') === true
-        ? 0
-        : startedMs + startupMsOf(spec),
-    ),
-  );
-  const isProbeNew = running.some(
+    return { doing: `is running its init container ${init.name}`, untilMs, needsApproval: true };
+
+  if (running.length === 0) {
+    // Volumes are mounted before the pull begins, so a pod that pulls its image lacks no object for them.
+    const mayLackNewObject = newReferences(plan).length > 0 && !isPulling(facts);
+    return { doing: 'has not started', untilMs, needsApproval: !mayLackNewObject };
+  }
+
+  // A container that fails a readiness probe which the release has changed gets only its startup time.
+  const startedByMs = Math.max(...running.map(startupEndMs));
+  const failsChangedProbe = running.some(
     ({ name, status }) =>
       at(status, 'ready') !== true && hasChanged(plan, name, ['readinessProbe', 'ports']),
   );
   return {
     doing: 'runs and is not Ready',
-    untilMs: Math.max(probedMs, isProbeNew ? 0 : untilMs),
-    isInnocent: false,
+    untilMs: Math.max(startedByMs, failsChangedProbe ? 0 : untilMs),
+    needsApproval: false,
   };
 };
 
+/** The paths in a pod spec that only decide which program runs, and with what input. */
+const PROGRAM_FIELD = /\/(image|env|args|command)/;
+
 /** Says what the new pods wait for, if that is all that is wrong with them and their template has not caused it. */
 export const unrelatedWait = (plan: RollbackPlan, facts: VerdictFacts): string | null => {
-  const [{ from, to }, { peers, release }] = [plan, facts];
-  const own = peers.filter(({ templateHash }) => templateHash === from.hash);
-  const wait = sharedWaitOf(own);
+  const { from, to } = plan;
+  const newPods = facts.peers.filter(({ templateHash }) => templateHash === from.hash);
+  const wait = sharedWaitOf(newPods);
   if (wait === null) return failedVolume(plan, facts);
-  if (own.some(({ ready }) => ready) || release?.fault === 'crashes') return null;
-  const changes = JSON.stringify(
-    difference(at(to.template, 'spec'), at(from.template, 'spec')).filter(
-      ({ path }) => !/\/(image|env|args|command)/.test(path),
-    ),
+  if (newPods.some(({ ready }) => ready) || facts.release?.fault === 'crashes') return null;
+  const changes = difference(at(to.template, 'spec'), at(from.template, 'spec')).filter(
+    ({ path }) => !PROGRAM_FIELD.test(path),
   );
-  return FIELDS_BEHIND[wait.for].test(changes)
-    ? null
-    : `${wait.text}, which the changes of the template do not explain`;
+  const mayExplainWait = FIELDS_BEHIND[wait.for].test(JSON.stringify(changes));
+  return mayExplainWait ? null : `${wait.text}, which the changes of the template do not explain`;
 };
 
 /** Decides on a release of which no pod has been Ready. */
@@ -160,18 +207,19 @@ export const whyNotReady = (plan: RollbackPlan, facts: VerdictFacts): ReleaseDec
   const { rawTarget, target, peers, workload, nowMs } = facts;
   if (target?.templateHash !== plan.from.hash)
     return { kind: 'wait', text: 'its new pods are starting' };
-  const stuck = ['initContainerStatuses', 'containerStatuses']
-    .flatMap((field) => listAt(rawTarget, 'status', field))
-    .find(isStuck);
-  if (stuck !== undefined) return ofStuck(plan, stuck, facts);
-  const { doing, untilMs, isInnocent } = progressOf(plan, target, facts);
+  const stuck = containerStatusesOf(rawTarget).find(isStuck);
+  if (stuck !== undefined) return decideOnStuckContainer(plan, stuck, facts);
+
+  const { doing, untilMs, needsApproval } = progressOf(plan, target, facts);
   const text = `pod ${target.name} ${doing}`;
   if (nowMs >= untilMs)
-    return { kind: isInnocent ? 'ask' : 'act', text: `${text}, and its time is up` };
-  const left = `${text}, and its manifest gives it ${humanDuration(1_000 * Math.ceil((untilMs - nowMs) / 1_000))} more`;
+    return { kind: needsApproval ? 'ask' : 'act', text: `${text}, and its time is up` };
+
+  const timeLeft = humanDuration(1_000 * Math.ceil((untilMs - nowMs) / 1_000));
   const serving = peers.filter(({ ready, deleting }) => ready && !deleting).length;
+  const canAffordToWait = serving > 0 && 2 * serving >= workload.desiredReplicas;
   return {
-    kind: 2 * serving >= workload.desiredReplicas && serving > 0 ? 'wait' : 'ask',
-    text: left,
+    kind: canAffordToWait ? 'wait' : 'ask',
+    text: `${text}, and its manifest gives it ${timeLeft} more`,
   };
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Gathers the facts for the verdict on a release where it is only reported. A rollback reads the same ones live. */
+/**
+ * Gathers the facts about a suspect release, and returns the verdict of verdict.ts. pass.ts calls it for each Incident.
+ * The reads are cached, because this verdict only informs the diagnosis. A rollback reads the same objects again,
+ * without a cache.
+ */
 
 import { actionOf } from '../../../../api/healing-policy.ts';
 import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
@@ -33,6 +37,7 @@ const PODS = { group: '', version: 'v1', resource: 'pods' } as const;
 
 type Ports = Pick<HealingPorts, 'clock' | 'cluster' | 'state'>;
 
+/** Returns the parameters of the `rollback` step in the policy with the highest priority that selects the workload. */
 const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => {
   const step = [...policies]
     .filter(({ policy }) => policy.metadata.namespace === ref.namespace)
@@ -43,15 +48,15 @@ const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => 
   return timingParams.safeParse(step?.params).data ?? {};
 };
 
-/** The pod of the symptom if it is a new one; else one that cannot start, or the oldest new one. */
+/** Returns the new pod to examine: the pod of the symptom, or else one that cannot start, or else the oldest. */
 const targetOf = ({ podUid, release }: ReleaseSuspicion, pods: readonly ObservedPod[]) => {
-  const own = pods
+  const newPods = pods
     .filter(({ facts }) => facts.templateHash === release.template && !facts.deleting)
     .sort((a, b) => a.facts.createdAtMs - b.facts.createdAtMs);
   return (
-    own.find(({ facts }) => facts.uid === podUid) ??
-    own.find(({ trouble }) => trouble?.state === 'Waiting') ??
-    own[0]
+    newPods.find(({ facts }) => facts.uid === podUid) ??
+    newPods.find(({ trouble }) => trouble?.state === 'Waiting') ??
+    newPods[0]
   );
 };
 
@@ -60,13 +65,13 @@ const readAll = async (
   places: Readonly<Record<string, Place>>,
   read: (name: string, place: Place) => Promise<Fact<unknown>>,
 ): Promise<Record<string, unknown> | string> => {
-  const all: Record<string, unknown> = {};
+  const objects: Record<string, unknown> = {};
   for (const [name, place] of Object.entries(places)) {
     const fact = await read(name, place);
     if (fact.kind === 'unknown') return fact.missing;
-    all[name] = fact.value;
+    objects[name] = fact.value;
   }
-  return all;
+  return objects;
 };
 
 export class VerdictReader {
@@ -89,13 +94,9 @@ export class VerdictReader {
     const workload = this.#ports.state.workloads(namespace).find(({ ref }) => ref.uid === uid);
     if (workload === undefined) return undefined;
     const facts = await this.#gather(workload, suspicion, paramsOf(workload, policies));
-    return typeof facts === 'string'
-      ? {
-          verdict: 'Pending',
-          check: 'EvidenceDue',
-          text: `the release could not be read: ${facts}`,
-        }
-      : verdictOn(facts);
+    if (typeof facts !== 'string') return verdictOn(facts);
+    const text = `the release could not be read: ${facts}`;
+    return { verdict: 'Pending', check: 'EvidenceDue', text };
   }
 
   /** Returns the facts, or what could not be read. */
@@ -109,7 +110,8 @@ export class VerdictReader {
     const { ref, generation, observedGeneration } = workload;
     const pods = ports.state.podsOf(ref.uid);
     const target = release.kind === 'NotReady' ? targetOf(suspicion, pods) : undefined;
-    const version = [
+    // A change of any of these values makes the cached reads stale.
+    const cacheVersion = [
       ref.uid,
       generation,
       observedGeneration,
@@ -118,16 +120,20 @@ export class VerdictReader {
       target?.trouble?.state,
     ];
     const cached = <T>(name: string, read: () => Promise<T>) =>
-      this.#cache.throttle(`${name} ${version}`, REREAD_MS, read);
+      this.#cache.throttle(`${name} ${cacheVersion}`, REREAD_MS, read);
     const places: Record<string, Place> = {
       ...reads(workload),
       ...(target && { pod: { ...PODS, namespace: ref.namespace, name: target.facts.name } }),
     };
-    const read = await readAll(places, (name, place) =>
-      cached(name, () => (place.name === undefined ? readList : readObject)(ports, place)),
-    );
+
+    const read = await readAll(places, (name, place) => {
+      const isList = place.name === undefined;
+      return cached<Fact<unknown>>(name, () =>
+        isList ? readList(ports, place) : readObject(ports, place),
+      );
+    });
     if (typeof read === 'string') return read;
-    const known: VerdictFacts = {
+    const baseFacts: VerdictFacts = {
       nowMs: ports.clock.wallMs(),
       workload,
       release,
@@ -141,14 +147,16 @@ export class VerdictReader {
       rawTarget: read['pod'],
       ...(target && { target: target.facts }),
     };
-    const dependencies = await readAll(bestEffort(surroundingReads(known)), (name, place) =>
+
+    // Which Events, Nodes and Jobs are needed depends on the facts so far.
+    const dependencies = await readAll(bestEffort(surroundingReads(baseFacts)), (name, place) =>
       cached(name, () => readIfPermitted(ports, place)),
     );
     if (typeof dependencies === 'string') return dependencies;
-    const facts = { ...known, dependencies };
-    const matters = jobsOfRelease(facts);
-    if (matters === null) return facts;
-    const jobs = await cached('jobs', () => this.#jobs.read(ports, ref, matters));
+    const facts = { ...baseFacts, dependencies };
+    const belongsToRelease = jobsOfRelease(facts);
+    if (belongsToRelease === null) return facts;
+    const jobs = await cached('jobs', () => this.#jobs.read(ports, ref, belongsToRelease));
     return jobs.kind === 'unknown' ? jobs.missing : { ...facts, jobs: jobs.value };
   }
 }

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether the difference between two templates could change how their pods behave. */
+/**
+ * Decides whether the difference between two pod templates could change how their pods behave, or is only a restart. It
+ * compares the templates without the fields that have no effect.
+ */
+
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { difference } from './difference.ts';
 
@@ -11,23 +15,23 @@ const RESTART_STAMPS = [
   /^(CONFIG|CONFIGMAP|SECRETS?)_(HASH|CHECKSUM)$/,
 ];
 
-const byText = (items: readonly unknown[], field: string): readonly unknown[] =>
+const sortedBy = (items: readonly unknown[], field: string): readonly unknown[] =>
   items.toSorted((a, b) => textAt(a, field).localeCompare(textAt(b, field)));
 
-const variablesOf = (container: unknown): readonly unknown[] => {
+const effectiveEnv = (container: unknown): readonly unknown[] => {
   const env = listAt(container, 'env').filter(
     (each) => !RESTART_STAMPS.some((stamp) => stamp.test(textAt(each, 'name'))),
   );
-  // A value can use only the variables before it.
-  return env.some((each) => textAt(each, 'value').includes('$(')) ? env : byText(env, 'name');
+  // The order matters only if a value refers to another variable, which must come before it.
+  return env.some((each) => textAt(each, 'value').includes('$(')) ? env : sortedBy(env, 'name');
 };
 
 const effectiveContainer = (container: unknown): object => ({
   ...(container as object),
-  // With a digest the tag is a comment.
+  // The tag has no effect if the image has a digest.
   image: textAt(container, 'image').replace(/:[^:/@]*@/, '@'),
-  env: variablesOf(container),
-  volumeMounts: byText(listAt(container, 'volumeMounts'), 'mountPath'),
+  env: effectiveEnv(container),
+  volumeMounts: sortedBy(listAt(container, 'volumeMounts'), 'mountPath'),
   terminationMessagePath: undefined,
   terminationMessagePolicy: undefined,
 });
@@ -37,7 +41,7 @@ const effectiveSpec = (template: unknown): object => ({
   ...(at(template, 'spec') as object),
   containers: listAt(template, 'spec', 'containers').map(effectiveContainer),
   initContainers: listAt(template, 'spec', 'initContainers').map(effectiveContainer),
-  volumes: byText(listAt(template, 'spec', 'volumes'), 'name'),
+  volumes: sortedBy(listAt(template, 'spec', 'volumes'), 'name'),
   terminationGracePeriodSeconds: undefined,
 });
 
@@ -49,10 +53,12 @@ const MAX_VOLUMES = 3;
 
 /** Says what to check if pods fail since they were only replaced. */
 export const afterRestart = (template: unknown): string => {
-  const lost = listAt(template, 'spec', 'volumes')
+  const emptyDirs = listAt(template, 'spec', 'volumes')
     .filter((each) => at(each, 'emptyDir'))
     .map((each) => textAt(each, 'name'))
     .slice(0, MAX_VOLUMES);
-  const files = `whether they need the files of emptyDir ${lost.join(', ')}, which were deleted with the previous pods, and `;
-  return `check ${lost.length > 0 ? files : ''}what they read at startup, such as a ConfigMap, a Secret or an image tag that has moved`;
+  const startupInput =
+    'what they read at startup, such as a ConfigMap, a Secret or an image tag that has moved';
+  if (emptyDirs.length === 0) return `check ${startupInput}`;
+  return `check whether they need the files of emptyDir ${emptyDirs.join(', ')}, which were deleted with the previous pods, and ${startupInput}`;
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The templates that a workload has had, and the one to return to. */
+/**
+ * Reads the revisions of a workload, and plans its rollback: which revision to return to, and with which patch. The
+ * verdict and the action `rollback` both use `planRollback`. As in the rollback itself, `from` is the current revision,
+ * and `to` the older one.
+ */
 
 import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -39,8 +43,9 @@ export interface RollbackPlan {
   readonly raw: unknown;
   /** The object that has the template: the workload, or the Deployment of its `workloadRef`. */
   readonly holder: unknown;
+  /** The rollback aborts the update of an Argo Rollout, and leaves its template alone. */
   readonly isAbort?: true;
-  /** Another revision than `to` may have been the stable one. */
+  /** For an Argo Rollout: another revision than `to` may have been the stable one. */
   readonly isGuess?: boolean;
   readonly from: Revision;
   readonly to: Revision;
@@ -51,7 +56,7 @@ export interface RollbackPlan {
   readonly changes: readonly PatchOperation[];
 }
 
-/** The objects that planning a rollback needs. */
+/** Returns the objects that `planRollback` needs in `read`, by name. */
 export const reads = ({
   ref: { kind, namespace, name },
   podLabels,
@@ -81,23 +86,21 @@ const asWritten = (template: unknown): unknown => {
   };
 };
 
+/** Reads a ReplicaSet or a ControllerRevision. */
 const revisionOf = (raw: unknown): Revision => {
-  const [annotations, labels] = [
-    textsAt(raw, 'metadata', 'annotations'),
-    textsAt(raw, 'metadata', 'labels'),
-  ];
-  // A workload that was converted from the other kind may still carry that one's annotation.
-  const annotated =
-    annotations[
-      `${ARGO_HASH in labels ? 'rollout.argoproj.io' : 'deployment.kubernetes.io'}/revision`
-    ];
+  const annotations = textsAt(raw, 'metadata', 'annotations');
+  const labels = textsAt(raw, 'metadata', 'labels');
+  const belongsToArgo = ARGO_HASH in labels;
+  // A workload that was converted between Deployment and Rollout may still have the annotation of the other kind.
+  const prefix = belongsToArgo ? 'rollout.argoproj.io' : 'deployment.kubernetes.io';
+  const annotatedNumber = Number(annotations[`${prefix}/revision`]);
+  const hashLabel =
+    labels['pod-template-hash'] ?? labels[ARGO_HASH] ?? labels['controller-revision-hash'];
+  // A ControllerRevision has its template under `data`.
+  const templateHolder = at(raw, 'data') ?? raw;
   return {
-    number: countAt(raw, Number(annotated), 'revision'),
-    hash:
-      labels['pod-template-hash'] ??
-      labels[ARGO_HASH] ??
-      labels['controller-revision-hash'] ??
-      textAt(raw, 'metadata', 'name'),
+    number: countAt(raw, annotatedNumber, 'revision'),
+    hash: hashLabel ?? textAt(raw, 'metadata', 'name'),
     createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? Number.NaN,
     replicas: countAt(raw, 0, 'spec', 'replicas'),
     scaledAtMs: Math.max(
@@ -105,10 +108,9 @@ const revisionOf = (raw: unknown): Revision => {
       ...managersOf(raw, 'replicas').map((each) => timeAt(each, 'time') ?? 0),
     ),
     isReused: Object.keys(annotations).some((name) => name.endsWith('/revision-history')),
-    template:
-      ARGO_HASH in labels
-        ? argoTemplateOf(raw)
-        : asWritten(at(at(raw, 'data') ?? raw, 'spec', 'template')),
+    template: belongsToArgo
+      ? argoTemplateOf(raw)
+      : asWritten(at(templateHolder, 'spec', 'template')),
     changeCause: annotations[CHANGE_CAUSE],
   };
 };
@@ -122,36 +124,42 @@ export const revisionsOf = (list: readonly unknown[], workloadUid: string): read
     .toSorted((a, b) => b.number - a.number);
 
 /**
- * The revision before a promoted one may be a canary that was aborted, and a Rollout does not record which was stable.
- * That one still had pods when the release began, and was scaled down last.
+ * Finds the revision of an Argo Rollout that was stable before `from`. A Rollout does not record that, and the previous
+ * revision may be a canary that was aborted. The stable revision still had pods when `from` began, and was scaled down last.
  */
 const lastStable = (from: Revision, revisions: readonly Revision[]) => {
   const previous = revisions.filter((each) => each !== from);
-  const running = previous
+  const hadPods = previous
     .filter(({ replicas, scaledAtMs }) => replicas > 0 || scaledAtMs >= from.createdAtMs)
     .toSorted((a, b) => b.replicas - a.replicas || b.scaledAtMs - a.scaledAtMs);
-  const isFirst = previous.length === 1 && from.number === 2;
-  return { to: running[0] ?? previous[0], isGuess: running.length !== 1 && !isFirst };
+  const isFirstUpdate = previous.length === 1 && from.number === 2;
+  return { to: hadPods[0] ?? previous[0], isGuess: hadPods.length !== 1 && !isFirstUpdate };
 };
 
-/** The last stable revision may have had the fault already. */
+/** Like `lastStable`, but goes further back if that revision already had the fault. */
 const stableBeforeFault = (from: Revision, revisions: readonly Revision[], facts: HealthFacts) => {
-  const last = lastStable(from, revisions);
+  const stable = lastStable(from, revisions);
   const beganWith = from.isReused ? undefined : furtherBack(revisions, facts)?.beganWith;
-  if (beganWith === undefined || beganWith.number > (last.to?.number ?? 0)) return last;
-  return { ...lastStable(beganWith, revisions.slice(revisions.indexOf(beganWith))), beganWith };
+  if (beganWith === undefined || beganWith.number > (stable.to?.number ?? 0)) return stable;
+  const upToFaulty = revisions.slice(revisions.indexOf(beganWith));
+  return { ...lastStable(beganWith, upToFaulty), beganWith };
 };
 
-/** An abort is preferred: the controller then rolls back by itself, and GitOps tools do not manage a status. */
+/**
+ * Aborts the update of an Argo Rollout, or restores its template if the update is over. An abort is preferred: the
+ * controller then rolls back by itself, and GitOps tools do not manage a status.
+ * @param referenced the Deployment of its `workloadRef`, if it has one
+ */
 const planForArgo = (
   raw: unknown,
   referenced: unknown,
   revisions: readonly Revision[],
   facts: HealthFacts,
 ): RollbackPlan | string => {
-  const [from, stable] = ['currentPodHash', 'stableRS'].map((field) =>
-    revisions.find(({ hash }) => hash === textAt(raw, 'status', field)),
-  );
+  const revisionInStatus = (field: string) =>
+    revisions.find(({ hash }) => hash === textAt(raw, 'status', field));
+  const from = revisionInStatus('currentPodHash');
+  const stable = revisionInStatus('stableRS');
   if (at(raw, 'status', 'abort') === true) return 'is already aborted';
   if (from === undefined || stable === undefined) return 'has no stable revision';
   const holder = referenced ?? raw;
@@ -165,25 +173,32 @@ const planForArgo = (
   }
   if (at(raw, 'spec', 'workloadRef') !== undefined && holder === raw)
     return 'has a `workloadRef` that is not an existing Deployment: revert the template there';
-  const { to, ...how } = stableBeforeFault(from, revisions, {
+  const { to, ...details } = stableBeforeFault(from, revisions, {
     ...facts,
     read: { workload: holder },
   });
   if (to === undefined) return NO_PREVIOUS;
   const written = at(holder, 'spec', 'template');
   const restored = rebased(written, from.template, to.template);
-  return { ...plan, to, ...how, changes: difference(written, restored, '/spec/template') };
+  return { ...plan, to, ...details, changes: difference(written, restored, '/spec/template') };
 };
 
 /** The command that brings a workload to one of its revisions. */
 export const undoCommand = (
   { kind, name, namespace }: WorkloadFacts['ref'],
   { number }: Revision,
-): string =>
-  `kubectl ${isUndoneByAbort(kind) ? 'argo rollouts undo ' : `rollout undo ${kind.toLowerCase()}/`}${name} -n ${namespace} --to-revision=${number}`;
+): string => {
+  const undo = isUndoneByAbort(kind)
+    ? `argo rollouts undo ${name}`
+    : `rollout undo ${kind.toLowerCase()}/${name}`;
+  return `kubectl ${undo} -n ${namespace} --to-revision=${number}`;
+};
 
-/** The controller copies the Deployment's annotations to the ReplicaSet that it returns to. */
-const changeCauseBack = (raw: unknown, to: Revision): readonly PatchOperation[] => {
+/**
+ * The controller copies the Deployment's annotations to the ReplicaSet that it returns to. Without this patch, that
+ * revision would get the change cause of the bad release.
+ */
+const restoreChangeCause = (raw: unknown, to: Revision): readonly PatchOperation[] => {
   const annotations = at(raw, 'metadata', 'annotations');
   const path = `/metadata/annotations/${CHANGE_CAUSE.replace('/', '~1')}`;
   return annotations === undefined
@@ -197,63 +212,64 @@ const changeCauseBack = (raw: unknown, to: Revision): readonly PatchOperation[] 
  */
 const recreateFromTemplate = (raw: unknown, to: Revision): readonly PatchOperation[] => {
   const strategy = at(raw, 'spec', 'updateStrategy');
-  return textAt(strategy, 'type') === 'RollingUpdate' &&
-    at(strategy, 'rollingUpdate') === undefined &&
-    textAt(raw, 'status', 'currentRevision') !== to.hash
-    ? [{ op: 'add', path: '/spec/updateStrategy/rollingUpdate', value: { partition: 0 } }]
-    : [];
+  const lacksSection =
+    textAt(strategy, 'type') === 'RollingUpdate' && at(strategy, 'rollingUpdate') === undefined;
+  if (!lacksSection || textAt(raw, 'status', 'currentRevision') === to.hash) return [];
+  return [{ op: 'add', path: '/spec/updateStrategy/rollingUpdate', value: { partition: 0 } }];
 };
 
 type Records = Partial<Pick<VerdictFacts, 'history' | 'record'>>;
 
-/** Returns whether an earlier rollback has left a revision. Nothing else shows that a StatefulSet is back at one. */
+/**
+ * Returns whether an earlier rollback has acted since a revision was created. Nothing else shows that a StatefulSet has
+ * left that revision and come back to it.
+ */
 export const wasRolledBack = (revision: Revision, { history = [], record }: Records): boolean =>
-  history.some(
-    ({ name, action, phase, actedAtMs, createdAtMs }) =>
-      restoresTemplate(action) &&
-      name !== record?.name &&
-      phase !== 'Blocked' &&
-      actedAtMs !== null &&
-      createdAtMs >= revision.createdAtMs,
-  );
+  history.some(({ name, action, phase, actedAtMs, createdAtMs }) => {
+    const isOtherRollback = restoresTemplate(action) && name !== record?.name;
+    const hasActed = phase !== 'Blocked' && actedAtMs !== null;
+    return isOtherRollback && hasActed && createdAtMs >= revision.createdAtMs;
+  });
+
+/** A release that is deployed again reuses its old ReplicaSet, so only its oldest pod shows when its rollout began. */
+const redeployedAtMs = (revision: Revision, pods: VerdictFacts['peers']): number => {
+  const createdTimesMs = pods
+    .filter(({ templateHash, deleting }) => templateHash === revision.hash && !deleting)
+    .map(({ createdAtMs }) => createdAtMs);
+  if (createdTimesMs.length === 0) return revision.createdAtMs;
+  return createdTimesMs.reduce((a, b) => Math.min(a, b));
+};
+
+interface RollbackFacts extends HealthFacts, Records {
+  readonly workload: Pick<WorkloadFacts, 'ref'> & Partial<WorkloadFacts>;
+}
 
 /** Plans the rollback, or returns why there is none, as a clause about the workload. */
-export const planRollback = ({
-  read = {},
-  workload: { ref, update },
-  peers = [],
-  ...records
-}: Pick<VerdictFacts, 'read'> &
-  HealthFacts &
-  Records & { readonly workload: Pick<WorkloadFacts, 'ref'> & Partial<WorkloadFacts> }):
-  | RollbackPlan
-  | string => {
+export const planRollback = (facts: RollbackFacts): RollbackPlan | string => {
+  const { read = {}, peers = [] } = facts;
+  const { ref, update } = facts.workload;
   const raw = at(read, 'workload');
   const revisions = revisionsOf(listAt(read, 'revisions'), ref.uid);
-  if (isUndoneByAbort(ref.kind))
-    return planForArgo(raw, at(read, 'holder'), revisions, { ...records, peers });
+  if (isUndoneByAbort(ref.kind)) return planForArgo(raw, at(read, 'holder'), revisions, facts);
+
   const [newest, ...previous] = revisions;
   const before = newest && revisionBefore(newest, revisions);
   if (newest === undefined || before === undefined) return NO_PREVIOUS;
   const isReused =
     newest.isReused ||
-    wasRolledBack(newest, records) ||
+    wasRolledBack(newest, facts) ||
     previous.some(({ createdAtMs }) => createdAtMs > newest.createdAtMs);
-  // Pods below a partition are old on purpose.
-  const further =
-    isReused || update?.partition ? undefined : furtherBack(revisions, { ...records, read, peers });
+  // Pods below a partition are old on purpose, so they do not show that an older revision is the healthy one.
+  const mayGoFurther = !isReused && !update?.partition;
+  const further = mayGoFurther ? furtherBack(revisions, facts) : undefined;
   const to = further?.to ?? before;
+
   const changes = [
     ...difference(at(raw, 'spec', 'template'), to.template, '/spec/template'),
-    ...(hasOrdinals(ref.kind) ? recreateFromTemplate(raw, to) : changeCauseBack(raw, to)),
+    ...(hasOrdinals(ref.kind) ? recreateFromTemplate(raw, to) : restoreChangeCause(raw, to)),
   ];
-  // The ReplicaSet of a release that comes again is older than its rollout, which only its pods date.
-  const isAgain = isReused && newest.createdAtMs > to.createdAtMs;
-  const started = peers
-    .filter(({ templateHash, deleting }) => isAgain && templateHash === newest.hash && !deleting)
-    .map(({ createdAtMs }) => createdAtMs);
-  const createdAtMs =
-    started.length === 0 ? newest.createdAtMs : started.reduce((a, b) => Math.min(a, b));
+  const isRedeployed = isReused && newest.createdAtMs > to.createdAtMs;
+  const createdAtMs = isRedeployed ? redeployedAtMs(newest, peers) : newest.createdAtMs;
   const from = { ...newest, isReused, createdAtMs };
   return { raw, holder: raw, from, to, revisions, changes, ...further };
 };
@@ -266,6 +282,7 @@ export const skippedBy = ({
 }: Pick<RollbackPlan, 'from' | 'to' | 'revisions'>): readonly Revision[] =>
   revisions.filter(({ number }) => number > to.number && number < from.number);
 
+/** Describes a rollback for the checks that it shares with a revert. */
 export const undoOf = (
   { from, to, raw, revisions }: RollbackPlan,
   facts: Pick<Undo, 'nowMs' | 'workload' | 'peers' | 'release' | 'deploy' | 'rawTarget'>,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Faults of new pods that come from their volume or their node. Only their Events and the Nodes show these. Pure. */
+/**
+ * Finds faults of new pods that come from their volume or their node, and so clear the release. Only the pod's Events
+ * and the Nodes show these, so `surroundingReads` says which of them to read. Each check returns its reason, or `null`.
+ */
 
 import { type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
 import { someOf } from '../../../../base/domain/evidence/platform.ts';
@@ -27,15 +30,13 @@ const POD_SETUP_FIELD =
 const hasCrashed = ({ containers }: PodFacts): boolean =>
   containers.some(({ lastTermination }) => lastTermination !== null);
 
-/** Empty unless a release is rolled out, and only some of its pods crash. */
+/** Returns the nodes with crashing pods, if the release is fully rolled out and only some of its pods crash. */
 const nodesWithCrashes = ({ release, peers }: VerdictFacts): readonly string[] => {
   const pods = peers.filter(({ deleting }) => !deleting);
-  const isPartial =
-    release?.fault === 'crashes' &&
-    pods.every(({ templateHash }) => templateHash === release.template) &&
-    !pods.every(hasCrashed);
+  const isRolledOut = pods.every(({ templateHash }) => templateHash === release?.template);
+  if (release?.fault !== 'crashes' || !isRolledOut || pods.every(hasCrashed)) return [];
   const nodes = new Set(pods.filter(hasCrashed).flatMap(({ nodeName }) => nodeName ?? []));
-  return isPartial && nodes.size <= MAX_NODES ? [...nodes].sort() : [];
+  return nodes.size <= MAX_NODES ? [...nodes].sort() : [];
 };
 
 /** Returns what to read into `dependencies`. */
@@ -52,7 +53,10 @@ export const surroundingReads = (facts: VerdictFacts): Readonly<Record<string, P
   );
 };
 
-/** Newest first. The messages are whole, because the cause comes last, and not masked, so they must not be quoted. */
+/**
+ * Returns the Events of the target pod, newest first. Their messages are not shortened, because the cause comes last.
+ * They are not masked either, so they must not be quoted.
+ */
 export const podEvents = ({ dependencies, target }: VerdictFacts): readonly ObjectEvent[] =>
   listAt(dependencies, 'podEvents', 'items')
     .filter((raw) => textAt(raw, 'involvedObject', 'uid') === target?.uid)
@@ -63,9 +67,8 @@ export const podEvents = ({ dependencies, target }: VerdictFacts): readonly Obje
 export const heldVolume = (facts: VerdictFacts): string | null => {
   const { target, peers } = facts;
   const holder = volumeHolder(startFailureIn(podEvents(facts)), peers);
-  return holder && holder.templateHash !== target?.templateHash
-    ? `pod ${target?.name} waits for a ReadWriteOnce volume that pod ${holder.name} uses on another node, as the pod of any release would`
-    : null;
+  if (!holder || holder.templateHash === target?.templateHash) return null;
+  return `pod ${target?.name} waits for a ReadWriteOnce volume that pod ${holder.name} uses on another node, as the pod of any release would`;
 };
 
 /** Says that the kubelet cannot mount a volume of the new pod, although the release has changed nothing about that. */
@@ -74,25 +77,25 @@ export const failedVolume = ({ from, to }: RollbackPlan, facts: VerdictFacts): s
   if (failure === undefined || !isVolumeEvent(failure) || facts.target?.templateHash !== from.hash)
     return null;
   const changes = difference(at(to.template, 'spec'), at(from.template, 'spec'));
-  return changes.some(
+  const mayAffectVolumes = changes.some(
     ({ path }) => POD_SETUP_FIELD.test(path) || /\/volume(Mounts|Devices)/.test(path),
-  )
-    ? null
-    : `pod ${facts.target.name} waits for a volume (${failure.reason}), which the changes of the template do not explain`;
+  );
+  if (mayAffectVolumes) return null;
+  return `pod ${facts.target.name} waits for a volume (${failure.reason}), which the changes of the template do not explain`;
 };
 
 /** Says that pods crash only on nodes that joined while the release ran well. */
 export const onlyOnNewNodes = (facts: VerdictFacts): string | null => {
   const nodes = nodesWithCrashes(facts);
-  const joinedMs = Math.min(
-    ...nodes.map(
-      (name) => timeAt(facts.dependencies, `Node/${name}`, 'metadata', 'creationTimestamp') ?? 0,
-    ),
+  if (nodes.length === 0) return null;
+  const joinedAtMs = (name: string): number =>
+    timeAt(facts.dependencies, `Node/${name}`, 'metadata', 'creationTimestamp') ?? 0;
+  const firstJoinedMs = Math.min(...nodes.map(joinedAtMs));
+  const healthyPods = facts.peers.filter((pod) => serves(pod) && !hasCrashed(pod));
+  const allRunElsewhere = healthyPods.every(({ nodeName }) => !nodes.includes(nodeName ?? ''));
+  const ranWellBefore = healthyPods.some(
+    ({ createdAtMs }) => createdAtMs + STEADY_MS <= firstJoinedMs,
   );
-  const working = facts.peers.filter((pod) => serves(pod) && !hasCrashed(pod));
-  return nodes.length > 0 &&
-    working.every(({ nodeName }) => !nodes.includes(nodeName ?? '')) &&
-    working.some(({ createdAtMs }) => createdAtMs + STEADY_MS <= joinedMs)
-    ? `its pods crash only on node ${someOf(nodes)}, which joined the cluster after the release had started well`
-    : null;
+  if (!allRunElsewhere || !ranWellBefore) return null;
+  return `its pods crash only on node ${someOf(nodes)}, which joined the cluster after the release had started well`;
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether a failure began at a time that fits a rollout. Each check returns a clause about the workload. Pure. */
+/**
+ * Checks whether a failure began at a time that fits a rollout: not before it, and not too long after it. Each check
+ * returns `null` if the time fits, and otherwise the reason, as a clause whose subject is the workload.
+ */
+
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
 import { durationMs, humanDuration } from '../../../../base/domain/text/duration.ts';
@@ -7,25 +11,26 @@ import type { VerdictFacts } from './facts.ts';
 import type { RollbackPlan } from './revisions.ts';
 
 /** The default of `rollback.within`. */
-const WITHIN = '1h';
-/** An onset is the start of a bucket, and comes from a different clock than the API server's. */
+const DEFAULT_WITHIN = '1h';
+/** The onset of a failure is the start of a bucket of telemetry, and comes from another clock than the API server's. */
 const ONSET_SLACK_MS = 60_000;
 
-type Timed = Pick<VerdictFacts, 'sinceMs' | 'release'>;
+type OnsetFacts = Pick<VerdictFacts, 'sinceMs' | 'release'>;
 
-const mistimed = (
-  from: { readonly createdAtMs: number; readonly name: string },
-  { sinceMs = Number.NaN, release }: Timed,
-  within = WITHIN,
+const whyOnsetDoesNotFit = (
+  rollout: { readonly createdAtMs: number; readonly name: string },
+  { sinceMs = Number.NaN, release }: OnsetFacts,
+  within = DEFAULT_WITHIN,
 ): string | null => {
-  const afterMs = sinceMs - from.createdAtMs;
-  // An onset in metrics is the start of an export, and a contrast shows that the previous pods were well during that.
+  const afterMs = sinceMs - rollout.createdAtMs;
+  // An onset in metrics is the start of an export interval, so it may be earlier still. That is allowed for if a
+  // contrast shows that the previous pods were healthy during that interval.
   const slackMs = release?.kind === 'Contrast' ? 2 * ONSET_SLACK_MS : ONSET_SLACK_MS;
-  // Written so that NaN is refused.
-  if (!(afterMs >= -slackMs)) return `was already failing before the rollout of ${from.name}`;
-  return afterMs <= durationMs(within)
-    ? null
-    : `rolled out ${from.name} ${humanDuration(afterMs)} before the failure began, but \`rollback.within\` is ${within}`;
+  // This is false if a time is unknown (NaN).
+  const beganAfterRollout = afterMs >= -slackMs;
+  if (!beganAfterRollout) return `was already failing before the rollout of ${rollout.name}`;
+  if (afterMs <= durationMs(within)) return null;
+  return `rolled out ${rollout.name} ${humanDuration(afterMs)} before the failure began, but \`rollback.within\` is ${within}`;
 };
 
 /** The least time before a rollout that must have been free of deadlocks. */
@@ -35,38 +40,38 @@ const MIN_QUIET_MS = 60_000;
  * Many programs have an occasional deadlock in the database, so one that follows a rollout proves little. The previous
  * release must have been observed without any, for longer than the new one took to have its first.
  */
-const notNew = (
+const whyDeadlocksMayBeOld = (
   { from }: RollbackPlan,
   { evidence, sinceMs = Number.NaN }: VerdictFacts,
 ): string | null => {
   if (evidence?.deadlock === undefined) return null;
   const afterMs = Math.max(0, sinceMs - from.createdAtMs);
-  const quietMs = (evidence.measures['quietBeforeMs'] ?? 0) - afterMs;
+  const quietBeforeRolloutMs = (evidence.measures['quietBeforeMs'] ?? 0) - afterMs;
   const neededMs = Math.max(MIN_QUIET_MS, afterMs);
-  return quietMs >= neededMs
+  return quietBeforeRolloutMs >= neededMs
     ? null
     : `is not known to have been free of deadlocks for ${humanDuration(neededMs)} before the rollout of revision ${from.number}`;
 };
 
-/** Returns `null` if the time fits. */
+/** Checks the time of the revision that the fault began with. */
 export const whyMistimed = (plan: RollbackPlan, facts: VerdictFacts): string | null => {
   const { createdAtMs, number } = plan.beganWith ?? plan.from;
   return (
-    mistimed({ createdAtMs, name: `revision ${number}` }, facts, facts.params.within) ??
-    notNew(plan, facts)
+    whyOnsetDoesNotFit({ createdAtMs, name: `revision ${number}` }, facts, facts.params.within) ??
+    whyDeadlocksMayBeOld(plan, facts)
   );
 };
 
 /** The same for a deploy that has no revision to go by. */
-export const whyMistimedSince = (createdAtMs: number, facts: Timed): string | null =>
-  mistimed({ createdAtMs, name: 'the change' }, facts);
+export const whyMistimedSince = (createdAtMs: number, facts: OnsetFacts): string | null =>
+  whyOnsetDoesNotFit({ createdAtMs, name: 'the change' }, facts);
 
 /** The fields of a `rollback` step that the verdict follows. */
 export const timingParams = z.object({
   within: durationFrom('1s')
     .optional()
     .describe(
-      `A failure that begins later than this after a rollout is not attributed to it. Defaults to ${WITHIN}.`,
+      `A failure that begins later than this after a rollout is not attributed to it. Defaults to ${DEFAULT_WITHIN}.`,
     ),
   startupGrace: durationFrom('1s', '1h')
     .optional()

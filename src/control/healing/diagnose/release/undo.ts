@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Types for the checks on going back to an earlier pod template, which `rollback`, `revert` and `scan` share. A
+ * *deploy* is a release together with the changes that came with it, such as those of its ConfigMaps.
+ */
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
 import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -9,12 +13,13 @@ import type { SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Resource } from '../limits/resources.ts';
 
+/** What is known about the deploy that an undo would go back on. */
 export interface DeployFacts {
   /** The logged changes that reach the workload. */
   readonly changes: readonly WorkloadChange[];
-  /** Those of the Incident, which outlast a restart of the operator. */
+  /** The suspect changes in the Incident's status, which survive a restart of the operator. */
   readonly suspects: readonly IncidentChange[];
-  /** Its ConfigMaps were read before and after its last release. */
+  /** The workload's ConfigMaps were read both before and after its last release. */
   readonly knowsConfigMaps: boolean;
   /** The operator and the policy can undo a whole deploy, and no CronJob rules that out. */
   readonly canRevert?: boolean;
@@ -24,16 +29,16 @@ export interface DeployFacts {
   readonly migration?: string | undefined;
 }
 
-/** The present pod template of a workload, and the one that an action returns to. */
+/** `from` is the present pod template of a workload, and `to` the one that an action returns to. */
 export type Templates = Readonly<Record<'from' | 'to', unknown>>;
 
-/** What the checks that `rollback`, `revert` and `scan` share know about going back to a template. */
+/** One undo, as those checks see it. */
 export interface Undo extends Templates {
   /** When the deploy began. */
   readonly fromMs: UnixMs;
-  /** When the previous template was new; 0: not known. */
+  /** When the previous template was deployed; 0 if that is unknown. */
   readonly previousMs: UnixMs;
-  /** The templates in between, each with the time when the next one replaced it. */
+  /** The templates between `to` and `from`, each with the time when it came and when the next one replaced it. */
   readonly skipped?: readonly {
     readonly from: unknown;
     readonly fromMs: UnixMs;
@@ -43,7 +48,7 @@ export interface Undo extends Templates {
   readonly workload: WorkloadFacts;
   /** The workload as the API server returned it. */
   readonly raw: unknown;
-  /** One of its pods, likewise. */
+  /** One of the workload's pods as the API server returned it. */
   readonly rawTarget?: unknown;
   readonly peers: readonly PodFacts[];
   /** Whether a pod has the template of the deploy. */
@@ -63,6 +68,7 @@ export interface Raise {
   readonly isForErrors: boolean;
 }
 
+/** Returns who made a change of an Incident, and when. */
 export const writeOf = ({ manager = '', time = '' }: IncidentChange): Write => ({
   manager,
   atMs: Date.parse(time),

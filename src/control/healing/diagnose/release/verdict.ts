@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Did a release cause a fault? The diagnosis, its advice, the rollback and `gate` all take their answer from here. It is
- * documented in docs/reference/rollback.md. Pure.
+ * Decides whether a release caused a fault. The diagnosis, its advice, the rollback and `gate` all take their answer
+ * from `verdictOn`, so they cannot disagree. docs/reference/rollback.md documents the verdicts.
+ *
+ * It starts from what the pods of the release show, and then runs the table `CHECKS`. Each check looks for a reason to
+ * clear the release, to wait, or to doubt. The other files of this folder implement the checks, and reader.ts gathers
+ * their facts.
  */
 
 import {
@@ -27,9 +31,9 @@ interface Input {
   /** `null`: there is no previous template, so the manifests cannot be compared. */
   readonly plan: RollbackPlan | null;
   readonly release: Omit<ReleaseEvidence, 'template'>;
-  /** What its own pods show. */
-  readonly own: ReleaseDecision;
-  /** Of the release, for a message. */
+  /** What the pods of the release suggest, before any other explanation is considered. */
+  readonly fromPods: ReleaseDecision;
+  /** Names the release in a message. */
   readonly name: string;
 }
 
@@ -39,165 +43,188 @@ const NO_EVIDENCE: Input['release'] = { kind: 'None', text: '', alternatives: []
 
 const MAX_CHANGES = 3;
 
-/** The analysis has already asked about the releases and settings of workloads that have pods. */
-const isOnlyLogged = (change: WorkloadChange): boolean =>
+/** The analysis has already weighed the releases and settings of workloads that have pods. Other changes are only in the log. */
+const isUnknownToAnalysis = (change: WorkloadChange): boolean =>
   isRemoval(change) || !['Template', 'ConfigMap', 'Flag'].includes(change.kind);
 
-/** Returns a clause for each logged change that its own verdict does not clear. */
+/** Returns the kind of symptom that another change would have to explain. */
+const symptomOf = ({ release, evidence }: VerdictFacts) => {
+  if (evidence?.deadlock !== undefined) return 'deadlock';
+  if (release?.failsDuringStartup) return 'errors';
+  return release?.fault ?? 'errors';
+};
+
+/** Returns a clause for each logged change that may also be the cause. */
 const otherChanges = (facts: VerdictFacts): readonly string[] => {
-  const { changes, release, evidence, sinceMs = Number.NaN } = facts;
-  const isDeadlock = evidence?.deadlock !== undefined;
-  const own = changes?.own.filter(
-    (each) => each.kind !== 'Template' && (isDeadlock || isOnlyLogged(each)),
-  );
-  const ofPods = (!release?.failsDuringStartup && release?.fault) || 'errors';
-  const weighed = verdictsOn(
-    [
-      ...(own ?? []).map((change) => ({ change, role: 'cause' as const })),
-      ...(changes?.ofDependencies ?? [])
-        .filter(isOnlyLogged)
-        .map((change) => ({ change, role: 'callee' as const })),
-    ],
-    {
-      onsetMs: sinceMs,
-      // The failing requests are then the reason to act, and they may have begun long after the first exit.
-      untilMs: release?.failsDuringStartup ? facts.nowMs : sinceMs + AFTER_MS.reported,
-      isOnsetExact: true,
-      symptom: isDeadlock ? 'deadlock' : ofPods,
-    },
-  );
+  const { changes, release, sinceMs = Number.NaN } = facts;
+  const symptom = symptomOf(facts);
+  const inWorkload = (changes?.own ?? [])
+    .filter((change) => change.kind !== 'Template')
+    .filter((change) => symptom === 'deadlock' || isUnknownToAnalysis(change))
+    .map((change) => ({ change, role: 'cause' as const }));
+  const inDependencies = (changes?.ofDependencies ?? [])
+    .filter(isUnknownToAnalysis)
+    .map((change) => ({ change, role: 'callee' as const }));
+  // If pods fail during startup, the failing requests are the reason to act. Those may begin long after the first exit.
+  const untilMs = release?.failsDuringStartup ? facts.nowMs : sinceMs + AFTER_MS.reported;
+  const weighed = verdictsOn([...inWorkload, ...inDependencies], {
+    onsetMs: sinceMs,
+    untilMs,
+    isOnsetExact: true,
+    symptom,
+  });
   const clauses = weighed.filter(isNotCleared).map(({ change }) => changeText(change));
   return [...new Set(clauses)].slice(0, MAX_CHANGES);
 };
 
-const competing = ({ name, own }: Input, others: readonly string[]) =>
-  others.length > 0 &&
-  `${name} may be the cause (${own.text}), but so may another change: ${others.join('; ')}`;
+const competingWith = ({ name, fromPods }: Input, others: readonly string[]): string | null => {
+  if (others.length === 0) return null;
+  return `${name} may be the cause (${fromPods.text}), but so may another change: ${others.join('; ')}`;
+};
 
-/** The first that returns a reason decides. If none does, the release is the cause. */
+const notCompared = ({ release, name }: Input): string | null => {
+  if (release !== NO_EVIDENCE) return null;
+  return `the pods of ${name} have not been compared with the previous ones`;
+};
+
+const sameContainers = ({ plan, name }: Input): string | null => {
+  if (plan === null || plan.isAbort) return null;
+  if (couldBeCause(plan.from.template, plan.to.template)) return null;
+  return `${name} only restarted the same containers, so ${afterRestart(plan.from.template)}`;
+};
+
+const mistimed = ({ plan, facts }: Input): string | null => {
+  const reason = plan && whyMistimed(plan, facts);
+  return reason === null ? null : `${facts.workload.ref.name} ${reason}`;
+};
+
+/** A symptom of the previous pods still fires for a while after they are gone, and gives the new pods no time to warm up. */
+const warmingUp = ({ release, plan, facts }: Input): string | null => {
+  const beganBeforeRelease = (facts.sinceMs ?? Infinity) < (plan?.from.createdAtMs ?? 0);
+  return release.isCold && beganBeforeRelease
+    ? `${release.text}, but they may be warming up`
+    : null;
+};
+
+const noAttemptSinceJob = ({ facts, name }: Input): string | null => {
+  const job = jobAfterLastAttempt(facts);
+  if (job === undefined) return null;
+  return `the pods of ${name} are not Ready, but none has exited since Job ${job.name} ended`;
+};
+
+const noContrast = ({ fromPods, name }: Input): string | null => {
+  if (fromPods.kind !== 'ask') return null;
+  return `the fault came with ${name}, but that does not show that it is the cause: ${fromPods.text}`;
+};
+
+interface CheckRow {
+  readonly check: string;
+  readonly verdict: Verdict;
+  /** Returns `null` if the check does not apply. */
+  readonly reasonOf: (input: Input) => string | null;
+}
+
+/** The first check that returns a reason decides. If none does, the release is the cause. */
 const CHECKS = [
-  ['LostLimit', 'Cleared', ({ plan, facts }) => plan && lostLimit(undoOf(plan, facts))],
-  ['VolumeInUse', 'Cleared', ({ facts }) => heldVolume(facts)],
-  ['NewNode', 'Cleared', ({ facts }) => onlyOnNewNodes(facts)],
-  [
-    'Waiting',
-    'Pending',
-    ({ plan, facts, own }) => plan && own.kind === 'wait' && unrelatedWait(plan, facts),
-  ],
-  ['UnrelatedWait', 'Cleared', ({ plan, facts }) => plan && unrelatedWait(plan, facts)],
-  [
-    'NotCompared',
-    'Suspect',
-    ({ release, name }) =>
-      release === NO_EVIDENCE &&
-      `the pods of ${name} have not been compared with the previous ones`,
-  ],
-  ['NotOfRelease', 'Cleared', ({ release }) => release.kind === 'Cleared' && release.text],
-  [
-    'SameContainers',
-    'Suspect',
-    ({ plan, name }) =>
-      plan !== null &&
-      !plan.isAbort &&
-      !couldBeCause(plan.from.template, plan.to.template) &&
-      `${name} only restarted the same containers, so ${afterRestart(plan.from.template)}`,
-  ],
-  [
-    'Mistimed',
-    'Suspect',
-    ({ plan, facts }) => {
-      const why = plan && whyMistimed(plan, facts);
-      return why && `${facts.workload.ref.name} ${why}`;
-    },
-  ],
-  ['SlowStart', 'Pending', ({ facts }) => slowStart(facts)],
-  // A symptom of the previous pods fires for a while after they are gone, and does not allow for a warm-up.
-  [
-    'WarmingUp',
-    'Pending',
-    ({ release, plan, facts: { sinceMs = Infinity } }) =>
-      release.isCold === true &&
-      sinceMs < (plan?.from.createdAtMs ?? 0) &&
-      `${release.text}, but they may be warming up`,
-  ],
-  ['EvidenceDue', 'Pending', ({ own }) => own.kind === 'wait' && own.text],
-  ['CannotStart', 'Cause', ({ own }) => own.isConclusive === true && own.text],
-  ['CannotPull', 'Suspect', ({ own }) => own.blamesRegistry === true && own.text],
-  [
-    'OtherFault',
-    'Contested',
-    (input) => input.release.hasOtherFault === true && competing(input, input.release.alternatives),
-  ],
-  [
-    'OtherChange',
-    'Suspect',
-    (input) => competing(input, [...input.release.alternatives, ...otherChanges(input.facts)]),
-  ],
-  [
-    'NoAttempt',
-    'Suspect',
-    ({ facts, name }) => {
-      const job = jobAfterLastAttempt(facts);
-      return (
-        job !== undefined &&
-        `the pods of ${name} are not Ready, but none has exited since Job ${job.name} ended`
-      );
-    },
-  ],
-  [
-    'NoContrast',
-    'Suspect',
-    ({ own, name }) =>
-      own.kind === 'ask' &&
-      `the fault came with ${name}, but that does not show that it is the cause: ${own.text}`,
-  ],
-] as const satisfies readonly (readonly [
-  string,
-  Verdict,
-  (input: Input) => string | false | null,
-])[];
+  {
+    check: 'LostLimit',
+    verdict: 'Cleared',
+    reasonOf: ({ plan, facts }) => plan && lostLimit(undoOf(plan, facts)),
+  },
+  { check: 'VolumeInUse', verdict: 'Cleared', reasonOf: ({ facts }) => heldVolume(facts) },
+  { check: 'NewNode', verdict: 'Cleared', reasonOf: ({ facts }) => onlyOnNewNodes(facts) },
+  {
+    check: 'Waiting',
+    verdict: 'Pending',
+    reasonOf: ({ plan, facts, fromPods }) =>
+      plan && fromPods.kind === 'wait' ? unrelatedWait(plan, facts) : null,
+  },
+  {
+    check: 'UnrelatedWait',
+    verdict: 'Cleared',
+    reasonOf: ({ plan, facts }) => plan && unrelatedWait(plan, facts),
+  },
+  { check: 'NotCompared', verdict: 'Suspect', reasonOf: notCompared },
+  {
+    check: 'NotOfRelease',
+    verdict: 'Cleared',
+    reasonOf: ({ release }) => (release.kind === 'Cleared' ? release.text : null),
+  },
+  { check: 'SameContainers', verdict: 'Suspect', reasonOf: sameContainers },
+  { check: 'Mistimed', verdict: 'Suspect', reasonOf: mistimed },
+  { check: 'SlowStart', verdict: 'Pending', reasonOf: ({ facts }) => slowStart(facts) },
+  { check: 'WarmingUp', verdict: 'Pending', reasonOf: warmingUp },
+  {
+    check: 'EvidenceDue',
+    verdict: 'Pending',
+    reasonOf: ({ fromPods }) => (fromPods.kind === 'wait' ? fromPods.text : null),
+  },
+  {
+    check: 'CannotStart',
+    verdict: 'Cause',
+    reasonOf: ({ fromPods }) => (fromPods.isConclusive ? fromPods.text : null),
+  },
+  {
+    check: 'CannotPull',
+    verdict: 'Suspect',
+    reasonOf: ({ fromPods }) => (fromPods.blamesRegistry ? fromPods.text : null),
+  },
+  {
+    check: 'OtherFault',
+    verdict: 'Contested',
+    reasonOf: (input) =>
+      input.release.hasOtherFault ? competingWith(input, input.release.alternatives) : null,
+  },
+  {
+    check: 'OtherChange',
+    verdict: 'Suspect',
+    reasonOf: (input) =>
+      competingWith(input, [...input.release.alternatives, ...otherChanges(input.facts)]),
+  },
+  { check: 'NoAttempt', verdict: 'Suspect', reasonOf: noAttemptSinceJob },
+  { check: 'NoContrast', verdict: 'Suspect', reasonOf: noContrast },
+] as const satisfies readonly CheckRow[];
 
-type Check = (typeof CHECKS)[number][0] | 'Contrast';
+type Check = (typeof CHECKS)[number]['check'] | 'Contrast';
 
+/** Returns the analysis's comparison of the new pods with the previous ones, unless it is about another release. */
 const evidenceOf = (
   { release, evidence }: VerdictFacts,
   plan: RollbackPlan | null,
 ): Input['release'] => {
-  // `Mistimed` compares the deadlocks of both releases.
+  // For a deadlock the contrast is assumed here. The check `Mistimed` tests it.
   if (evidence?.deadlock !== undefined)
     return { kind: 'Contrast', text: 'the previous release had no deadlocks', alternatives: [] };
-  return release !== undefined && (plan === null || release.template === plan.from.hash)
-    ? release
-    : NO_EVIDENCE;
+  if (release === undefined) return NO_EVIDENCE;
+  const isAboutCurrentRelease = plan === null || release.template === plan.from.hash;
+  return isAboutCurrentRelease ? release : NO_EVIDENCE;
 };
 
-const DECISIONS: Partial<Record<ReleaseEvidence['kind'], ReleaseDecision['kind']>> = {
-  Contrast: 'act',
-  Pending: 'wait',
+const decisionOn = ({ kind, text, followsGap }: Input['release']): ReleaseDecision => {
+  if (kind === 'Pending') return { kind: 'wait', text };
+  if (kind !== 'Contrast') return { kind: 'ask', text };
+  if (followsGap) return { kind: 'ask', text: `${text}, but no previous pod ran beside them` };
+  return { kind: 'act', text };
 };
 
-const decisionOn = ({ kind, text, followsGap }: Input['release']): ReleaseDecision =>
-  kind === 'Contrast' && followsGap
-    ? { kind: 'ask', text: `${text}, but no previous pod ran beside them` }
-    : { kind: DECISIONS[kind] ?? 'ask', text };
-
-/** A container that cannot be created has read no setting and no data. */
+/** Returns whether the release's container could not be created, and so has read no setting and no data. */
 export const hasNotRun = ({ check }: CauseVerdict<Check>): boolean =>
   check === 'CannotStart' || check === 'CannotPull';
 
+/** Returns whether a check has found another possible cause beside the release. */
 export const isCompeting = (check: Check): boolean =>
   check === 'OtherFault' || check === 'OtherChange';
 
 export const verdictOn = (facts: VerdictFacts): CauseVerdict<Check> => {
-  const planned = planRollback(facts);
-  const plan = typeof planned === 'string' ? null : planned;
+  const planOrReason = planRollback(facts);
+  const plan = typeof planOrReason === 'string' ? null : planOrReason;
   const release = evidenceOf(facts, plan);
-  const own =
+  const fromPods =
     release.kind === 'NotReady' && plan !== null ? whyNotReady(plan, facts) : decisionOn(release);
   const name = plan === null ? 'the last release' : `revision ${plan.from.number}`;
-  for (const [check, verdict, reasonOf] of CHECKS) {
-    const text = reasonOf({ facts, plan, release, own, name });
+  for (const { check, verdict, reasonOf } of CHECKS) {
+    const text = reasonOf({ facts, plan, release, fromPods, name });
     if (typeof text === 'string') return { verdict, check, text };
   }
-  return { verdict: 'Cause', check: 'Contrast', text: own.text };
+  return { verdict: 'Cause', check: 'Contrast', text: fromPods.text };
 };
