@@ -72,7 +72,7 @@ const isPast = (
   { gauge, resident }: MemorySource,
 ): boolean => {
   const gapBytes = (facts.memoryLimitBytes ?? 0) - ceiling.bytes;
-  const [mebibytes, fraction] = runtime.overhead;
+  const { mebibytes, fraction } = runtime.overhead;
   const overheadBytes = Math.min(
     mebibytes * 2 ** 20 + fraction * ceiling.bytes,
     (runtime.isHard || runtime.store ? GAP.hard : GAP.soft) * gapBytes,

@@ -25,7 +25,7 @@ export interface HeapRuntime {
   /** True if the process fails when its heap is full. Otherwise it collects more often, and keeps growing. */
   readonly isHard: boolean;
   /** The most that a process usually needs beside its heap: a fixed amount, plus a fraction of the ceiling. */
-  readonly overhead: readonly [mebibytes: number, fraction: number];
+  readonly overhead: { readonly mebibytes: number; readonly fraction: number };
   /** The gauge that shows what survives a collection, summed over its series. */
   readonly heapGauge?: string;
   /** That gauge includes garbage, so only a sample after a fall counts. */
@@ -37,38 +37,38 @@ export interface HeapRuntime {
 /** Fragmentation and the buffers of clients come on top of the declared size. */
 const cache = (store: StoreSetting): HeapRuntime => ({
   isHard: false,
-  overhead: [128, 0.5],
+  overhead: { mebibytes: 128, fraction: 0.5 },
   store,
 });
 /** Sessions, sorts and other caches may together need as much as the buffer pool. */
 const database = (store: StoreSetting): HeapRuntime => ({
   isHard: false,
-  overhead: [512, 1],
+  overhead: { mebibytes: 512, fraction: 1 },
   store,
 });
 
 const JVM: HeapRuntime = {
   isHard: true,
-  overhead: [256, 0.15],
+  overhead: { mebibytes: 256, fraction: 0.15 },
   heapGauge: 'jvm.memory.used_after_last_gc',
 };
 
 /** The runtimes, caches and databases, by the setting that declares their ceiling. */
 export const HEAP_RUNTIMES = {
-  [EXPECTED_MEMORY]: { isHard: false, overhead: [0, 0.02] },
+  [EXPECTED_MEMORY]: { isHard: false, overhead: { mebibytes: 0, fraction: 0.02 } },
   // It covers stacks and the runtime's own memory too.
-  GOMEMLIMIT: { isHard: false, overhead: [32, 0.03] },
+  GOMEMLIMIT: { isHard: false, overhead: { mebibytes: 32, fraction: 0.03 } },
   '-Xmx': JVM,
   MaxRAMPercentage: JVM,
   '--max-old-space-size': {
     isHard: true,
-    overhead: [128, 0.1],
+    overhead: { mebibytes: 128, fraction: 0.1 },
     heapGauge: 'v8js.memory.heap.used',
     includesGarbage: true,
   },
   GCHeapHardLimit: {
     isHard: true,
-    overhead: [128, 0.1],
+    overhead: { mebibytes: 128, fraction: 0.1 },
     heapGauge: 'dotnet.gc.last_collection.heap.size',
   },
   // Redis, Valkey, KeyDB and Dragonfly.

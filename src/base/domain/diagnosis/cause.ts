@@ -82,44 +82,67 @@ export const restsOnLead = (check = ''): boolean => check in LEAD_CHECKS;
 
 /** The checks that rule out a restart for now (`Wait`) or for good (`CannotHelp`), each with what it has found. */
 export const RESTART_CHECKS = {
-  Investigating: ['Wait', 'the logs are being read, or a sample of CPU time is due'],
-  OutsideOfPods: [
-    'CannotHelp',
-    'the backend or a new process confirms an error that no new pod ends',
-  ],
-  StoreRecovering: [
-    'Wait',
-    'the store reports that it is starting, recovering or changing its role',
-  ],
-  NewProcessFails: ['CannotHelp', 'a process that started after the onset fails too'],
-  DependencyDown: ['Wait', 'a workload that it may depend on is down'],
-  FewErrors: ['Wait', 'too few requests fail for a trial to show anything'],
-  Recovering: ['Wait', 'it or a possible backend has only just come back'],
-  Starting: ['Wait', 'one of its containers has only just started'],
-  WhichReplica: [
-    'Wait',
-    'nothing shows which replicas fail, and one that works might be stopped before its replacement starts',
-  ],
-  SharedFault: ['Wait', 'another workload began to fail at the same time'],
-  ServerStopped: ['Wait', 'a database outside the cluster refuses connections'],
-  ServerMayBeDown: ['Wait', 'the server that it cannot reach may be down'],
-  BusyDatabase: ['Wait', 'to its callers, a busy database looks like one that hangs'],
-  WrongAddress: [
-    'CannotHelp',
-    'its pods respond to the kubelet, so the refused calls go elsewhere',
-  ],
-  OtherCause: ['Wait', 'another workload was confirmed as the cause'],
-  FailingCallee: ['Wait', 'a workload that it may call has a fault of its own'],
-  RecentEdit: ['Wait', 'a recent edit has not been ruled out'],
-  SharedInput: ['Wait', 'all replicas run into one bug, so they share what sets it off'],
-  NoLead: [
-    'Wait',
-    'no log points to the process, and the failures suggest a callee, a volume or certain requests',
-  ],
-  TooEarly: ['Wait', 'a fault of a callee or the network may yet show'],
-  SuspectChange: ['Wait', 'a recent change probably explains the fault'],
-  Tried: ['CannotHelp', 'a new pod did no better'],
-  NoSuspicion: ['Wait', 'nothing points to a state that all its pods would lose in a restart'],
+  Investigating: {
+    verdict: 'Wait',
+    description: 'the logs are being read, or a sample of CPU time is due',
+  },
+  OutsideOfPods: {
+    verdict: 'CannotHelp',
+    description: 'the backend or a new process confirms an error that no new pod ends',
+  },
+  StoreRecovering: {
+    verdict: 'Wait',
+    description: 'the store reports that it is starting, recovering or changing its role',
+  },
+  NewProcessFails: {
+    verdict: 'CannotHelp',
+    description: 'a process that started after the onset fails too',
+  },
+  DependencyDown: { verdict: 'Wait', description: 'a workload that it may depend on is down' },
+  FewErrors: { verdict: 'Wait', description: 'too few requests fail for a trial to show anything' },
+  Recovering: { verdict: 'Wait', description: 'it or a possible backend has only just come back' },
+  Starting: { verdict: 'Wait', description: 'one of its containers has only just started' },
+  WhichReplica: {
+    verdict: 'Wait',
+    description:
+      'nothing shows which replicas fail, and one that works might be stopped before its replacement starts',
+  },
+  SharedFault: { verdict: 'Wait', description: 'another workload began to fail at the same time' },
+  ServerStopped: {
+    verdict: 'Wait',
+    description: 'a database outside the cluster refuses connections',
+  },
+  ServerMayBeDown: { verdict: 'Wait', description: 'the server that it cannot reach may be down' },
+  BusyDatabase: {
+    verdict: 'Wait',
+    description: 'to its callers, a busy database looks like one that hangs',
+  },
+  WrongAddress: {
+    verdict: 'CannotHelp',
+    description: 'its pods respond to the kubelet, so the refused calls go elsewhere',
+  },
+  OtherCause: { verdict: 'Wait', description: 'another workload was confirmed as the cause' },
+  FailingCallee: {
+    verdict: 'Wait',
+    description: 'a workload that it may call has a fault of its own',
+  },
+  RecentEdit: { verdict: 'Wait', description: 'a recent edit has not been ruled out' },
+  SharedInput: {
+    verdict: 'Wait',
+    description: 'all replicas run into one bug, so they share what sets it off',
+  },
+  NoLead: {
+    verdict: 'Wait',
+    description:
+      'no log points to the process, and the failures suggest a callee, a volume or certain requests',
+  },
+  TooEarly: { verdict: 'Wait', description: 'a fault of a callee or the network may yet show' },
+  SuspectChange: { verdict: 'Wait', description: 'a recent change probably explains the fault' },
+  Tried: { verdict: 'CannotHelp', description: 'a new pod did no better' },
+  NoSuspicion: {
+    verdict: 'Wait',
+    description: 'nothing points to a state that all its pods would lose in a restart',
+  },
 } as const;
 
 export type RestartCheck = keyof typeof RESTART_CHECKS;

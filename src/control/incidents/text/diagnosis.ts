@@ -83,7 +83,7 @@ const RESTART_VERDICTS = {
 };
 
 const restartCheckText = (check = ''): string | undefined =>
-  new Map(Object.entries(RESTART_CHECKS)).get(check)?.[1];
+  new Map(Object.entries(RESTART_CHECKS)).get(check)?.description;
 
 /** `undefined`: no restart is in prospect. */
 export const whyRestartWaits = (restart: RestartVerdict | undefined): string | undefined =>

@@ -101,7 +101,7 @@ export const heapDoubt = (facts: LimitFacts, proposed: string) => {
   if (heap === undefined) return null;
   const { setting, bytes } = heap;
   const { isHard, overhead } = HEAP_RUNTIMES[setting];
-  const overheadBytes = overhead[0] * 2 ** 20;
+  const overheadBytes = overhead.mebibytes * 2 ** 20;
   const share = Math.round((100 * bytes) / limit) / 100;
   if (share < HEAP_SHARE.large) return null;
   const growsWithLimit = bytes > (heapAt(facts, presentLimit(facts))?.bytes ?? 0);

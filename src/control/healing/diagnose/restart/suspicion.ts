@@ -369,7 +369,7 @@ const withoutObjection = (proposals: Proposals): Proposals =>
   proposals.filter(({ objection }) => !objection);
 
 const verdictAgainst = (check: RestartCheck, proposals: Proposals = []): Restart => ({
-  verdict: RESTART_CHECKS[check][0],
+  verdict: RESTART_CHECKS[check].verdict,
   check,
   proposals,
 });

@@ -73,7 +73,7 @@ const isBeyondRemedy = (cause: Cause, { target, trial }: Plan): boolean => {
 const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): string | null => {
   if (trial === undefined || traitsOf(step.action).effect !== 'Replaced') return null;
   if (restartCheck === 'OutsideOfPods' || restartCheck === 'StoreRecovering')
-    return `no restart is requested any more: ${RESTART_CHECKS[restartCheck][1]}`;
+    return `no restart is requested any more: ${RESTART_CHECKS[restartCheck].description}`;
   const namesOtherPods =
     ['FailsCallers', 'StuckStore', 'OneReplica'].includes(restartCheck) &&
     restartCheck !== trial.suspicion;

@@ -241,13 +241,13 @@ it('names and documents every check', () => {
     checkLines({ check: 'constructor', restart: { verdict: 'Wait', check: 'NoLead' } }),
   ).toEqual([
     expect.stringMatching(/constructor$/),
-    expect.stringContaining(RESTART_CHECKS.NoLead[1]),
+    expect.stringContaining(RESTART_CHECKS.NoLead.description),
   ]);
 });
 
 it('says why a restart waits, unless none is in prospect', () => {
   expect(whyRestartWaits({ verdict: 'Wait', check: 'SharedInput' })).toContain(
-    RESTART_CHECKS.SharedInput[1],
+    RESTART_CHECKS.SharedInput.description,
   );
   expect(whyRestartWaits({ verdict: 'Wait', check: 'NoSuspicion' })).toBeUndefined();
   expect(whyRestartWaits({ verdict: 'CannotHelp', check: 'Tried' })).toBeUndefined();
