@@ -1,6 +1,4 @@
-// Faults that a previous process found. A detector that starts during a fault learns it as the baseline, or has not
-// seen its next occurrence yet. So its all-clear is withheld until telemetry, compared with the recorded values, shows
-// that the fault has ended. A recalled fault never fires: no action may rest on stored state alone.
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Faults that an earlier process found. A detector that starts during one learns it as usual, or has not seen its
  * next occurrence yet, so its all-clear is withheld until telemetry shows the end by the values that were recorded.

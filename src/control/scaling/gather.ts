@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import { isActingMode } from '../../api/healing-policy.ts';
 import { stepMode } from '../../api/step-mode.ts';

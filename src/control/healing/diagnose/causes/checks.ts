@@ -1,11 +1,12 @@
-import {
-  /**
-   * The table of the checks that decide a cause, and one function for each step of the table. pass.ts calls these
-   * functions in order. A check takes a fault and returns it with a better first suspect, or `undefined` if the check
-   * does not apply. Within a step, the first check that applies wins. `CAUSE_CHECKS` in base/domain/diagnosis/cause.ts
-   * describes each check in a sentence.
-   */
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The table of the checks that decide a cause, and one function for each step of the table. pass.ts calls these
+ * functions in order. A check takes a fault and returns it with a better first suspect, or `undefined` if the check
+ * does not apply. Within a step, the first check that applies wins. `CAUSE_CHECKS` in base/domain/diagnosis/cause.ts
+ * describes each check in a sentence.
+ */
 
+import {
   type BackendCheck,
   blamesBackend,
   type CauseCheck,
