@@ -32,7 +32,7 @@ const whyBusy = (facts: RaiseLimitFacts): string | null => {
   const living = peers.filter(
     ({ deleting, phase }) => !deleting && ['Running', 'Pending'].includes(phase),
   );
-  // A rollout never ends if the pods of both templates are killed.
+  // If the pods of both templates are OOM-killed, the rollout never ends, so it is not waited for.
   const isStuck = living.every(({ containers }) =>
     containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled'),
   );

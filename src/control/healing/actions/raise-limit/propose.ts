@@ -21,7 +21,10 @@ const SURVIVAL_SECONDS = { min: 60, max: 3_600 } as const;
 
 type Comparison = Pick<TrialProposal, 'evidence' | 'measure' | 'minSeconds'>;
 
-/** A leak also lasts longer with more memory, so the pod has to last twice as long as that would explain. */
+/**
+ * A leaking pod also survives longer with more memory, in proportion to its limit. To count as fixed, the pod must
+ * therefore survive twice as long as the higher limit alone would explain.
+ */
 const bySurvival = (
   symptoms: readonly Evidence[],
   { runMs }: Shortage,
@@ -54,8 +57,8 @@ const bySpeed = (symptoms: readonly Evidence[], { pod }: Shortage): Comparison |
 };
 
 /**
- * Lets half of the present latency count as fast. Requests that have grown stay slower than before, however much CPU
- * they get.
+ * Lets half of the present latency count as fast. Requests that now do more work stay slower than before, however much
+ * CPU they get.
  */
 const withReachableGoal = (plan: Plan): Plan => {
   const { trial } = plan;

@@ -55,6 +55,7 @@ const params = z
     'Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.',
   );
 
+/** Why a restart may help, as a clause that follows the name of the workload. */
 const SUSPICION_TEXTS: Readonly<Record<string, string>> = {
   StuckUpdate:
     'waits for a pod of an earlier revision that is not Ready, so its newest template does not take effect',
@@ -110,7 +111,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
   if (isAllowedByPolicy && isRiskFree && isReplacementFirst(facts)) return [];
 
   const isSinglePod = evidence !== undefined && replacesOnePod(trial, evidence);
-  const client = trial?.client
+  const clientClause = trial?.client
     ? `, on which the failing ${trial.client.name} seems to depend,`
     : '';
   const name = `${workload.ref.kind} ${workload.ref.name}`;
@@ -122,7 +123,10 @@ const whyAsk = (facts: ActionFacts): Clauses => {
       ? 'fails, and a new pod might work'
       : SUSPICION_TEXTS[suspicion];
   return [
-    because('TrialRestart', `${name}${client} ${isSinglePod ? 'has one pod that ' : ''}${why}`),
+    because(
+      'TrialRestart',
+      `${name}${clientClause} ${isSinglePod ? 'has one pod that ' : ''}${why}`,
+    ),
     because(
       'LogEvidence',
       loggedError &&

@@ -2,7 +2,8 @@
 /**
  * The steps by which a trial replaces the pods of a workload, one by one; execute/trial/stages.ts calls them. Where
  * possible, the old pod is first released from its ReplicaSet, so that a replacement starts beside it. The old pod is
- * evicted only when the replacement has done well, and is otherwise given back.
+ * evicted only when the replacement has done well, and is otherwise given back. The "current" pod is the old pod whose
+ * turn it is.
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -45,6 +46,7 @@ export const isReplacementFirst = (facts: ActionFacts): boolean => {
   return !facts.isFallback && surgeBlocker(facts) === null;
 };
 
+/** Whether a pod is from before the trial. */
 const isOld = ({ record }: TrialInput, { facts }: ObservedPod): boolean =>
   record.spec.peersBefore.includes(facts.uid) || facts.createdAtMs < beganAtMs(record);
 
@@ -105,10 +107,13 @@ const evictUnlessNeeded = (input: TrialInput, target: PodFacts): TrialStep => {
     desiredReplicas: workload?.desiredReplicas ?? 0,
     nowMs,
   };
-  const what = replacesOnePod(trial, cause) ? null : whyMemberStays(target, members);
-  return what === null ? { kind: 'write', intent: evict({ target }, 0) } : { kind: 'wait', what };
+  const whyWait = replacesOnePod(trial, cause) ? null : whyMemberStays(target, members);
+  return whyWait === null
+    ? { kind: 'write', intent: evict({ target }, 0) }
+    : { kind: 'wait', what: whyWait };
 };
 
+/** Releases or evicts the current pod, and then waits for its replacement. */
 const apply: TrialRemedy['apply'] = (input) => {
   const {
     record: { spec, metadata },
@@ -130,8 +135,8 @@ const apply: TrialRemedy['apply'] = (input) => {
 };
 
 /**
- * A new pod may fail only because the old pod still holds a lock. That is ruled out if several replicas have run side
- * by side and share no files.
+ * Says why a failed trial may prove nothing: the new pod may have failed only because the old pod still holds a lock.
+ * That is ruled out if several replicas have run side by side and share no files.
  */
 const whyUntested: TrialRemedy['whyUntested'] = (input) => {
   const { workload, record } = input;
@@ -160,6 +165,7 @@ const byHand: NonNullable<TrialRemedy['byHand']> = ({
   return `to restart all pods anyway, ${warning}: kubectl ${verb}${name} -n ${metadata.namespace}`;
 };
 
+/** Says what to check after a restart has not helped. */
 const rulesOut: TrialRemedy['rulesOut'] = (input) => {
   const { trial, workload } = input.record.spec;
   if (trial?.client)

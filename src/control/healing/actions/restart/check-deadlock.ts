@@ -3,6 +3,8 @@
  * Verifies a restart for a deadlock. A stuck pod looks healthy, so the verdict comes from its callers. While other
  * replicas are still stuck, the callers cannot recover; then only the new pod is judged, which decides whether the
  * next replica may be restarted.
+ *
+ * A "blocker" is a stuck pod that others wait for. In a "call cycle", several workloads wait for each other.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { blocksReplacement, isLasting } from '../../../../base/domain/evidence/deadlock.ts';
@@ -16,8 +18,8 @@ import { evaluatePod } from './verify.ts';
 type End = Extract<VerifyResult, { kind: 'end' }>;
 
 /**
- * How long the new pod is watched, so that the detector would find it stuck too: this time, or TRIAL_INTERVALS
- * samples.
+ * The new pod is watched for this long, or for `TRIAL_INTERVALS` samples if that is longer. The detector needs that
+ * time to notice if the new pod is stuck too.
  */
 const TRIAL_MS = 60_000;
 const TRIAL_INTERVALS = 3;

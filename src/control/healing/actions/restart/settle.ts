@@ -22,7 +22,7 @@ import { beganAtMs } from '../../execute/shared/replacement/replace.ts';
 import { measure } from './verify.ts';
 
 /**
- * Finds the replacement: a pod of the same workload that was created after the record, and for a StatefulSet has
+ * Finds the replacement: a pod of the same workload that was created after the action, and for a StatefulSet has
  * the same name, for a DaemonSet the same node. A Ready pod is preferred, then the oldest.
  */
 export const findReplacement = (
@@ -111,19 +111,19 @@ export const settleRelease = (
   );
   const wanted = Math.min(workload.desiredReplicas, Math.max(1, servedBefore));
   const peers = pods.map(({ facts }) => facts);
-  const what =
+  const whyWait =
     serving.length >= wanted
       ? whyMemberStays(released.facts, { peers, desiredReplicas: workload.desiredReplicas, nowMs })
       : `${serving.length} of ${wanted} replicas are Ready beside ${released.facts.name}`;
-  if (what === null) return { kind: 'settled' };
+  if (whyWait === null) return { kind: 'settled' };
   const hash = releaseAnnotationOf(released.facts)?.hash;
   const canBeGivenBack = hash === templateHash || wasRolloutStuckBefore(peers, hash, templateHash);
-  return { kind: 'waiting', what, keepWaiting: !canBeGivenBack };
+  return { kind: 'waiting', what: whyWait, keepWaiting: !canBeGivenBack };
 };
 
 /**
- * The pods of a call cycle are evicted without a pause. After `timeout` the rest is given up, because a late eviction
- * would only restart a single pod.
+ * Deadlocked pods that wait for each other's calls are evicted without a pause. After `timeout` the rest is given up,
+ * because a late eviction would only restart a single pod.
  */
 const nextOfCycle = ({ record: { spec, status }, done, nowMs }: SettleInput): SettleResult =>
   nowMs - Date.parse(status?.actedAt ?? '') >= durationMs(spec.limits.timeout)
@@ -193,8 +193,9 @@ export const settleRestart = (observation: SettleInput): SettleResult => {
   if (cause.type === DEADLOCK && pods.some(({ facts }) => facts.uid === target.uid))
     return { kind: 'waiting', what: `pod ${target.name} is still terminating` };
   const replacement = findReplacement(record, pods);
-  const what = notReadyReason(replacement);
-  if (replacement === null || what !== null) return { kind: 'waiting', what: what ?? '' };
+  const whyNotReady = notReadyReason(replacement);
+  if (replacement === null || whyNotReady !== null)
+    return { kind: 'waiting', what: whyNotReady ?? '' };
   const { name, uid } = replacement.facts;
   const readyAt = new Date(replacement.readySinceMs ?? 0).toISOString();
   return { kind: 'settled', replacement: { name, uid, readyAt } };

@@ -18,12 +18,12 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 const FRESH_MS = 60_000;
 /** Fraction of the previous headroom that the replacement needs, since no two starts are alike. */
 const MIN_HEADROOM = 0.8;
-/** Fraction of the sampled time after which a steady leak reaches its 30th percentile. */
+/** The floor is the 30th percentile of the samples, so it includes what leaks in this fraction of the sampled time. */
 const BASELINE_REACHED = 0.3;
 /** The replacement is watched for at most this fraction of its expected time to OOM. */
 const WATCHED_RUN_FRACTION = 0.25;
 
-/** Samples of the replacement since the effect. */
+/** The memory samples of the replacement since the restart. */
 export interface SampleFacts {
   readonly count: number;
   readonly newestMs: UnixMs;
@@ -112,6 +112,7 @@ const headroomOf = (facts: ReplacementFacts): Headroom | null => {
   return Object.values(result).some(Number.isNaN) ? null : result;
 };
 
+/** How long the leak takes to fill so many bytes. */
 const lastsMs = (bytes: number, { bytesPerMs }: Headroom): number =>
   bytesPerMs > 0 ? Math.max(0, bytes) / bytesPerMs : Number.POSITIVE_INFINITY;
 
@@ -171,9 +172,10 @@ export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult 
   const headroom = headroomOf(facts);
   const missing = missingData(facts, headroom);
   const fullWindowMs = durationMs(window);
-  const runMs = headroom === null ? Number.POSITIVE_INFINITY : lastsMs(headroom.before, headroom);
+  const timeToOomMs =
+    headroom === null ? Number.POSITIVE_INFINITY : lastsMs(headroom.before, headroom);
   const windowMs =
-    missing === null ? Math.min(fullWindowMs, WATCHED_RUN_FRACTION * runMs) : fullWindowMs;
+    missing === null ? Math.min(fullWindowMs, WATCHED_RUN_FRACTION * timeToOomMs) : fullWindowMs;
   const endsAfterMs = durationMs(initialDelay) + windowMs;
   if (facts.elapsedMs < endsAfterMs) return { kind: 'continue' };
 

@@ -41,7 +41,7 @@ import {
   undoOf,
 } from './pods.ts';
 
-/** As `rollback.startupGrace` in the recommended policy. */
+/** The time that new pods get to start. It equals `rollback.startupGrace` in the recommended policy. */
 const STARTUP_GRACE_MS = 300_000;
 
 /** A pod that was created this long before the recorded time of a deploy still counts as part of it. */
@@ -143,6 +143,7 @@ const isOnlyWrongPort = ({ fields }: ObjectEdit): boolean =>
       (path.join('.') === 'spec.ports' && listAt(healthy).length === listAt(changed).length),
   );
 
+/** Says why the change may have been made on purpose; `false` if nothing suggests that. */
 const whyIntended = (facts: RevertInput, isSeenByKubernetes: boolean): string | false => {
   const configMapEdits = editsTo(facts, 'ConfigMap');
   if (scalingOf(facts)?.changed === 0) return 'a scaling to zero is seldom a mistake';

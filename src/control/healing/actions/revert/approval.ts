@@ -39,7 +39,7 @@ import {
 } from './pods.ts';
 import { risksOfGoingBack } from './taken-back.ts';
 
-/** One exit may be a dependency that was not up yet. */
+/** The restarts after which a pod counts as crashing. A single exit may be due to a dependency that was not up yet. */
 export const MIN_CRASHES = 2;
 
 /** `reason`: the longest text that a HealingAction stores. `fields`: the part of it that the field names always get. */
@@ -76,7 +76,7 @@ const isAutomatic = (facts: RevertInput): boolean => {
 export const earlierReverts = ({ history, record, revert }: RevertInput) =>
   history.filter(({ name, digest }) => name !== record.name && digest === revert?.digest);
 
-/** Helm waits only for readiness, so after a revert it records a failing upgrade as deployed. */
+/** Advises on Helm, which waits only for readiness, and so records a failing upgrade as deployed after a revert. */
 const helmNote = (facts: RevertInput, isRepeat: boolean): string | undefined => {
   const { deploy } = facts.revert ?? {};
   if (deploy?.origin?.kind !== 'Helm') return undefined;
@@ -110,6 +110,7 @@ const aboutWorkloads = (
   return names.length > 0 && text(nameList(names));
 };
 
+/** Whether the revert leaves a serving workload without any Ready pod for a while. */
 const isInterrupted = (facts: RevertInput): boolean => {
   const [now, worst] = predict(facts).map(readyReplicasIn);
   return now !== 0 && worst === 0;
@@ -170,6 +171,7 @@ const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Cla
   return [...new Map(all.map((each) => [each.text, each])).values()];
 };
 
+/** The opening clause of the request. */
 const leadOf = ({ revert }: RevertInput): Clause =>
   revert?.takesBack
     ? { reason: 'EarlierFix', text: `${revert.summary}, so this takes it back` }

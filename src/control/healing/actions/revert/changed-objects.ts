@@ -4,7 +4,7 @@
  * these decisions.
  *
  * A "checksum" is a pod annotation with the hash of a ConfigMap or Secret, by which a chart restarts pods when that
- * object changes.
+ * object changes. A "doubt" is a warning for the approver: `because(reason, text)` gives one if `text` is not false.
  */
 
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
@@ -30,8 +30,8 @@ const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
 const SECURITY_FIELD =
   /\.(securityContext|serviceAccountName|automountServiceAccountToken|host(Network|PID|IPC|Users))$/;
 /**
- * Stands in for a missing healthy version when only checksums go back. They are then removed, which the next deploy
- * notices just as well.
+ * Stands in for a missing healthy version when only checksums go back. The checksums are then removed instead of
+ * restored. Either way, the next deploy changes the template and so restarts the pods.
  */
 const NO_VERSION = { manifest: '{}', sinceMs: 0, isLoaded: true } as const;
 
@@ -63,13 +63,18 @@ const changesSingleKeys = ({ kind, operation, fields }: ObservedChange): boolean
 /** Returns the later changes to the same parts of the object, which the revert does not undo. */
 const laterThan = ({ log, changes }: Scope, objectChanges: Changes): Changes =>
   log.filter((each) => {
-    const same = objectChanges.filter((one) => changesSamePart(one, each));
+    const samePartChanges = objectChanges.filter((one) => changesSamePart(one, each));
     // An undo counts only after the last of these changes: once a deploy has overwritten it, nothing of it is left.
-    const sinceMs = same.at(isOwnChange(each) || each.isUndo ? -1 : 0)?.atMs ?? Infinity;
+    const isUndo = isOwnChange(each) || each.isUndo;
+    const reference = isUndo ? samePartChanges.at(-1) : samePartChanges[0];
+    const sinceMs = reference?.atMs ?? Infinity;
     return each.atMs > sinceMs && !changes.includes(each) && !isRestartOnly(each);
   });
 
-/** Decides whether one object can return to its healthy version. @param objectChanges those that go back */
+/**
+ * Decides whether one object can return to its healthy version.
+ * @param objectChanges the changes of the object that are to be undone
+ */
 const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => {
   const first = objectChanges[0];
   const last = objectChanges.at(-1);
@@ -80,6 +85,7 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
   // A rollback or another revert has already restored the object.
   if (later.length > 0 && later.every(isOwnChange)) return {};
   const keptPaths = pathsOf(later);
+  // Later changes may stay only if they edit other keys of a ConfigMap.
   const isUntouched =
     later.length === 0 ||
     ([...objectChanges, ...later].every(changesSingleKeys) &&
@@ -96,6 +102,7 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
       refusal: `no healthy version of ${nameOf(first)} is known (it had not been healthy for \`revert.healthyFor\`, is too large, or belongs to no target of the policy)`,
     };
   const manifest: unknown = JSON.parse(healthy.manifest);
+  // A deletion matters only if it is the last change, since the object was otherwise created again.
   const refused = objectChanges
     .filter((each) => each.operation !== 'Deleted' || each === last)
     .find((each) => !ADAPTERS[each.kind]?.accepts(each, manifest));
@@ -150,6 +157,7 @@ const earlierEdits = (scope: Scope, changed: ChangedObject, objectChanges: Chang
   return { kept, undone };
 };
 
+/** Decides on a ConfigMap, and warns of credentials and earlier edits that the revert affects. */
 const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision => {
   const [{ object }] = objectChanges as [ObservedChange];
   const readers = [...scope.workloads].filter((each) =>
@@ -215,19 +223,19 @@ const restoresReplicas = (scope: Scope, scalings: Changes): boolean => {
  */
 const checksumsOf = (scope: Scope, workload: WorkloadFacts, objectChanges: Changes) => {
   const reads = scope.context.state.changes.configMapReads(workload.ref);
-  const isRead = reads.length > 0 && reads.every(({ readMs }) => readMs !== null);
+  const areAllConfigMapsRead = reads.length > 0 && reads.every(({ readMs }) => readMs !== null);
   const { known = [], unknown = [] } = Object.groupBy(
     new Set(pathsOf(objectChanges).filter(checksumAt)),
-    (path) => (checksumAt(path) === 'ConfigMap' && isRead ? 'known' : 'unknown'),
+    (path) => (checksumAt(path) === 'ConfigMap' && areAllConfigMapsRead ? 'known' : 'unknown'),
   );
-  const previous = scope
+  const previousPods = scope
     .podsOf(workload)
     .filter(
       ({ facts }) =>
         serves(facts) && facts.createdAtMs < (objectChanges[0]?.atMs ?? 0) - ROUNDING_MS,
     );
   // If all previous pods still serve, restoring the whole template keeps them, and starts no pod.
-  return previous.length >= workload.desiredReplicas
+  return previousPods.length >= workload.desiredReplicas
     ? { restored: [...known, ...unknown], kept: [], unknown }
     : { restored: known, kept: unknown, unknown };
 };
@@ -243,6 +251,7 @@ const unprovenTemplateBefore = (scope: Scope, workload: WorkloadFacts, beforeMs:
       scope.isUnproven(each),
   );
 
+/** Decides what goes back in a workload: its whole template or only its checksums, and its replicas. */
 const decideWorkload = (
   scope: Scope,
   workload: WorkloadFacts,
@@ -253,10 +262,10 @@ const decideWorkload = (
     ({ kind }) => kind,
   );
   const isRelease = templates.some(needsUndo);
-  const { restored, kept, unknown } = checksumsOf(scope, workload, templates);
+  const checksums = checksumsOf(scope, workload, templates);
   const restoresOnlyChecksums =
     !isRelease &&
-    restored.length > 0 &&
+    checksums.restored.length > 0 &&
     laterThan(scope, templates).length === 0 &&
     scope.changes.some(
       (each) => each.kind === 'ConfigMap' && needsUndo(each) && scope.uses(workload, each),
@@ -277,7 +286,7 @@ const decideWorkload = (
   const doubts = [
     because(
       'PartialUndo',
-      unknown.length > 0 &&
+      checksums.unknown.length > 0 &&
         `the checksum of a Secret or an unreadable ConfigMap of ${name} changed too: that is not restored, and may be the cause`,
     ),
     because(
@@ -298,8 +307,9 @@ const decideWorkload = (
   return {
     changed: {
       ...changed,
-      keptPaths: kept,
-      ...(restoresOnlyChecksums && { checksums: restored }),
+      keptPaths: checksums.kept,
+      ...(restoresOnlyChecksums && { checksums: checksums.restored }),
+      // An ordinary scaling returns to the replicas from just before it.
       ...(restoresScaling &&
         !scalings.some(needsUndo) && { replicas: Number(scalings[0]?.fields[0]?.from) }),
     },
@@ -340,6 +350,7 @@ const decidePrunedConfigMaps = (
         (pod) => pod.facts.createdAtMs > atMs - ROUNDING_MS && configMapsOf([pod]).includes(name),
       );
     if (healthy === undefined || isInUse) return [];
+    // The change log has no entry for a pruned ConfigMap, so these fields are empty.
     const unseen = { manager: '', snapshot: undefined, keptPaths: [], readers: [] };
     return [
       { changed: { ...unseen, object, kinds: ['ConfigMap'], atMs, healthy, mayBePruned: true } },
@@ -347,7 +358,7 @@ const decidePrunedConfigMaps = (
   });
 };
 
-/** @param changes all changes of one object in the scope */
+/** Decides on one object by its kind, given all its changes in the scope. */
 const decideObject = (scope: Scope, changes: Changes): readonly RevertDecision[] => {
   const workload = [...scope.workloads].find((each) =>
     changes.some((one) => changesWorkload(one, each)),

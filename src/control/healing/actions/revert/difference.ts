@@ -40,7 +40,7 @@ const linesOf = (edit: ObjectEdit): readonly string[] => {
     maxEditLength: MAX_CHANGED_LINES,
   });
   if (patch !== undefined)
-    return patch.hunks.flatMap(({ lines }, at) => (at === 0 ? lines : [' ...', ...lines]));
+    return patch.hunks.flatMap(({ lines }, index) => (index === 0 ? lines : [' ...', ...lines]));
   // Too many lines differ for a comparison, so both versions are shown whole.
   const marked = (mark: string, text: string) =>
     text
@@ -56,7 +56,7 @@ const MAX_VALUE = { length: 16_384, shownLength: 400, shownLines: 12, context: 2
 const valueText = (value: unknown): string | null => {
   if (value === undefined || value === null) return null;
   if (typeof value === 'string') return value;
-  // Only as a command line do arguments show which of them is a password.
+  // Arguments are joined into a command line, so that a password is recognized by the flag before it.
   if (Array.isArray(value) && value.every((each) => typeof each === 'string'))
     return value.map(shellQuoted).join(' ');
   return textAt(value, 'value') || stringify(value, { lineWidth: 0 }).trimEnd();
@@ -68,6 +68,7 @@ const valueText = (value: unknown): string | null => {
  */
 const isConfidential = (path: string, text: string): boolean => {
   if (/ontainers\[[^\]]+\]\.image$/.test(path)) return false;
+  // The name of the variable or ConfigMap key, which may reveal a credential that the value alone does not.
   const name = path.replace(/\](\.value)?$/, '').replace(/^data\.|^.*[[/]/, '');
   return (
     text.length > MAX_VALUE.length ||

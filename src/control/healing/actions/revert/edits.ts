@@ -39,7 +39,7 @@ export interface ObjectEdit
   readonly owners: readonly PreviousManager[];
 }
 
-/** What is stored before a revert is recorded. */
+/** A revert with its values. It is stored before its HealingAction is created. */
 export interface Reversal extends Omit<RevertProposal, 'objects'> {
   readonly edits: readonly ObjectEdit[];
 }
@@ -63,12 +63,16 @@ const differing = (path: readonly string[], changed: unknown, healthy: unknown):
     .flatMap((key) => differing([...path, key], at(changed, key), at(healthy, key)));
 };
 
+/**
+ * Picks the field manager that gets the restored fields back: the present manager under server-side apply, and
+ * otherwise that of the healthy version, if it had one.
+ */
 const ownersOf = (live: unknown, healthy: unknown): readonly PreviousManager[] => {
   const now = previousManagers(live, []);
   const before = previousManagers(healthy, []);
   const owners = now[0]?.operation === 'Apply' || before.length === 0 ? now : before;
-  // With several managers, the others would conflict with the one that got a field. A field without a manager conflicts
-  // with nobody.
+  // If there are several managers, none gets the fields. The others would conflict with the chosen manager, whereas a
+  // field without a manager causes no conflict.
   return owners.length === 1 ? owners : [];
 };
 
@@ -173,7 +177,10 @@ const fieldsToRestore = (changed: ChangedObject, live: unknown, manifest: unknow
   });
 };
 
-/** Compares an object with its healthy version. @param live `null` if the object was deleted */
+/**
+ * Compares an object with its healthy version.
+ * @param live `null` if the object was deleted
+ */
 export const editOf = (changed: ChangedObject, live: unknown): ObjectEdit => {
   const { object, kinds, manager, atMs, checksums, readers } = changed;
   const manifest: unknown = JSON.parse(changed.healthy.manifest);

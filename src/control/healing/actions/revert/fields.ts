@@ -58,6 +58,7 @@ const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Par
   const before = childrenByPath(path, healthy);
   const isComparable =
     (now.size > 0 || changed === undefined) && (before.size > 0 || healthy === undefined);
+  // A list item that was added or removed is named as one part.
   const isWholeItem = path.endsWith(']') && (changed === undefined || healthy === undefined);
   const parts =
     isComparable && !isWholeItem
@@ -101,7 +102,10 @@ const valuesAt = (wantedPath: string, { path, value }: Entry): readonly unknown[
     .flatMap((child) => valuesAt(wantedPath, child));
 };
 
-/** Returns whether a field has the value again that a revert replaced. @param live `null`: its object is gone */
+/**
+ * Returns whether a field again has the value that a revert replaced.
+ * @param live the object of the field; `null` if it is gone
+ */
 export const hasReturned = (
   field: WrittenField,
   namespace: string,

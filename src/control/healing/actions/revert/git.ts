@@ -2,6 +2,8 @@
 /**
  * Handles a revert of what Flux or Argo CD has deployed, which the next sync would undo. `ownedByGit` refuses such a
  * revert unless the step sets `git`. With `git: Suspend`, `underGit` suspends reconciliation before the first write.
+ *
+ * An "application" is what the Git tool reconciles as one unit, such as an Argo CD Application.
  */
 
 import type { GitBaseline } from '../../../../api/suspension.ts';
@@ -40,7 +42,7 @@ import { editsOf, liveOf, type RevertInput } from './pods.ts';
 /** Replicas of the operator see a change at slightly different times. */
 const SLACK_MS = 2_000;
 /** The undo of a suspension, which sends nothing: `healing/suspension` resumes the Application later. */
-const LEAVE = 'leaveSuspended';
+const LEAVE_SUSPENDED = 'leaveSuspended';
 
 type Revert = Action<'revert', RevertParams>;
 type Requests = Pick<Action, 'request' | 'probe'>;
@@ -193,11 +195,12 @@ const withoutOurLabels = (object: unknown): unknown => {
   return { ...Object(object), metadata: { ...Object(at(object, 'metadata')), managedFields } };
 };
 
+/** Extends the requests and probes of a revert with the verbs of a suspension, and with the labels for Flux. */
 const withSuspension = ({ request, probe, ...rest }: Requests): Requests => ({
   ...rest,
   request: (intent, target, sending) => {
     const { verb, body } = intent;
-    if (verb === 'suspend' || verb === LEAVE) return suspendRequest(intent, sending);
+    if (verb === 'suspend' || verb === LEAVE_SUSPENDED) return suspendRequest(intent, sending);
     if (verb === 'handBack')
       return request(intent, target, { ...sending, object: withoutOurLabels(sending.object) });
     const plain = request(intent, target, sending);
@@ -207,7 +210,7 @@ const withSuspension = ({ request, probe, ...rest }: Requests): Requests => ({
     return { ...plain, body: { ...values, metadata: { ...metadata, labels } } };
   },
   probe: (intent, object) => {
-    if (intent.verb === LEAVE) return 'done';
+    if (intent.verb === LEAVE_SUSPENDED) return 'done';
     if (intent.verb === 'suspend') return probeSuspend(intent, object);
     return probe(intent, intent.verb === 'handBack' ? withoutOurLabels(object) : object);
   },
@@ -254,7 +257,7 @@ export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): 
     intents: (facts) => {
       const first = suspendIntent(suspendable(facts));
       return prepended(
-        first && { ...first, verb: LEAVE, body: '{}' },
+        first && { ...first, verb: LEAVE_SUSPENDED, body: '{}' },
         plain.undo.intents?.(facts) ?? [],
       );
     },

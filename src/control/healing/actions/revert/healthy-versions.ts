@@ -37,11 +37,13 @@ import { HEALTHY_FOR, revertParams } from './params.ts';
  * The usual pause between two sweeps, the pause after a new namespace has appeared, and the most reads of one sweep.
  */
 const SWEEP = { everyMs: 5_000, firstMs: 1_000, reads: 50 } as const;
+/** The memory for all versions, which the namespaces share evenly, and for one version. */
 const MAX_BYTES = { all: 32 * 2 ** 20, version: 2 ** 18 } as const;
-/** A fault may show long after its change, by when that version looks healthy too. */
+/** Several versions are kept, because a fault may show so late that the bad version has counted as healthy. */
 const MAX_VERSIONS = 3;
 /** Within this time, a detector fires for pods that fail from their start. */
 const SERVED_MS = 45_000;
+/** An object that no workload has used for this long is forgotten. */
 const UNUSED_MS = 86_400_000;
 const RETRY_MS = { denied: 600_000, failed: 30_000 } as const;
 /** Kubernetes records whole seconds, and the change log sees a write a moment later. */
@@ -56,6 +58,7 @@ export interface KnownVersions {
   readonly read: { readonly atMs: UnixMs; readonly uid: string };
 }
 
+/** An object whose versions are tracked. */
 interface Followed extends ObjectName {
   versions: readonly HealthyVersion[];
   read?: KnownVersions['read'];
@@ -67,10 +70,11 @@ interface Followed extends ObjectName {
   present?: { snapshot: string; isLoaded: boolean; sinceMs: UnixMs; dueMs: UnixMs } | undefined;
   /** For each recent version that stayed healthy for `SERVED_MS`: that period. */
   served?: readonly { readonly fromMs: UnixMs; readonly toMs: UnixMs }[];
+  /** When a workload last used the object. */
   usedMs: UnixMs;
 }
 
-/** How one workload fares with an object. */
+/** The health of one workload that uses an object. */
 interface Use {
   readonly object: ObjectName;
   readonly isHealthy: boolean;
@@ -135,6 +139,7 @@ const lastStartMs = (pods: readonly ObservedPod[]): UnixMs =>
     ])
     .reduce((a, b) => Math.max(a, b), pods.length > 0 ? 0 : Infinity);
 
+/** Records in `served` that the present version has been loaded and healthy for long enough. */
 const noteServed = (each: Followed, fromMs: UnixMs, use: Use, nowMs: UnixMs): void => {
   const { served = [] } = each;
   const toMs = fromMs + Math.min(SERVED_MS, use.waitMs);
@@ -194,11 +199,15 @@ export class HealthyVersions {
       if (each.read && each.versions.length === 0) continue;
       followed.set(key, each);
       this.#dropMisdated(each);
+
+      // Put the saved versions before those of this process.
       const older = versions.filter(
         ({ sinceMs }) => sinceMs < (each.versions[0]?.sinceMs ?? Infinity),
       );
       each.versions = each.versions.reduce(withVersion, older);
       if (each.read === undefined || each.versions.at(-1) === versions.at(-1)) each.read = read;
+
+      // Have the change log compare the last saved version with the object as it is now.
       const { resource } = placeOf(object);
       const manifest = JSON.parse(versions.at(-1)?.manifest ?? '{}');
       const snapshot = snapshotOf(resource, {
@@ -221,17 +230,19 @@ export class HealthyVersions {
     // A later namespace of the same name may belong to another tenant, so nothing is kept for it.
     for (const name of this.#followed.keys()) if (!reverting.has(name)) this.#followed.delete(name);
     if (clock.monoMs() < this.#sweepAtMs) return;
-    // The ConfigMaps of a new namespace are being read for the first time.
+    // After a new namespace, the next sweep comes early: its ConfigMaps are only now being read.
     const pauseMs = reverting.size > this.#followed.size ? SWEEP.firstMs : SWEEP.everyMs;
     const due = [...reverting].flatMap(([namespace, policies]) =>
       this.#follow(namespace, policies),
     );
+    // No other sweep starts until these reads have ended.
     this.#sweepAtMs = Infinity;
     void this.#readAll(inTurn(due).slice(0, SWEEP.reads)).finally(() => {
       this.#sweepAtMs = clock.monoMs() + pauseMs;
     });
   }
 
+  /** Lists the objects that each target uses: the workload itself, its ConfigMaps and its Services. */
   #usesOf({ policy, targets }: WatchedPolicy): readonly Use[] {
     const { state } = this.#ports;
     const { namespace, uid } = policy.metadata;
@@ -250,12 +261,15 @@ export class HealthyVersions {
           .filter(({ selector }) => selectorMatches({ matchLabels: selector }, labels))
           .map(({ name }) => ({ kind: 'Service', name })),
       ].map(({ kind, name }) => {
-        const last = changes.findLast(({ object }) => object.kind === kind && object.name === name);
+        const lastEdit = changes.findLast(
+          ({ object }) => object.kind === kind && object.name === name,
+        );
         return {
           object: { kind, namespace, name },
-          isHealthy: isAvailable(workload) && !firing.has(ref.uid) && last?.effectiveMs !== null,
+          isHealthy:
+            isAvailable(workload) && !firing.has(ref.uid) && lastEdit?.effectiveMs !== null,
           isScaling: !firing.has(ref.uid) && isScaling(workload, pods),
-          isLoaded: last === undefined || last.loadedMs !== undefined,
+          isLoaded: lastEdit === undefined || lastEdit.loadedMs !== undefined,
           waitMs: durationMs(healthyFor),
           steadySinceMs: () => this.#steadySinceMs(workload),
         };
@@ -365,6 +379,7 @@ export class HealthyVersions {
       const place = placeOf(each);
       const reply = await cluster.send({ ...place, verb: 'get' });
       const isDenied = reply.kind === 'refused' && reply.status === 403;
+      // Schedule a retry, which is cancelled below if the version is kept.
       present.dueMs = clock.wallMs() + (isDenied ? RETRY_MS.denied : RETRY_MS.failed);
       if (reply.kind !== 'ok') continue;
       const hasJustChanged =

@@ -47,7 +47,7 @@ export const movedProblems = (incidents: readonly unknown[], workloadUid: string
     .flatMap(problemsIn);
 
 /** A Service that is restored after its pods waits this long for the first of them. */
-const SERVICE_MS = 60_000;
+const SERVICE_WAIT_MS = 60_000;
 /** A write is given up after so many denials, which take over a minute with their backoff. */
 const DENIALS = { attempts: 5, statuses: [400, 403, 422] };
 
@@ -63,7 +63,7 @@ const settleBeforeNextWrite = (
   const next = spec.intents[input.done];
   const actedMs = Date.parse(status?.actedAt ?? '');
   const restoresCoreObject = next?.verb === 'restore' && next.path.startsWith('/api/');
-  if (!restoresCoreObject || input.nowMs >= actedMs + SERVICE_MS) return { kind: 'settled' };
+  if (!restoresCoreObject || input.nowMs >= actedMs + SERVICE_WAIT_MS) return { kind: 'settled' };
   const hasRestoredPod = ({ workload, pods, templateHash }: SeenWorkload): boolean =>
     workload?.observedGeneration === workload?.generation &&
     pods.some(
@@ -95,6 +95,7 @@ export const settle = (input: SettleInput): SettleResult => {
   if (done < record.spec.intents.length)
     return ifDenied(input) ?? settleBeforeNextWrite(input, written);
   const results = written.map((each) => settleWorkload({ ...input, ...each }));
+  // The most urgent result of any workload stands for the whole revert.
   return (
     results.find(({ kind }) => kind === 'obsolete') ??
     results.find((each) => 'unblock' in each) ??
@@ -161,8 +162,10 @@ export const verify = (check: VerifyInput, conclude = verdictOn): VerifyResult =
     const message = `HealingAction ${record.spec.revert.takesBack} is taken back, so the first fault is back too: deploy a fix`;
     return { kind: 'end', phase: 'Inconclusive', reason: 'NoWayBack', message };
   }
-  const compares = isComparisonDue(check);
-  if (observedMs < windowMs && !compares) return { kind: 'continue' };
+  const shouldCompare = isComparisonDue(check);
+  if (observedMs < windowMs && !shouldCompare) return { kind: 'continue' };
+
+  // Read the problems of the Incident or, if it has none left, of the Incidents that took them over.
   if (answers['incident'] === undefined) {
     const place = { namespace: record.metadata.namespace, name: record.spec.incidentRef.name };
     const request = { ...INCIDENTS, ...place, verb: 'get' } as const;
@@ -179,9 +182,10 @@ export const verify = (check: VerifyInput, conclude = verdictOn): VerifyResult =
     ...ownProblems,
     ...movedProblems(otherIncidents, record.spec.workload.uid, incident),
   ];
-  return (compares ? ifWorse(check, problems) : undefined) ?? conclude(check, problems);
+  return (shouldCompare ? ifWorse(check, problems) : undefined) ?? conclude(check, problems);
 };
 
+/** Decides from the problems of the Incident whether the revert has helped. */
 const verdictOn = (check: VerifyInput, problems: readonly IncidentProblem[]): VerifyResult => {
   const { elapsedMs, watchedMs, windowMs } = check;
   const observedMs = Math.min(elapsedMs, watchedMs);

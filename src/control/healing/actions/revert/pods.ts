@@ -45,7 +45,10 @@ const mayReplace = ({ params, isQuorumGroup, workload, read }: ActionFacts): boo
   workload.argo?.workloadRef === undefined &&
   controllerOf(at(read, 'workload')) === null;
 
-/** An Argo Rollout is promoted after a revert, which must not end the steps of another update. */
+/**
+ * Whether an Argo Rollout may be promoted after the revert. A promotion skips the remaining steps, so an update that is
+ * running or aborted allows one only if the revert replaces its template.
+ */
 export const mayPromote = (facts: ActionFacts): boolean =>
   !(facts.workload.argo?.isUpdating || facts.workload.update.isAborted) ||
   editsOf(facts).some(
@@ -80,6 +83,7 @@ export const templatesOf = (facts: RevertInput): Templates => {
   };
 };
 
+/** Returns the template with the images that it had before a change. */
 const withPreviousImages = (template: unknown, { fields }: ObservedChange): unknown => {
   const containers = (field: string) =>
     listAt(template, 'spec', field).map((each) => {
@@ -142,7 +146,7 @@ export const undoOf = (facts: RevertInput): Undo => {
   };
 };
 
-/** What only the previous template needs, and the revert does not restore. */
+/** The objects that only the previous template needs, and that the revert does not restore. */
 export const neededByPrevious = (facts: RevertInput) =>
   onlyOfPrevious(templatesOf(facts)).filter((each) =>
     editsOf(facts).every(({ object }) => keyOf(object) !== keyOf(each)),
@@ -218,16 +222,19 @@ export const predict = (facts: RevertInput): readonly PredictedState[] => {
   const stoppedFirst = serving
     .filter(({ createdAtMs }) => !restoresWholeTemplate || createdAtMs > sinceMs - ROUNDING_MS)
     .slice(0, Math.max(0, serving.length - desiredReplicas + maxUnavailable));
-  const coming = Array.from({ length: Math.min(desiredReplicas, MAX_PODS_TO_COME) }, () => ({
+  const newPods = Array.from({ length: Math.min(desiredReplicas, MAX_PODS_TO_COME) }, () => ({
     ...replacementOf(target),
     phase: 'Running',
   }));
   return [
+    // Now.
     { ...present, mayStopOne: at(facts.policyParams, 'fewReplicas') === 'RequireApproval' },
+    // At the worst moment of the rollout.
     {
       desiredReplicas: Math.min(desiredReplicas, present.desiredReplicas),
       pods: peers.filter((pod) => !stoppedFirst.includes(pod)),
     },
-    { pods: coming, desiredReplicas },
+    // After the rollout.
+    { pods: newPods, desiredReplicas },
   ];
 };

@@ -83,11 +83,11 @@ const controllerObjection = (
     return `is controlled by ${owner.kind} ${owner.name}, which would overwrite a revert: correct it there`;
   if (kinds.includes('Service') && fields.some(({ path }) => ONE_POD.test(path.at(-1) ?? '')))
     return 'selects one pod by name, as a failover does, and the previous pod may no longer be the primary: check which one is';
-  if (
+  const hasArgoSelector =
     kinds.includes('Service') &&
     (ARGO_HASH in textsAt(raw, 'spec', 'selector') ||
-      fields.some(({ path }) => path.includes(ARGO_HASH)))
-  )
+      fields.some(({ path }) => path.includes(ARGO_HASH)));
+  if (hasArgoSelector)
     return 'has a selector that Argo Rollouts sets, and a revert could select a previous release: correct it yourself';
   const isDownscaled = kinds.includes('Replicas') && DOWNSCALER_SAVED in annotationsOf(raw);
   const isByController = CONTROLLERS.test(manager) && !GIT_MANAGERS.has(manager);
@@ -105,11 +105,13 @@ const autoscalerObjection = (facts: RevertInput): string | null => {
     : null;
 };
 
+/** Refuses if an object has been edited again, or if the recorded plan no longer matches what is needed. */
 const changedSince = (facts: RevertInput): string | null => {
   const { revert, record } = facts;
   const stale = editsOf(facts).find((edit) => !hasValues(edit, 'changed', liveOf(facts, edit)));
   if (stale !== undefined)
     return `${stale.object.kind} ${stale.object.name} was changed again, so it is left as it is`;
+  // Before the HealingAction exists, there is no plan to compare with.
   if (record.spec === undefined) return null;
   const requests = (all: readonly Intent[]) => all.map(({ verb, path }) => [verb, path]);
   const planned = {
@@ -145,6 +147,7 @@ const releasedSince = (facts: RevertInput): string | null => {
     : null;
 };
 
+/** Refuses if another object of the same deploy has become a suspect since the revert was planned. */
 const newSuspect = ({ revert, deploy }: RevertInput): string | null => {
   const row = deploy?.suspects.find(
     (each) =>
@@ -192,14 +195,14 @@ const halfWrittenClaim = (facts: RevertInput): string | null => {
     )?.atMs ?? Infinity;
   const writers =
     facts.claimUsers?.filter(({ writes, endMs }) => writes && endMs >= stoppedMs) ?? [];
-  const last = writers.find(
+  const unfinished = writers.find(
     (job) =>
       job.isStopped &&
       !writers.some(({ claim, endMs }) => claim === job.claim && endMs > job.endMs),
   );
-  return last === undefined
+  return unfinished === undefined
     ? null
-    : `${last.user} has failed or is suspended, and may have left PersistentVolumeClaim ${last.claim} half written: check the data, then scale ${facts.workload.ref.name} up yourself`;
+    : `${unfinished.user} has failed or is suspended, and may have left PersistentVolumeClaim ${unfinished.claim} half written: check the data, then scale ${facts.workload.ref.name} up yourself`;
 };
 
 const hasProblem = ({ revert }: RevertInput, state: string): boolean =>

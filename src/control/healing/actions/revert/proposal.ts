@@ -104,6 +104,7 @@ const otherReaders = (
   );
 };
 
+/** Warns that pages which now respond with an error status may have been removed on purpose. */
 const withdrawnPages = ({ context }: Scope): string | false => {
   const status = context.symptoms.find(({ outage }) => hasLostPages(outage))?.outage?.status;
   return (
@@ -120,8 +121,8 @@ const cutsOffRequests = ({ context: { state, symptoms }, first }: Scope, service
     .some(({ backends }) => backends.some((each) => each.service === service));
 
 /**
- * Whether Kubernetes reports a reason for the outage to which exactly the suspect leads, like the check `CannotStart`
- * of a rollback. An image must be missing: a registry that does not respond fails the previous image too.
+ * Whether Kubernetes itself reports why the workload is down, and the suspect leads to exactly that reason. For a
+ * failed pull, the image must be missing: a registry that does not respond fails the previous image too.
  */
 const isNamedByKubernetes = (scope: Scope): boolean => {
   const { suspect, first, context } = scope;
@@ -153,6 +154,7 @@ const refusalForDependents = (scope: Scope, nowMs: UnixMs) => {
     versions,
     nowMs,
   });
+  // Whether the dependents came with the undone deploys, so that the deploy tool's own undo covers them.
   const ownsDependents = dependents.every((dependent) => {
     const last = scope.log.findLast(
       (each) => each.kind === 'Template' && keyOf(each.object) === keyOf(dependent.workload),
@@ -197,9 +199,9 @@ const obstacleIn = (
   workloads: readonly WorkloadFacts[],
   left: readonly ObservedChange[],
 ): string | undefined => {
-  const foreign = workloads.find((each) => !isTarget(scope, each));
-  if (foreign)
-    return `${foreign.ref.kind} ${foreign.ref.name} would have to go back too, and is no target of the policy`;
+  const nonTarget = workloads.find((each) => !isTarget(scope, each));
+  if (nonTarget)
+    return `${nonTarget.ref.kind} ${nonTarget.ref.name} would have to go back too, and is no target of the policy`;
   const database = workloads.find(
     (each) => each !== scope.first && mayHaveConvertedData(scope, each),
   );
@@ -290,6 +292,8 @@ export const proposalFor = (
   const decisions = decisionsIn(scope);
   const causes = scope.changes.filter((each) => changesBehaviour(scope, each));
   if (causes.length === 0 || decisions.some(({ isOutdated }) => isOutdated)) return undefined;
+
+  // Select the workloads that take part, and the objects to restore.
   const restorable = decisions.flatMap(({ changed }) => changed ?? []);
   const workloads = [...scope.workloads].filter((each) => takesPart(scope, each, restorable));
   const objects = restorable.filter(
@@ -299,18 +303,23 @@ export const proposalFor = (
   const left = scope.deploys
     .flatMap(({ changes }) => changes)
     .filter((each) => needsUndo(each) && !restoredKeys.has(keyOf(each.object)));
-  const count = new Set([...restoredKeys, ...workloads.slice(1).map(({ ref }) => keyOf(ref))]).size;
+  const writeCount = new Set([...restoredKeys, ...workloads.slice(1).map(({ ref }) => keyOf(ref))])
+    .size;
   const texts = describeDeploy(scope);
+
+  // Check whether there is a way back.
   const refusal = decisions.find((each) => each.refusal)?.refusal;
   if (refusal === undefined && !causes.some(({ object }) => restoredKeys.has(keyOf(object))))
     return undefined;
   const dependentsRefusal = refusalForDependents(scope, nowMs);
   if (dependentsRefusal) return { ...texts, objects: [], doubts: [], ...dependentsRefusal };
   const obstacle =
-    count > MAX_REVERTED
-      ? `${count} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`
+    writeCount > MAX_REVERTED
+      ? `${writeCount} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`
       : (obstacleIn(scope, workloads, left) ?? refusal);
   if (obstacle !== undefined) return { ...texts, objects: [], doubts: [], refusal: obstacle };
+
+  // Propose the revert, with what the approver has to weigh.
   const secrets = usesOf(workloads.flatMap((each) => scope.podsOf(each))).flatMap(
     ({ kind, name }) => (kind === 'Secret' ? name : []),
   );

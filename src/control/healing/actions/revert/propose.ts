@@ -58,11 +58,14 @@ const planFor = (
   first: WorkloadFacts,
 ): readonly Plan[] => {
   const { changes: context, incident, policy } = problem;
-  const warm = context?.symptoms.filter((each) => !isWarmingUp(each)) ?? [];
+  const warmedUp = context?.symptoms.filter((each) => !isWarmingUp(each)) ?? [];
   // The guard `minHealthy` needs to know that requests fail.
   const evidence =
-    warm.find(({ detector }) => detector === 'ErrorRate') ?? warm[0] ?? context?.symptoms[0];
+    warmedUp.find(({ detector }) => detector === 'ErrorRate') ??
+    warmedUp[0] ??
+    context?.symptoms[0];
   if (!context || !incident || !evidence) return [];
+  // The search starts at index 1, since the list begins with the first workload.
   const others = healableIn(context.targets).filter(({ ref }) =>
     revert.workloads?.includes(keyOf(ref), 1),
   );
@@ -107,6 +110,7 @@ const isUndone = ({ context: { state }, suspect: { change }, deploys }: Scope): 
         spec.revert?.fields?.some((each) => keyOf(each) === keyOf(change.object)),
     );
 
+/** Returns the plan for one scope, or none if there is nothing to undo or `rollback` can do it. */
 const candidatesFor = (
   problem: PlanInput,
   step: PlanStep,
@@ -148,8 +152,8 @@ const takingBack = (
 };
 
 /**
- * A rule reverts the last change before its trigger, since an alert may be pending for longer than a change stays a
- * suspect.
+ * Proposes for a rule, which is a step with its own triggers. It reverts the last change before the trigger, suspect or
+ * not, since an alert may be pending for longer than a change stays a suspect.
  */
 const proposeForRule = (problem: PlanInput, step: PlanStep): readonly CandidatePlan[] => {
   const { changes: context } = problem;

@@ -109,6 +109,7 @@ export const writtenObjects = (facts: RevertInput): WrittenObject[] => {
   ];
 };
 
+/** Adds to a `handBack` intent the field managers that get the fields back. An empty path is the whole object. */
 const withOwners = (intent: Intent, { object, owners: managers }: ObjectEdit): Intent => {
   const paths = isRevertibleWorkload(object.kind)
     ? [['spec'], ['metadata', 'annotations', LAST_APPLIED]]
@@ -145,6 +146,7 @@ const requestFor = (intent: Intent, edit: ObjectEdit, sending: Sending) => {
   return { ...collection, verb: 'create', dryRun: sending.dryRun, body } as const;
 };
 
+/** A `restart` is done once the template has this action's stamp, and a `restartAgain` once that stamp is gone. */
 const probeRestart: Requests['probe'] = ({ verb, body = '""' }, workload) => {
   const stamp = textAt(workload, 'spec', 'template', 'metadata', 'annotations', RESTARTED_BY);
   const isRestarted = stamp === JSON.parse(body);
@@ -206,6 +208,7 @@ export const deployedIn = ({ edits, deploy }: Reversal): NonNullable<Action['dep
         !hasValues(withoutAnnotations(edit), 'healthy', object),
     }));
 
+/** Reads the kind and name of a workload from the API path of an intent. */
 const workloadAt = ({ path }: Intent, namespace: string): ObjectName => {
   const [resource, name = ''] = path.split('/').slice(-2);
   return {

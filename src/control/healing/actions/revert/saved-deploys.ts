@@ -2,7 +2,9 @@
 /**
  * Saves what is needed to undo a recent deploy in the operator's Secret, and loads it in the next leader: the changes
  * of each namespace, and the healthy versions. Memory is not enough, because a bad deploy can overload the API server,
- * so that both replicas lose the Lease and exit just then.
+ * so that both replicas lose the Lease and exit just when a revert is needed.
+ *
+ * Each namespace has one entry in the Secret. An entry is "displaced" when another write deletes it to make space.
  */
 
 import { isActingMode } from '../../../../api/healing-policy.ts';
@@ -23,7 +25,7 @@ import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.t
 const RECENT_MS = 3_600_000;
 /** The other parts of a deploy, such as new objects, may be this much older than its first edit. */
 const LEAD_MS = 300_000;
-/** After nothing was due, after a write, after a failure, and between two checks for displaced entries. */
+/** The pause after each result of `#sync`, and (`check`) between two checks for displaced entries. */
 const PAUSE_MS = { idle: 1_000, written: 3_000, failed: 10_000, check: 60_000 } as const;
 /** The most namespaces in one write, since compressing blocks the thread that renews the Lease. */
 const MAX_NAMESPACES = 16;
@@ -53,12 +55,13 @@ const isAutoscaling = ({ kind, fields, manager }: ObservedChange): boolean =>
   /^$|^kube-controller-manager$|keda|scaler/.test(manager);
 
 /** Drops objects from the end until the entry fits. A revert that needs a dropped object is refused. */
-const fitted = (saved: Saved, maxBytes: number): Saved | undefined => {
+const trimmedToFit = (saved: Saved, maxBytes: number): Saved | undefined => {
   let length = 0;
   const objects = saved.objects.filter(({ versions }) => {
     for (const { manifest } of versions) length += manifest.length;
     return length <= MAX_JSON_BYTES;
   });
+  // The compressed size cannot be predicted, so each attempt drops a quarter of the objects.
   for (let count = objects.length; count > 0; count = Math.floor(0.75 * count)) {
     const shorter = { ...saved, objects: objects.slice(0, count) };
     if ((packed(shorter)?.length ?? Infinity) <= maxBytes) return shorter;
@@ -100,6 +103,7 @@ export class SavedDeploys {
     return [{ namespace: this.#options.operatorNamespace, run }];
   }
 
+  /** Loads the entries of new namespaces, and saves those that are outdated or were displaced. */
   async #sync(namespaces: readonly string[]): Promise<keyof typeof PAUSE_MS> {
     const { clock } = this.#ports;
     const isOutdated = (namespace: string): boolean =>
@@ -135,7 +139,8 @@ export class SavedDeploys {
     const share = historyShare(store.slots(), namespaces);
     const updates = namespaces.map((namespace) => {
       const edits = this.#recentEdits(namespace);
-      const entry = edits.length > 0 ? fitted(this.#entryOf(namespace, edits), share) : undefined;
+      const entry =
+        edits.length > 0 ? trimmedToFit(this.#entryOf(namespace, edits), share) : undefined;
       if (edits.some(({ key }) => !entry?.objects.some(({ object }) => keyOf(object) === key)))
         this.#ports.log.warn(
           "the previous values of a deploy exceed the namespace's share of the Secret, so some would not survive a restart",
@@ -144,6 +149,7 @@ export class SavedDeploys {
       return { namespace, name: DEPLOYS, entry, digest: this.#digest(namespace, edits) };
     });
     const failure = await store.update(updates);
+    // A conflict gets the short pause of a write, and is then retried.
     if (failure !== null) return failure.isConflict ? 'written' : 'failed';
     for (const { namespace, digest } of updates) this.#savedFor.set(namespace, digest);
     return 'written';
@@ -180,8 +186,8 @@ export class SavedDeploys {
   }
 
   /**
-   * Edited objects come first, since `fitted` drops from the end. Unchanged objects are saved too: the deploy may be
-   * about to change them, or may have done so since they were polled.
+   * Edited objects come first, since `trimmedToFit` drops from the end. Unchanged objects are saved too: the deploy
+   * may be about to change them, or may have done so since they were polled.
    */
   #entryOf(namespace: string, edits: readonly RecentEdit[]): Saved {
     const { state, clock } = this.#ports;

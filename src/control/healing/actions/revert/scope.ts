@@ -4,6 +4,9 @@
  * suspect's deploy, the deploys before and after it that were never healthy, and the workloads that take part. An edit
  * by hand counts as a deploy of one change.
  *
+ * A "suspect" is a change that the diagnosis blames for the fault. A change "reaches" a workload if it is made to the
+ * workload, or to an object that the workload uses, such as a ConfigMap or a Service.
+ *
  * The constructor of `Scope` starts from the suspect, and adds deploys and workloads until nothing more is added.
  */
 
@@ -63,6 +66,7 @@ export const changesWorkload = (
 export const hasNewImage = ({ fields }: ObservedChange): boolean =>
   fields.some(({ path }) => path.endsWith('].image'));
 
+/** Whether a symptom consists of failed or slow requests. */
 export const showsInRequests = ({ detector, classification }: Evidence): boolean =>
   detector === 'RolloutRegression'
     ? ['errors', 'slow'].includes(classification)
@@ -70,6 +74,7 @@ export const showsInRequests = ({ detector, classification }: Evidence): boolean
 
 export class Scope {
   readonly context: ChangeContext;
+  /** The suspect that the scope starts from. */
   readonly suspect: WeighedChange;
   readonly suspects: readonly WeighedChange[];
   /** The workload that the suspect reaches. */
@@ -110,6 +115,8 @@ export class Scope {
     this.suspects = suspects;
     this.first = first;
     this.log = context.state.changes.in(first.ref.namespace, 0).toSorted((a, b) => a.atMs - b.atMs);
+
+    // Find the suspect's deploy. A change that belongs to no known deploy forms a deploy by itself.
     const allDeploys = deploysIn(this.log, context.versions);
     const { manager, atMs, earliestMs = atMs } = suspect.change;
     const changes = this.log.filter((each) => isSameChange(each, suspect.change));
@@ -117,6 +124,8 @@ export class Scope {
       each.changes.some((one) => changes.includes(one)),
     );
     const suspectDeploy = knownDeploy ?? { manager, fromMs: earliestMs, toMs: atMs, changes };
+
+    // Of the deploys that may join, start with those that contain a suspect.
     const bySameDeployer = knownDeploy
       ? allDeploys.filter((each) => isSameDeployer(each, knownDeploy))
       : [suspectDeploy];
@@ -125,6 +134,8 @@ export class Scope {
     );
     this.deploys = this.#series.filter((each) => each.changes.some((one) => this.isSuspect(one)));
     this.suspected = this.deploys[0] ?? suspectDeploy;
+
+    // Start with the workloads at fault, and grow until the scope is complete.
     this.#sharing.add(first);
     this.workloads.add(first);
     for (const each of this.#otherWorkloads()) if (this.isAtFault(each)) this.workloads.add(each);
@@ -183,8 +194,10 @@ export class Scope {
   /** Whether the revision from before the suspect has been deleted, so that no rollback leads to it. */
   lacksHistory(): boolean {
     const { ref, revisionHistoryLimit = Infinity } = this.first;
-    const kept = this.context.state.replicaSetCount(ref.uid) || revisionHistoryLimit + 1;
-    return this.suspect.change.kind === 'Template' && kept <= this.#templatesSince().length;
+    const keptRevisions = this.context.state.replicaSetCount(ref.uid) || revisionHistoryLimit + 1;
+    return (
+      this.suspect.change.kind === 'Template' && keptRevisions <= this.#templatesSince().length
+    );
   }
 
   /** Whether a restart followed a release from Git. A rollback would then undo only that restart. */
@@ -195,6 +208,7 @@ export class Scope {
     );
   }
 
+  /** The template changes of the first workload, from the suspect on. */
   #templatesSince(): readonly ObservedChange[] {
     return this.log.filter(
       (each) =>
@@ -222,14 +236,17 @@ export class Scope {
   #grow(): boolean {
     const size = (): number => this.deploys.length + this.workloads.size + this.#sharing.size;
     const before = size();
+
+    // Collect the changes that reach a workload in scope.
     const nearbyChanges = this.log.filter(
       (each) => !isOwnChange(each) && (this.isDeployed(each) || isDuring(each, this.suspected)),
     );
-    this.changes = nearbyChanges.filter((change) =>
-      [...(this.isDeployed(change) ? this.workloads : this.#sharing)].some((each) =>
-        this.uses(each, change),
-      ),
-    );
+    this.changes = nearbyChanges.filter((change) => {
+      const candidates = this.isDeployed(change) ? this.workloads : this.#sharing;
+      return [...candidates].some((workload) => this.uses(workload, change));
+    });
+
+    // Add the changed workloads that use a restored ConfigMap or Service, or that may be the cause.
     const shared = this.changes.filter(
       (each) => needsUndo(each) && ['ConfigMap', 'Service'].includes(each.kind),
     );
@@ -243,8 +260,10 @@ export class Scope {
       if (shared.some((each) => this.uses(workload, each))) this.#sharing.add(workload);
       if (this.#sharing.has(workload) || this.#mayBeCause(workload)) this.workloads.add(workload);
     }
+
+    // Add the earlier and later deploys that have to go back too.
     this.deploys = this.#series.filter(
-      (each) => this.deploys.includes(each) || this.#isInRow(each),
+      (each) => this.deploys.includes(each) || this.#alsoGoesBack(each),
     );
     return size() > before;
   }
@@ -258,14 +277,10 @@ export class Scope {
     if (!this.context.symptoms.some(showsInRequests) || this.suspect.change.kind === 'Service')
       return false;
     const [pod] = this.podsOf(workload);
+    const deploysNewImage = (change: ObservedChange): boolean =>
+      changesWorkload(change, workload) && hasNewImage(change) && this.isDeployed(change);
     // A database is not downgraded on a guess.
-    if (
-      pod?.facts.writableVolume &&
-      this.log.some(
-        (each) => changesWorkload(each, workload) && hasNewImage(each) && this.isDeployed(each),
-      )
-    )
-      return false;
+    if (pod?.facts.writableVolume && this.log.some(deploysNewImage)) return false;
     return (
       weighed.some((each) => each.role === 'callee' && each.workload.uid === workload.ref.uid) ||
       addressedBy(state, workload.ref.namespace, this.needs(this.first))(workload.ref.uid)
@@ -276,7 +291,7 @@ export class Scope {
    * Whether another deploy of the series goes back too: a later deploy if it changes a workload at fault, and an
    * earlier deploy if it is recent and was never healthy.
    */
-  #isInRow({ fromMs, changes }: Deploy): boolean {
+  #alsoGoesBack({ fromMs, changes }: Deploy): boolean {
     const members = [...this.workloads];
     if (fromMs >= this.suspected.fromMs)
       return changes.some(
@@ -285,14 +300,15 @@ export class Scope {
           members.some((each) => this.isAtFault(each) && this.uses(each, change)),
       );
     const usedChanges = changes.filter((change) => members.some((each) => this.uses(each, change)));
-    // An earlier edit of a ConfigMap that goes back anyway is weighed key by key, unless more came with it: a new
-    // image may be recorded as healthy a moment before its settings, and must not stay without them.
-    const isCovered = (change: ObservedChange): boolean =>
+    // If a ConfigMap goes back anyway, `changed-objects.ts` decides on its earlier edits key by key. That is enough
+    // only if the earlier deploy changed nothing but ConfigMaps: a new image may be recorded as healthy a moment
+    // before its settings, and must not stay without them.
+    const isDecidedByKey = (change: ObservedChange): boolean =>
       usedChanges.every((each) => each.kind === 'ConfigMap' || !needsUndo(each)) &&
       this.changes.some((each) => changesSamePart(each, change));
     return (
       fromMs >= this.suspected.fromMs - IN_A_ROW_MS &&
-      usedChanges.some((each) => !isCovered(each) && this.isUnproven(each)) &&
+      usedChanges.some((each) => !isDecidedByKey(each) && this.isUnproven(each)) &&
       !this.#mayStay(usedChanges)
     );
   }
@@ -301,12 +317,11 @@ export class Scope {
   #mayStay(changes: readonly ObservedChange[]): boolean {
     const { versions, symptoms } = this.context;
     const { fromMs } = this.suspected;
-    return (
+    const hasWorked =
       symptoms.every((each) => beganAtMs(each) >= fromMs - AFTER_MS.clocks) &&
-      changes.filter(needsUndo).every((each) => versions.hasServed(each, fromMs)) &&
-      !this.changes.some(
-        (each) => needsUndo(each) && changes.some((one) => changesSamePart(each, one)),
-      )
-    );
+      changes.filter(needsUndo).every((each) => versions.hasServed(each, fromMs));
+    const undoesSamePart = (undone: ObservedChange): boolean =>
+      needsUndo(undone) && changes.some((earlier) => changesSamePart(undone, earlier));
+    return hasWorked && !this.changes.some(undoesSamePart);
   }
 }

@@ -68,6 +68,7 @@ const uncheckedObjects = async (
   return read.value.kind === 'inForce' ? null : lacking(read.value.problem);
 };
 
+/** Stores the values of a revert, and retries after a conflict. Returns a refusal if that fails. */
 const put = async (
   ports: Ports,
   options: StoreOptions,
@@ -126,11 +127,11 @@ export const withStoredValues = async (
   const values = store.kind === 'known' ? store.value?.get(record.metadata) : undefined;
   if (values !== undefined) return { ...action, ...action.withValues?.(values) };
   if (store.kind === 'known') {
-    const isBegun = record.status?.steps !== undefined;
+    const hasBegun = record.status?.steps !== undefined;
     const ending = {
-      phase: isBegun ? 'Failed' : 'Blocked',
+      phase: hasBegun ? 'Failed' : 'Blocked',
       reason: 'NoWayBack',
-      message: `the operator's Secret no longer has the values${isBegun ? ', so the revert may be incomplete: compare `spec.revert.objects` with your manifests' : ''}`,
+      message: `the operator's Secret no longer has the values${hasBegun ? ', so the revert may be incomplete: compare `spec.revert.objects` with your manifests' : ''}`,
       finishedAt: iso(clock.wallMs()),
     } as const;
     await cluster.send(statusPatch(record, { epoch, holder: leadership.identity }, ending));

@@ -39,7 +39,7 @@ const WINDOW_MS = {
   most: 180_000,
 } as const;
 /** The least rise in the share of failed requests, as a difference and in standard errors. */
-const MIN_RISE = { share: 0.1, errors: 3 } as const;
+const MIN_RISE = { share: 0.1, standardErrors: 3 } as const;
 const MIN_REQUESTS = 10;
 const MAX_WORKLOADS = 24;
 /** For how long after a revert taking it back is offered. */
@@ -59,10 +59,7 @@ const actedMsOf = ({ status }: HealingAction): UnixMs => Date.parse(status?.acte
  * Whether a recent change outside the undone deploy may be what fails. Changes to the revert's own objects count only
  * after it has finished, since its writes may lack a field manager.
  */
-const isBesideOtherChange = (
-  record: HealingAction,
-  changes: readonly ObservedChange[],
-): boolean => {
+const mayBeOtherChange = (record: HealingAction, changes: readonly ObservedChange[]): boolean => {
   const revertedKeys = objectsIn(record).map(keyOf);
   const plannedMs = Date.parse(record.metadata.creationTimestamp);
   const isUndone = ({ object, atMs }: ObservedChange): boolean =>
@@ -70,15 +67,15 @@ const isBesideOtherChange = (
   const deployed = deploysIn(changes).flatMap((each) =>
     each.changes.some(isUndone) ? each.changes : [],
   );
-  const sinceMsOf = (change: ObservedChange): UnixMs => {
+  const countsFromMs = (change: ObservedChange): UnixMs => {
     if (revertedKeys.includes(keyOf(change.object)))
       return Date.parse(record.status?.finishedAt ?? '');
-    // The comparison is sound if an unrelated change had its whole effect before it.
+    // An unrelated change is ignored only if it had its whole effect before the compared window began.
     return deployed.includes(change) ? plannedMs : plannedMs - MOUNT_DELAY_MS - WINDOW_MS.before;
   };
   return changes.some((change) => {
     const { kind, atMs, earliestMs = atMs } = change;
-    return (needsUndo(change) || kind === 'Flag') && earliestMs >= sinceMsOf(change);
+    return (needsUndo(change) || kind === 'Flag') && earliestMs >= countsFromMs(change);
   });
 };
 
@@ -93,10 +90,11 @@ const shareOf = ({ bad, total }: Outcomes): number => bad / total;
 /** A z-test for two proportions. */
 const isWorse = (before: Outcomes, after: Outcomes): boolean => {
   const pooled = (before.bad + after.bad) / (before.total + after.total);
-  const error = Math.sqrt(pooled * (1 - pooled) * (1 / before.total + 1 / after.total));
+  const standardError = Math.sqrt(pooled * (1 - pooled) * (1 / before.total + 1 / after.total));
   return (
     Math.min(before.total, after.total) >= MIN_REQUESTS &&
-    shareOf(after) - shareOf(before) >= Math.max(MIN_RISE.share, MIN_RISE.errors * error)
+    shareOf(after) - shareOf(before) >=
+      Math.max(MIN_RISE.share, MIN_RISE.standardErrors * standardError)
   );
 };
 
@@ -160,6 +158,7 @@ const lastingRise = (steps: readonly ComparedStep[], actedMs: UnixMs, effectiveM
   const justBefore = sumOf(steps, actedMs - halfWindowMs, actedMs);
   if (justBefore.total >= MIN_REQUESTS && shareOf(after) - shareOf(justBefore) < MIN_RISE.share)
     return undefined;
+  // If no request failed right after the revert, the later failures have another cause.
   const justAfter = sumOf(steps, effectiveMs, effectiveMs + halfWindowMs);
   if (justAfter.total >= MIN_REQUESTS && justAfter.bad === 0) return undefined;
   // Neither a rise after a recovery counts, nor a rise that has passed.
@@ -171,13 +170,16 @@ const lastingRise = (steps: readonly ComparedStep[], actedMs: UnixMs, effectiveM
   return { before, after };
 };
 
-/** Ends a revert after which more requests fail. `undefined`: they do not, or that is not known. */
+/**
+ * Ends a revert after which more requests fail. Returns `undefined` if they do not, or if that is not known. A result
+ * of kind `ask` has the caller fetch data, and call again with it in `answers`.
+ */
 export const ifWorse = (
   check: VerifyInput,
   problems: readonly IncidentProblem[],
 ): VerifyResult | undefined => {
   const { record, answers, nowMs } = check;
-  if (isBesideOtherChange(record, check.changes?.() ?? [])) return undefined;
+  if (mayBeOtherChange(record, check.changes?.() ?? [])) return undefined;
   const actedMs = actedMsOf(record);
   const fromMs = effectiveMsOf(record);
   const sinceMs = actedMs - WINDOW_MS.before;
@@ -199,7 +201,7 @@ export const ifWorse = (
     if (answer === undefined)
       return { kind: 'ask', as: workloadUid, question: { kind: 'query', query } };
     if (answer.kind !== query.kind) return undefined;
-    // A workload that is known on one side only would shift the shares.
+    // A workload with requests only before or only after the revert would distort the comparison.
     const sides = [sumOf(answer.steps, sinceMs, actedMs), sumOf(answer.steps, fromMs, nowMs)];
     if (sides.every(({ total }) => total > 0)) steps.push(...answer.steps);
   }
@@ -251,7 +253,7 @@ export const takeBackFor = ({
     workloadsIn(revert).some(({ uid }) => failing.has(uid));
   const isOnlyExplanation = (revert: HealingAction): boolean =>
     suspects.every(({ change }) => isOwnChange(change) || change.atMs < actedMsOf(revert)) &&
-    !isBesideOtherChange(revert, changes?.state.changes.in(revert.metadata.namespace, 0) ?? []) &&
+    !mayBeOtherChange(revert, changes?.state.changes.in(revert.metadata.namespace, 0) ?? []) &&
     !hasOtherCause(revert, changes?.cause);
   const record = records.findLast(
     (each) =>
@@ -290,7 +292,7 @@ const byAnnotation = (field: ObjectEdit['fields'][number]): ObjectEdit['fields']
       }))
     : [field];
 
-/** Swaps the sides of a stored revert. An object that the revert has created again stays. */
+/** Swaps the healthy and the changed values of a stored revert. An object that the revert has created again stays. */
 export const takenBack = (
   { objects: _, ...texts }: RevertProposal,
   done: Reversal | undefined,

@@ -3,6 +3,9 @@
  * Decides when a revert is offered. `awaitedBy` delays it while the fault may still end by itself. `isForRollback`
  * leaves a lone template change to `rollback`. `isStalled` and `rulesOutRollback` say when a revert need not wait for
  * the verdict on the release.
+ *
+ * A "release" is a change of the pod template. Its verdict says whether the diagnosis blames it for the fault, and is
+ * `Pending` until that is known. The "onset" is when the first symptom began.
  */
 
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
@@ -33,20 +36,23 @@ import { changesWorkload, hasNewImage, needsUndo, type Scope, showsInRequests } 
 
 /** Within this time of a deploy, the ConfigMaps have been polled again. */
 const POLL_MS = 90_000;
-/** Most doubts end by themselves within this time, and so do the exits of pods that wait for one another. */
-const DOUBT_MS = 60_000;
+/** Most passing symptoms of a rollout end within this time, such as the exits of pods that wait for one another. */
+const TRANSIENT_MS = 60_000;
 /** The verdict on pods that crash may be `Pending` for a minute. A request just before an automatic rollback is wasted. */
 const VERDICT_MS = 75_000;
-/** What a new pod gets to become Ready, if no other pod shows how long that takes. */
+/**
+ * A new pod gets twice the fastest known start, plus `margin`, to become Ready. `unknown` stands in for that start if
+ * no pod has been faster.
+ */
 const START_MS = { unknown: 120_000, margin: 30_000 } as const;
+/** The values of `servingSinceMs` for a pod that is not Ready. */
+const POD_FAILS = -Infinity;
+const POD_MAY_START = Infinity;
 
 /** When the last of the undone deploys ended. */
 const lastDeployMs = ({ deploys, suspected }: Scope): UnixMs => (deploys.at(-1) ?? suspected).toMs;
 
-/**
- * Returns, for each pod created since `fromMs`, when it became Ready: -Infinity if the pod fails, and Infinity while it
- * may yet start.
- */
+/** Returns, for each pod created since `fromMs`, when it became Ready, or else `POD_FAILS` or `POD_MAY_START`. */
 const servingSinceMs = (
   scope: Scope,
   workload: WorkloadFacts,
@@ -54,20 +60,20 @@ const servingSinceMs = (
   nowMs: UnixMs,
 ): number[] => {
   const pods = scope.podsOf(workload).filter(({ facts }) => !facts.deleting);
-  const tookMs = pods.flatMap(({ facts, readySinceMs }) =>
+  const startDurationsMs = pods.flatMap(({ facts, readySinceMs }) =>
     readySinceMs === null ? [] : readySinceMs - facts.createdAtMs,
   );
-  const startMs = Math.min(START_MS.unknown, ...tookMs) * 2 + START_MS.margin;
+  const allowedMs = Math.min(START_MS.unknown, ...startDurationsMs) * 2 + START_MS.margin;
   return pods
     .filter(({ facts }) => facts.createdAtMs > fromMs - ROUNDING_MS)
     .map(({ facts: { containers, createdAtMs, startsUntilMs = 0 }, readySinceMs }) => {
-      if (containers.some(({ restartCount }) => restartCount >= MIN_CRASHES)) return -Infinity;
+      if (containers.some(({ restartCount }) => restartCount >= MIN_CRASHES)) return POD_FAILS;
       if (readySinceMs !== null) return readySinceMs;
-      // The image may still be on its way.
+      // A container that has not started may still be pulling its image.
       const startedMs = Math.max(
         ...containers.map(({ startedAtMs }) => startedAtMs ?? createdAtMs + START_MS.unknown),
       );
-      return nowMs < Math.max(startsUntilMs, startedMs + startMs) ? Infinity : -Infinity;
+      return nowMs < Math.max(startsUntilMs, startedMs + allowedMs) ? POD_MAY_START : POD_FAILS;
     });
 };
 
@@ -81,7 +87,10 @@ const symptomsOutlast = (
   nowMs: UnixMs,
 ): boolean => {
   const knownMs = outlastedMs(symptoms);
-  return sinceMs < (Number.isFinite(knownMs) ? knownMs : nowMs - RECOVERY_LAG_MS - START_MS.margin);
+  const lastedUntilMs = Number.isFinite(knownMs)
+    ? knownMs
+    : nowMs - RECOVERY_LAG_MS - START_MS.margin;
+  return sinceMs < lastedUntilMs;
 };
 
 /** Whether the last deploy has nothing new, and ends by bringing back values that had been undone. */
@@ -103,15 +112,16 @@ const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
     servingSinceMs(scope, each, last.fromMs, nowMs),
   );
   return (
-    !servingTimesMs.includes(-Infinity) &&
+    !servingTimesMs.includes(POD_FAILS) &&
     !symptomsOutlast(scope, Math.max(last.toMs, ...servingTimesMs), nowMs)
   );
 };
 
+/** Whether a rollout stops all previous pods before it starts a new pod. */
 const stopsPodsFirst = ({ rollout, desiredReplicas }: WorkloadFacts): boolean =>
   rollout === null ? desiredReplicas === 1 : rollout.strategy === 'Recreate';
 
-/** Requests fail during any rollout that stops its pods first. */
+/** Whether the symptoms may be only the downtime of a rollout that stops its pods first. */
 const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const { state, symptoms } = scope.context;
   const templates = scope.deploys
@@ -126,16 +136,18 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
       const isPodOutage = each.outage !== undefined && each.outage.service === undefined;
       return isReportedByCallers(each) || isPodOutage;
     });
-    const sinceMs = Math.min(...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs));
-    return (
-      explainsAll &&
-      onsetMs <= sinceMs &&
-      !symptomsOutlast(scope, Math.min(sinceMs, lastDeployMs(scope) + START_MS.unknown), nowMs)
+    const firstReadyMs = Math.min(
+      ...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs),
     );
+    const gapEndMs = Math.min(firstReadyMs, lastDeployMs(scope) + START_MS.unknown);
+    return explainsAll && onsetMs <= firstReadyMs && !symptomsOutlast(scope, gapEndMs, nowMs);
   });
 };
 
-/** A caller's failures may be reported only after the part of the deploy that caused them has been undone. */
+/**
+ * Whether another revert of the same deploy may already have ended the fault. A caller's failures can be reported late,
+ * after the part of the deploy that caused them has been undone.
+ */
 const mayBeUndone = (scope: Scope, nowMs: UnixMs): boolean =>
   scope.context.symptoms.every(showsInRequests) &&
   scope.context.state.actions(scope.first.ref.namespace).some(({ spec, status }) => {
@@ -146,7 +158,7 @@ const mayBeUndone = (scope: Scope, nowMs: UnixMs): boolean =>
       scope.suspected.changes.some(({ object }) =>
         spec.revert?.fields?.some((each) => keyOf(each) === keyOf(object)),
       ) &&
-      !symptomsOutlast(scope, Math.min(rolledOutMs, actedMs + DOUBT_MS), nowMs)
+      !symptomsOutlast(scope, Math.min(rolledOutMs, actedMs + TRANSIENT_MS), nowMs)
     );
   });
 
@@ -158,7 +170,7 @@ export const awaitedBy = (
 ): string | undefined => {
   const { context, suspect, first } = scope;
   const onsetMs = Math.min(...context.symptoms.map(beganAtMs));
-  const isUnread =
+  const hasStaleConfigMaps =
     deploy !== undefined &&
     nowMs < deploy.toMs + POLL_MS &&
     [...scope.workloads].some(({ ref }) =>
@@ -166,41 +178,46 @@ export const awaitedBy = (
         .configMapReads(ref)
         .some(({ readMs }) => readMs !== null && readMs < deploy.toMs),
     );
-  if (isUnread) return 'its ConfigMaps have been read again';
+  if (hasStaleConfigMaps) return 'its ConfigMaps have been read again';
+  // A deploy that only repeats undone values cannot be a fix, so there is nothing to wait for.
   if (isRepeat(scope)) return undefined;
   if (mayBeFixed(scope, onsetMs, nowMs))
     return 'it is clear that the last deploy has not fixed the fault';
+
+  // The remaining waits apply only while the suspect is not certainly the cause.
   if (suspect.verdict === 'Certain') return undefined;
   if (mayBeUndone(scope, nowMs))
     return 'it is clear that the symptoms outlast the revert of its other part';
   const isRelease = suspect.change.kind === 'Template' && suspect.change.operation === 'Updated';
   const isStillStarting = ({ isStarting, facts }: ObservedPod) =>
     isStarting &&
-    facts.createdAtMs < lastDeployMs(scope) + DOUBT_MS &&
+    facts.createdAtMs < lastDeployMs(scope) + TRANSIENT_MS &&
     nowMs < (facts.startsUntilMs ?? 0);
   if (isRelease && scope.podsOf(first).some(isStillStarting))
     return `the new pods of ${first.ref.name} have had their time to start`;
-  const isDoubted = isRelease && suspect.verdict !== 'Likely' && nowMs < onsetMs + DOUBT_MS;
-  return isDoubted || mayBeRolloutGap(scope, onsetMs, nowMs)
+  const mayBeTransient =
+    isRelease && suspect.verdict !== 'Likely' && nowMs < onsetMs + TRANSIENT_MS;
+  return mayBeTransient || mayBeRolloutGap(scope, onsetMs, nowMs)
     ? 'it is clear that the symptoms outlast the rollout'
     : undefined;
 };
 
-/** A rollback needs a symptom in the workload itself, which the diagnosis puts down to it. */
+/** Whether `rollback` can see this fault. It needs unready pods, or a symptom that the workload itself shows. */
 const mayBeRolledBack = ({ first, suspect, context: { symptoms } }: Scope): boolean =>
   suspect.check !== 'BadStatements' &&
   symptoms.every(({ outage }) => outage?.service === undefined) &&
   (first.readyReplicas < first.presentReplicas ||
     symptoms.some((each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each)));
 
+/** Whether there is no outage, and all symptoms began later than the fault of a release usually shows. */
 const isLongAfter = ({ context: { symptoms } }: Scope, releasedMs: UnixMs): boolean =>
   symptoms.every(
     (each) => each.outage === undefined && beganAtMs(each) > releasedMs + BEFORE_MS.usual,
   );
 
 /**
- * Whether only a revert could stop a pod. `minHealthy` keeps a rollback from stopping one of one or two pods while some
- * requests work, but `fewReplicas` lets a revert ask.
+ * Whether only a revert could stop a pod. While some requests still succeed, `minHealthy` forbids a rollback to stop a
+ * pod of a workload with one or two replicas. With the option `fewReplicas`, a revert may request approval for that.
  */
 const needsFewReplicas = ({ first, context }: Scope, policy: HealingPolicy): boolean =>
   Object(revertStepOf(policy)?.params).fewReplicas === 'RequireApproval' &&
@@ -252,14 +269,17 @@ const failsWithSameImages = (scope: Scope, nowMs: UnixMs): boolean => {
     .filter(
       ({ deleting, createdAtMs }) => !deleting && createdAtMs > suspected.fromMs - ROUNDING_MS,
     );
+  // Each template is checked by itself, because a scale-up also adds pods of the previous template.
+  const hasFailingTemplate = [
+    ...Map.groupBy(pods, ({ templateHash }) => templateHash).values(),
+  ].some(
+    (group) => group.every(({ ready }) => !ready) && group.some(({ phase }) => phase === 'Running'),
+  );
   return (
     !changes.some(hasNewImage) &&
     isVerdictOverdue(scope, nowMs) &&
-    // A scale-up also adds pods of the previous template.
-    [...Map.groupBy(pods, ({ templateHash }) => templateHash).values()].some(
-      (same) => same.every(({ ready }) => !ready) && same.some(({ phase }) => phase === 'Running'),
-    ) &&
-    servingSinceMs(scope, first, suspected.fromMs, nowMs).includes(-Infinity)
+    hasFailingTemplate &&
+    servingSinceMs(scope, first, suspected.fromMs, nowMs).includes(POD_FAILS)
   );
 };
 
@@ -301,15 +321,15 @@ export const rulesOutRollback = (
   nowMs: UnixMs,
 ): boolean => {
   const { first, context } = scope;
-  const hasSettings =
+  const alsoChangesSettings =
     objects.some(({ object, keptPaths }) => object.kind === 'ConfigMap' || keptPaths.length > 0) &&
     scope.changes.some((each) => changesWorkload(each, first) && needsUndo(each));
   const failsRequests = context.symptoms.some(({ detector }) => detector === 'ErrorRate');
   if (failsRequests) {
     // A verdict that comes later still leads to the automatic rollback.
     const isOverdue =
-      objects.length > 1 && nowMs >= Math.min(...context.symptoms.map(beganAtMs)) + DOUBT_MS;
-    return hasSettings || isOverdue || scope.deploys.length > 1 || !mayBeRolledBack(scope);
+      objects.length > 1 && nowMs >= Math.min(...context.symptoms.map(beganAtMs)) + TRANSIENT_MS;
+    return alsoChangesSettings || isOverdue || scope.deploys.length > 1 || !mayBeRolledBack(scope);
   }
   const isCrashing = scope
     .podsOf(first)
@@ -320,6 +340,6 @@ export const rulesOutRollback = (
   // A ConfigMap that the template no longer reads may still exist, and then a rollback is enough.
   const isDue = objects.some(({ mayBePruned }) => mayBePruned)
     ? isVerdictOverdue(scope, nowMs)
-    : nowMs >= lastDeployMs(scope) + DOUBT_MS;
-  return hasSettings && isCrashing && isDue;
+    : nowMs >= lastDeployMs(scope) + TRANSIENT_MS;
+  return alsoChangesSettings && isCrashing && isDue;
 };

@@ -12,8 +12,11 @@ import { type ReadPorts, readObject } from '../../../gather/reads.ts';
 import type { Reversal } from './edits.ts';
 import { displaced, packed, type Slot, type Stored, unpacked } from './secret-shares.ts';
 
-/** The entry with the key of the digests. All others are named `NAMESPACE.HEALINGACTION` or `NAMESPACE._deploys`. */
-const KEY = 'key';
+/**
+ * The name of the entry that contains the secret key for digests. All other entries are named `NAMESPACE.HEALINGACTION`
+ * or `NAMESPACE._deploys`.
+ */
+const DIGEST_KEY_ENTRY = 'key';
 export const DEPLOYS = '_deploys';
 /** History stays at most this long. */
 export const KEPT_MS = 86_400_000;
@@ -36,7 +39,7 @@ const keyOf = ({ namespace, name }: RecordName): string => `${namespace}.${name}
 
 const slotsOf = (data: Data): readonly Slot[] =>
   Object.entries(data)
-    .filter(([key]) => key !== KEY)
+    .filter(([key]) => key !== DIGEST_KEY_ENTRY)
     .map(([key, text]) => {
       const [namespace = '', ...rest] = key.split('.');
       const { storedMs = 0, expiresMs } = unpacked(text) ?? {};
@@ -66,7 +69,7 @@ export class ValueStore {
   private constructor({ cluster }: ReadPorts, options: StoreOptions, secret: unknown) {
     const metadata = { resourceVersion: textAt(secret, 'metadata', 'resourceVersion') };
     this.#data = textsAt(secret, 'data');
-    this.key = this.#data[KEY] ?? newDigestKey();
+    this.key = this.#data[DIGEST_KEY_ENTRY] ?? newDigestKey();
     this.#write = (data) =>
       cluster.send({
         ...placeOf(options),
@@ -125,7 +128,8 @@ export class ValueStore {
     updates: readonly (RecordName & { readonly entry: Stored | undefined })[],
     key?: string,
   ): Promise<{ readonly isConflict: boolean; readonly message: string } | null> {
-    if (key !== undefined && (this.#data[KEY] ?? key) !== key)
+    // Another writer has stored a different key, so the digests of the request would not match.
+    if (key !== undefined && (this.#data[DIGEST_KEY_ENTRY] ?? key) !== key)
       return { isConflict: false, message: "the operator's Secret has just changed" };
     const texts = new Map(updates.map((each) => [keyOf(each), each.entry && packed(each.entry)]));
     const slots = [
@@ -133,7 +137,7 @@ export class ValueStore {
       ...[...texts].flatMap(([name, text]) => (text ? slotsOf({ [name]: text }) : [])),
     ];
     for (const each of displaced(slots)) texts.set(keyOf(each), undefined);
-    if (key !== undefined) texts.set(KEY, key);
+    if (key !== undefined) texts.set(DIGEST_KEY_ENTRY, key);
     const changed = [...texts].filter(([name, text]) => text !== this.#data[name]);
     if (changed.length === 0) return null;
     const reply = await this.#write(

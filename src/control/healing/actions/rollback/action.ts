@@ -61,7 +61,7 @@ import { migrationLogsSince, risksOfGoingBack, settingReads } from './taken-back
 import { unreadConfigMaps } from './unread-config-maps.ts';
 import { verify } from './verify.ts';
 
-/** The most intents that a record stores; further pods are evicted while the rollback settles. */
+/** The most writes that a HealingAction stores; further pods are evicted while the rollback settles. */
 const MAX_INTENTS = 8;
 
 const writeTarget = (
@@ -79,12 +79,14 @@ const writeTarget = (
 
 /** Returns the object that an intent writes: the workload, or the Deployment that has a Rollout's template. */
 const placeOf = ({ path }: Intent, { namespace, workload }: IntentTarget) => {
+  // The path is `/apis/GROUP/VERSION/namespaces/NAMESPACE/RESOURCE/NAME`.
   const [resource, name = ''] = path.split('/').slice(6);
   return isUndoneByAbort(workload.kind) && resource === DEPLOYMENTS.resource
     ? { ...collectionOf(DEPLOYMENTS.kind), namespace, name }
     : { ...collectionOf(workload.kind), namespace, name: workload.name };
 };
 
+/** Lists the writes in order: suspend Git, restore the template, hand its fields back, promote, evict stuck pods. */
 const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
   const plan = writtenPlan(facts);
   if (typeof plan === 'string') return [];
@@ -134,7 +136,7 @@ const mayBeFixOfProblem = (facts: ActionFacts<RollbackParams>): string | null =>
     : null;
 };
 
-/** A rule of the policy needs no confirmed cause, but the pods that it starts still need the registry. */
+/** The doubt for a rule, which is a step with its own triggers. It needs no confirmed cause, but needs the registry. */
 const doubtAboutRule = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { check, text } = verdictOn(facts);
   return because('NoContrast', check === 'CannotPull' ? text : mayBeFixOfProblem(facts));

@@ -68,15 +68,16 @@ export const usedBy = ({ template }: RollbackPlan['to']) => usesOf([configuratio
 const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined => {
   const { changes = [], suspects = [] } = facts.deploy ?? {};
   const releases = releasesOf(plan, facts);
-  const hasChecksum = changedChecksum(plan, 'ConfigMap') !== undefined;
+  const hasChangedChecksum = changedChecksum(plan, 'ConfigMap') !== undefined;
   const belongsToDeploy = (edit: Write, withinMs: number): boolean =>
     releases.some((each) => isSameDeploy(each, edit, withinMs)) ||
-    (hasChecksum && edit.atMs > plan.to.createdAtMs + DEPLOY_MS.usual);
+    (hasChangedChecksum && edit.atMs > plan.to.createdAtMs + DEPLOY_MS.usual);
   // A pipeline may apply the ConfigMap, and then run `kubectl set image`.
   const isSimultaneous = ({ atMs }: Write): boolean =>
     releases.some((each) => Math.abs(each.atMs - atMs) <= DEPLOY_MS.usual);
   const edited = usedBy(plan.to).find((use) => {
     const objectChanges = changes.filter(({ object }) => keyOf(object) === keyOf(use));
+    // A path is `data` or `data.KEY`. Without `keys`, the pods read the whole ConfigMap.
     const isRead = ({ path }: { readonly path: string }): boolean =>
       use.keys.length === 0 || ['', ...use.keys].includes(path.replace(/^\w+\.?/, ''));
     const logged = objectChanges
@@ -146,8 +147,8 @@ export const neededByPrevious = (facts: Facts) => {
 };
 
 /**
- * Keeps only the skipped releases whose containers differ from the current ones. It is for a current release that has
- * not run, and so has migrated nothing; nor have the same containers before a restart.
+ * Keeps only the skipped releases whose containers differ from the current ones. If the current release has never run,
+ * it has migrated nothing, and neither has an earlier revision with the same containers.
  */
 const earlierReleases = (undo: Undo): Undo => ({
   ...undo,
@@ -186,6 +187,7 @@ export const migrationBefore = (facts: ActionFacts & Facts): string | undefined 
   if (typeof plan === 'string') return undefined;
   const migration = possibleMigration(plan, facts);
   if (!migration || at(facts.policyParams, 'afterMigration') !== undefined) return migration;
+  // Without the option, a single release that is the confirmed cause needs only approval.
   const verdict = verdictOn(facts);
   if (verdict.verdict === 'Cause' && skippedBy(plan).length === 0) return undefined;
   // That the last image has converted its files is only a guess, so it leads to a warning and not to a refusal.

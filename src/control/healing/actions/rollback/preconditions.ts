@@ -2,6 +2,9 @@
 /**
  * The options of a `rollback` step, and the checks that must pass before it writes, in order. A check returns `null`,
  * or why it refuses as a clause that follows the name of the workload.
+ *
+ * In a `RollbackPlan`, `from` is the present revision, `to` is the revision to return to, and `holder` is the object
+ * that contains the template. The "other half" is what the same deploy changed outside the template.
  */
 
 import { z } from 'zod';
@@ -65,7 +68,7 @@ import { clearedRelease, mayBeFix, skipWarning } from './skipped.ts';
 import { mayYetStart } from './starting.ts';
 import { cannotSuspend, fluxChanges, suspendable, unrecognizable } from './suspend.ts';
 
-/** The longest request body that a record stores. */
+/** The longest request body that a HealingAction stores. */
 const MAX_PATCH = 8192;
 
 /** Schema of `rollback` in a step. */
@@ -144,20 +147,19 @@ const controllerBlocked = ({ workload, read }: Facts): string | null => {
 };
 
 /** Words the refusal for a template that is back after an undo. If it came from Git, a bot may have committed it. */
-const returnText = ({ holder, from, to }: RollbackPlan): string => {
+const reusedTemplateText = ({ holder, from, to }: RollbackPlan): string => {
   const tool = gitToolOf(holder, 'template');
   return tool !== null && from.isReused && from.createdAtMs > to.createdAtMs
     ? `has the template of revision ${from.number} again from ${tool}, after it had been undone, so it is not rolled back automatically. If image automation committed it, exclude the tag there, and revert that commit`
     : `was already rolled back, or returned to the template of revision ${from.number}: the operator does not override that decision`;
 };
 
-/**
- * Refuses a rollback that would override an earlier decision or fix, only restart the pods, or be too large to record.
- */
+/** Refuses a rollback that would override an earlier decision or fix, only restart pods, or be too large to record. */
 const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
   const { from, to, changes } = plan;
   const isDeployedAgain = isReleasedAgain(plan, facts) || cameBack(plan, facts) !== null;
-  if ((from.isReused || wasRolledBack(from, facts)) && !isDeployedAgain) return returnText(plan);
+  if ((from.isReused || wasRolledBack(from, facts)) && !isDeployedAgain)
+    return reusedTemplateText(plan);
   if (!from.isReused && isMadeByRevert(plan, facts))
     return `got revision ${from.number} from a fix by Homeostat, so a rollback would bring the earlier fault back`;
   if (!plan.isAbort && !couldBeCause(from.template, to.template)) {
@@ -171,7 +173,7 @@ const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
   );
 };
 
-/** Where a rollback cannot go further back, it must not replace serving pods with pods that never start. */
+/** Refuses to return to a revision whose rollout never finished, since its pods may never start. */
 const neverRolledOut = (plan: RollbackPlan, facts: Facts): string | null => {
   const { to } = plan;
   const { workload } = facts;
@@ -244,21 +246,24 @@ export const leftBehind = (facts: Facts): readonly Clause[] => {
   ]);
 };
 
+/** Refuses a rollback that the next sync from Git would overwrite, unless the option `git` provides for that. */
 const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): string | null => {
   const tool = gitToolOf(holder, 'template');
   if (tool === null || facts.params.git === 'Override' || isAbort) return null;
   if (facts.params.git === 'Suspend' && hasApplications(tool))
     return cannotSuspend(facts) ?? unrecognizable(facts, from, to);
-  const [now, before] = [from, to].map(({ template }) =>
+  const [presentImages, previousImages] = [from, to].map(({ template }) =>
     listAt(template, 'spec', 'containers')
       .map((each) => textAt(each, 'image'))
       .join(', '),
   );
-  const images = now === before ? '' : ` (${now}, previously ${before})`;
+  const images =
+    presentImages === previousImages ? '' : ` (${presentImages}, previously ${previousImages})`;
   const maySuspend = isSuspendable(facts.workload.ref.kind) && hasApplications(tool);
   return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${maySuspend ? 'Suspend or ' : ''}Override${trackedText(argoNameOf(holder), '. ')}`;
 };
 
+/** Delays an automatic rollback while the new pods may only be slow to start, and says how to go on by hand. */
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
   const { check, text: why } = verdictOn(facts);
   if (facts.needsApproval === true || check !== 'SlowStart') return null;
@@ -271,10 +276,11 @@ const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
   return `still serves, and is not rolled back yet: ${why}. ${next}`;
 };
 
-const evidenceToCome = (facts: Facts): string | null => {
+/** Delays an automatic rollback until the evidence against the release is complete. */
+const awaitedEvidence = (facts: Facts): string | null => {
   if (facts.rule && facts.evidence?.measures[EARLY_ALARM] && facts.needsApproval !== true)
     return 'is not rolled back yet: its new pods have failed only for as long as a warm-up may take';
-  // A rule waits for pods that are starting, but not for a comparison.
+  // A step with its own triggers (`rule`) waits for the verdict only while some pod is not Ready.
   if (facts.rule && facts.peers.every(({ ready, deleting }) => ready || deleting)) return null;
   const { verdict, text } = verdictOn(facts);
   return verdict === 'Pending' && facts.needsApproval !== true
@@ -290,6 +296,7 @@ const controllerObjection = ({ read }: Facts): string | null => {
     : `is controlled by ${owner.kind} ${owner.name} (${owner.apiVersion}), which would overwrite a rollback: revert the release there`;
 };
 
+/** The pods that the rollback would stop. */
 const replacedPods = (facts: Facts) => {
   const plan = writtenPlan(facts);
   return typeof plan === 'string'
@@ -465,7 +472,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     title:
       'Without approval: is the evidence complete, and has a new pod had the time that its manifest gives it?',
     reason: 'NotCorroborated',
-    objection: (facts) => aboutWorkload(facts, evidenceToCome(facts)),
+    objection: (facts) => aboutWorkload(facts, awaitedEvidence(facts)),
   },
   {
     title:

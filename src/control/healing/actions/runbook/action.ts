@@ -119,8 +119,8 @@ const preconditions: readonly Precondition<Params>[] = [
 ];
 
 /**
- * The Job has the name of its HealingAction, which stores only a digest of the template, because that may hold
- * passwords.
+ * The Job has the name of its HealingAction. The Job's template may contain passwords, so the HealingAction stores only
+ * a digest of it.
  */
 export const runbook: Action<'runbook', Params> = {
   id: 'runbook',

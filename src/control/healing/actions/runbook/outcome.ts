@@ -38,6 +38,7 @@ export const listOfOne = (
 export const findByName = (items: readonly unknown[], name: string): unknown =>
   items.find((each) => at(each, 'metadata', 'name') === name);
 
+/** The objects that the executor reads while the Job runs, and passes to `settle` as `followed`. */
 export const follows = ({ metadata: { namespace, name } }: HealingAction) => ({
   jobs: listOfOne(JOBS, namespace, name),
   pods: {
