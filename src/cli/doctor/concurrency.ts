@@ -31,15 +31,15 @@ interface Setting {
 }
 
 /**
- * Builds a test for a workload in a language that does not send something. All but `activeRequests` matter only with
- * SQL.
+ * Builds a test for workloads in `language` that do not send `signal`. All signals but `activeRequests` matter only
+ * if the workload runs SQL.
  */
 const lacks =
-  (language: string, what: Sent) =>
+  (language: string, signal: Sent) =>
   ({ languages, sent }: ConcurrencyCoverage): boolean =>
     languages.includes(language) &&
-    !sent.includes(what) &&
-    (what === 'activeRequests' || sent.includes('sql'));
+    !sent.includes(signal) &&
+    (signal === 'activeRequests' || sent.includes('sql'));
 
 const NO_KEYS =
   'statements have no parameters, so rows are inferred from paths. Parameters are hashed here, but other backends get them too';

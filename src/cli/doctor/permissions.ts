@@ -15,7 +15,7 @@ import { applyCommand, installationOf } from './installation.ts';
 import { awaitsOfferFixes } from './next-step.ts';
 import { allPolicies, policyFindings } from './policies.ts';
 
-/** Permissions that fit into a sentence. */
+/** How many permissions a message names. */
 const MAX_NAMED = 5;
 
 interface Permission {
@@ -64,14 +64,17 @@ const deniedNow = (policy: KubeObject): string => {
     : '';
 };
 
-/** Says what a policy would lack in a mode that acts. Leaves out what `offerFixes` grants, which `nextStep` proposes. */
+/**
+ * Says what a policy would lack in a mode that acts. Leaves out what `offerFixes` grants, which `nextStep`
+ * proposes.
+ */
 const deniedLater = (policy: KubeObject): string =>
   neededToAct(policy)
     .split('; ')
     .filter((each) => !(awaitsOfferFixes(policy) && each.includes('rbac.rollback=true')))
     .join('; ');
 
-/** Anyone may see that an API group exists. Only a 404 shows that it does not. */
+/** Returns whether an API group may be installed. Any user can ask that, and only a 404 shows that it is not. */
 const mayHaveGroup = ({ cluster }: CheckContext, group: string): Promise<boolean> =>
   cluster.request({ method: 'GET', path: `/apis/${group}`, retries: 0 }).then(
     () => true,

@@ -17,8 +17,10 @@ import type { Check, Finding } from './check.ts';
 
 /** A kind of metric, and the features that depend on it. */
 interface Capability {
+  /** The value of `provides` in the operator's sources that have this metric. */
   readonly provides: string;
   readonly needsBuckets?: true;
+  /** Its name in messages. */
   readonly what: string;
   readonly allows: string;
   /** How to get it, if Prometheus lacks it. */

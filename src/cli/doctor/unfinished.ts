@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds work that Homeostat began and nobody continues. An operator has no permission left in a namespace that was
- * taken out of `watchNamespaces`, so only a user's own permissions can find what it left there.
+ * Finds work that Homeostat began and nobody continues. The operator loses its permissions in a namespace that is
+ * removed from `watchNamespaces`, so only a check with the user's credentials can find what it left there.
  */
 
 import type { Unfinished } from '../../base/domain/actions/unfinished.ts';
@@ -43,7 +43,10 @@ const leftoversOn = (pod: KubeObject): readonly Unfinished[] => {
   return leftovers;
 };
 
-/** Reports repairs that wait for a user, and any unfinished work in namespaces that this installation does not watch. */
+/**
+ * Reports repairs that wait for a user, and any unfinished work in namespaces that this installation does not
+ * watch.
+ */
 export const unfinished: Check = async (context) => {
   const { cluster, operator } = context;
   const [{ watched }, operatorPods, groups, actions] = await Promise.all([

@@ -10,7 +10,10 @@ import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { configMapsOf } from '../../../kubernetes/objects/configuration.ts';
 
 const SWEEP_MS = 10_000;
-/** How often a ConfigMap is read: usually, and while its workload has a fault. `perSecond` limits all reads together. */
+/**
+ * How often a ConfigMap is read: usually, and while its workload has a fault. `perSecond` limits all reads
+ * together.
+ */
 const USUAL = { intervalMs: 60_000, perSecond: 5 } as const;
 const URGENT = { intervalMs: 5_000, perSecond: 20 } as const;
 /**
@@ -57,6 +60,7 @@ export class ConfigMapPoll {
   readonly #followed = new Map<string, Followed>();
   /** When a read was last denied, by namespace. */
   readonly #deniedMs = new Map<string, number>();
+  /** The pause between urgent reads of one ConfigMap that keeps all of them within `URGENT.perSecond`. */
   #urgentIntervalMs: number = URGENT.intervalMs;
   #sweepAtMs = -Infinity;
   #isByNamespace: boolean;
@@ -118,6 +122,7 @@ export class ConfigMapPoll {
     return this.#isByNamespace ? !this.#deniedMs.has(namespace) : this.#deniedMs.size === 0;
   }
 
+  /** Marks the ConfigMaps of a workload's pods as in use, and returns them. */
   #follow({ namespace, uid }: WorkloadRef): readonly Followed[] {
     const { state, clock } = this.#ports;
     const newestFirst = state
@@ -149,7 +154,7 @@ export class ConfigMapPoll {
     return [...kept];
   }
 
-  /** One at a time, since each can have 1 MiB. */
+  /** Reads one ConfigMap at a time, since each can be as large as 1 MiB. */
   async #readAll(due: readonly Followed[]): Promise<void> {
     for (const each of due) if (this.#mayPoll(each.namespace)) await this.#read(each);
   }
@@ -166,6 +171,7 @@ export class ConfigMapPoll {
         followed.readMs = clock.monoMs();
         const status = 'status' in reply ? reply.status : 0;
         if (status === 403) this.#deniedMs.set(namespace, clock.monoMs());
+        // A 404 is a result: the ConfigMap is gone. A denial is no failure, because the permission is optional.
         if (reply.kind !== 'ok' && status !== 404) return status === 403;
         // The permission exists here, so from now on a denial counts only for its own namespace.
         this.#isByNamespace = true;

@@ -43,6 +43,7 @@ export class EvidenceStore {
         version: 0,
       };
       const row = `${trigger}/${subjectKey(incoming)}`;
+      // To save memory, equal parts are shared with the row's previous evidence, or else with its neighbour.
       const compacted = sharingParts(stored.rows.get(row) ?? last, incoming);
       last = compacted;
       stored.rows.set(row, compacted);

@@ -25,6 +25,7 @@ const INTERVAL_MS = 5_000;
  */
 const STALE_MS = 30_000;
 
+/** The last evaluation of one InvariantSpec on one workload. */
 interface Reading extends Pick<InvariantResult, 'verdict' | 'values'> {
   readonly atMs: UnixMs;
   /** Since when, and in how many evaluations, it has had this verdict. */
@@ -34,7 +35,10 @@ interface Reading extends Pick<InvariantResult, 'verdict' | 'values'> {
   readonly isPolled?: boolean;
 }
 
-/** Returns whether all its data is polled. Any expression can also read `requests`, which may be pushed over OTLP. */
+/**
+ * Returns whether all data of an InvariantSpec is polled. Any expression can also read `requests`, which may be pushed
+ * over OTLP, so the spec is searched for that word. In JSON, the word may directly follow an escape such as `\n`.
+ */
 const readsOnlyPrometheus = (spec: InvariantSpec['spec'], telemetry: BoundTelemetry): boolean =>
   telemetry.size > 0 &&
   [...telemetry.values()].every((each) => each.kind === 'known' && each.value.isPolled) &&

@@ -74,8 +74,8 @@ interface Tracked {
 }
 
 /**
- * A leader that stops must not wait for a slow host before it releases the Lease. Without the Lease, the work writes
- * nothing more.
+ * Waits for the work, but only until the signal aborts. A leader that stops must not wait for a slow Git host before it
+ * releases the Lease. Without the Lease, the work writes nothing more.
  */
 const untilAborted = (work: Promise<void>, signal: AbortSignal): Promise<void> =>
   new Promise((resolve, reject) => {
@@ -190,19 +190,19 @@ export class SourceController {
       .find(({ ref }) => ref.uid === spec.subject.workload.uid);
     const facts = this.#factsOf(incident);
     if (keepsDeploy(facts)) return;
-    const changed = deployOf(facts);
-    const isKept = keepsRelease(facts);
+    const deploy = deployOf(facts);
+    const isReleaseKept = keepsRelease(facts);
     const suspect = otherSuspect(facts);
     const inputs = JSON.stringify([
       workload?.generation,
       suspect?.name,
       suspect?.time,
-      isKept,
-      changed,
+      isReleaseKept,
+      deploy,
     ]);
     if (workload === undefined || tracked.settledFor === inputs) return;
     // A release that is kept is still checked against a suspect, which may be named after the release was recorded.
-    if (isKept && !suspect) return;
+    if (isReleaseKept && !suspect) return;
     const sinceMs = Date.parse(spec.since ?? '');
     const query: ReleaseQuery = {
       workload,
@@ -213,14 +213,17 @@ export class SourceController {
       corrected: (origin) => afterReverts(this.#ports, metadata.namespace, origin),
       earlier: earlierRelease(this.#ports, workload.ref, metadata.name),
     };
-    const result = await findSource(this.#ports, query, changed);
-    const isNew =
+    const result = await findSource(this.#ports, query, deploy);
+    // The result is a source, or a word that says why there is none. A kept release gives way only to a deploy.
+    const shouldReplace =
       typeof result !== 'string' &&
-      (!isKept || result.deploy !== undefined) &&
+      (!isReleaseKept || result.deploy !== undefined) &&
       replaces(result, before, isRolledBack);
     let isStored = true;
     if (result === 'unrelated') isStored = await this.#store(incident, before, undefined);
-    if (isNew) isStored = await this.#store(incident, before, withPullRequest(result, before));
+    if (shouldReplace)
+      isStored = await this.#store(incident, before, withPullRequest(result, before));
+    // The search is repeated later unless it gave a definite, complete result.
     const isFinal =
       typeof result === 'string'
         ? result !== 'unknown'
@@ -277,6 +280,7 @@ export class SourceController {
     if (tracked.hostAtMs > this.#ports.clock.wallMs()) return;
     tracked.hostAtMs = this.#nextPollMs(incident);
     if (await this.#followEarlier(incident, before)) return;
+    // Without a pull request, the commits are read only once.
     const hasReadCommits = before.files !== undefined;
     if (!isKnown(asSynced(before)) || (status === undefined && hasReadCommits)) return;
     const { namespace } = incident.metadata;
@@ -288,6 +292,7 @@ export class SourceController {
       await this.#store(incident, before, source);
       return;
     }
+    // Advance the pull request, or record why the host cannot be used for it.
     const repository = await git?.repository(source.repository ?? '', namespace);
     const message =
       source.missing ??
@@ -301,7 +306,7 @@ export class SourceController {
             repository,
             hasPrimary:
               this.#ports.group(incident.spec.subject.workload.uid)?.replication !== undefined,
-            ...this.#checks(incident, source, subject),
+            ...this.#clusterChecks(incident, source, subject),
           })
         : { ...status, message };
     await this.#store(incident, before, { ...source, pullRequest });
@@ -313,7 +318,12 @@ export class SourceController {
     if (!before.some(isUnfinished)) return false;
     const repository = await this.#ports.git?.repository(url, incident.metadata.namespace);
     if (!repository?.hasToken || !isKnown(source)) return false;
-    const step = { incident, source, repository, ...this.#checks(incident, source, undefined) };
+    const step = {
+      incident,
+      source,
+      repository,
+      ...this.#clusterChecks(incident, source, undefined),
+    };
     const earlierPullRequests = [];
     for (const each of before)
       earlierPullRequests.push(...(isUnfinished(each) ? await followEarlier(step, each) : [each]));
@@ -322,11 +332,16 @@ export class SourceController {
   }
 
   /** Builds the callbacks with which the code for pull requests checks the cluster before each write to the host. */
-  #checks(incident: Incident, source: IncidentSource, subject: PullRequestSubject | undefined) {
+  #clusterChecks(
+    incident: Incident,
+    source: IncidentSource,
+    subject: PullRequestSubject | undefined,
+  ) {
     const { metadata, spec } = incident;
     const { clock, leadership } = this.#ports;
     const workload = { ...spec.subject.workload, namespace: metadata.namespace };
     const all = this.#ports.state.actions(metadata.namespace);
+    // If undoing the release in the cluster made things worse, Git must not be reverted either.
     const isHarmful = actionsAbout(source, this.#actionsOf(incident)).some((each) =>
       isTakenBack(each, all),
     );
@@ -355,7 +370,7 @@ export class SourceController {
   }
 
   /**
-   * Returns whether the Incident now has this source.
+   * Writes the source, and emits an Event if its pull request has a new state. Returns whether the source is stored.
    * @param before the source that it was computed from; nothing is written if another task has replaced that
    */
   async #store(

@@ -54,7 +54,10 @@ const isRollbackWaiting = ({ incident, refused }: SourceFacts): boolean =>
 const hasRollback = (facts: SourceFacts): boolean =>
   facts.actions.some(isLiveRollback) || isRollbackWaiting(facts);
 
-/** Returns the deploy to search for. An Incident with a rollback names that release instead, unless a revert follows. */
+/**
+ * Returns the deploy to search for. An Incident with a rollback names that release instead, unless a revert
+ * follows.
+ */
 export const deployOf = (facts: SourceFacts): DeployQuery | undefined => {
   const { incident, planned, actions } = facts;
   // A revert may follow a rollback that has not helped.
@@ -165,7 +168,10 @@ const wantsPullRequest = (policy: HealingPolicy, action: string, step: string | 
   return pullRequestSteps(policy, action).some((each) => (rule ? each === rule : !isRule(each)));
 };
 
-/** Returns whether a rollback was refused only because Git owns the workload, and no revert may still take its place. */
+/**
+ * Returns whether a rollback was refused only because Git owns the workload, and no revert may still take its
+ * place.
+ */
 const isRollbackLeftToGit = (facts: SourceFacts, policy: HealingPolicy): boolean => {
   const { status } = facts.incident;
   // A manual step shows that the rollback would undo only half of a deploy. The pull request of a revert undoes all of it.
@@ -182,10 +188,10 @@ const isRollbackLeftToGit = (facts: SourceFacts, policy: HealingPolicy): boolean
  */
 export const isRevertDue = (facts: SourceFacts, policy: HealingPolicy): boolean => {
   const { source, planned, actions } = facts;
-  const changed = deployOf(facts);
+  const wanted = deployOf(facts);
   if (source === undefined) return false;
   const isSourceOutdated =
-    changed?.isPlanned && deployHashOf(changed.deploy) !== deployHashOf(source.deploy);
+    wanted?.isPlanned && deployHashOf(wanted.deploy) !== deployHashOf(source.deploy);
   if (isSourceOutdated) return false;
   const steps: (string | undefined)[] = actionsAbout(source, actions)
     .filter(isLive)

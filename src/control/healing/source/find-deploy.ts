@@ -32,8 +32,8 @@ type Named = GitDeploy['workload'];
 const keyOf = ({ kind, name }: Named): string => `${kind}/${name}`;
 
 /**
- * Returns the changed keys of a ConfigMap, if all of them are known. Each field of its change begins with its path. A
- * list of fields that has reached its limit may have been cut.
+ * Returns the changed keys of a ConfigMap, if all of them are known. Each entry of `fields` begins with a path such as
+ * `data.KEY`. A list of fields that has reached its limit may have been cut.
  */
 const changedKeysOf = (object: Named, suspects: readonly IncidentChange[]): { keys?: string[] } => {
   const paths = suspects
@@ -55,7 +55,7 @@ export const deployQuery = (
   const isFromGit = ({ type, manager = '', time }: IncidentChange): boolean =>
     (type === 'ConfigMap' || type === 'Service') && GIT_MANAGERS.has(manager) && time !== undefined;
   // Only the first suspect counts: the others may be from an earlier, good commit.
-  const rows = suspects.slice(0, 1).filter(isFromGit);
+  const firstSuspectFromGit = suspects.slice(0, 1).filter(isFromGit);
   // An empty manager counts too, because nothing records who has deleted an object or a field.
   const changed = planned?.objects.filter(
     ({ manager }) => manager === '' || GIT_MANAGERS.has(manager),
@@ -65,7 +65,7 @@ export const deployQuery = (
       kind,
       name,
       ...(kinds.includes('Replicas') && { replicas: true }),
-    })) ?? rows.map(({ kind, name }) => ({ kind, name }));
+    })) ?? firstSuspectFromGit.map(({ kind, name }) => ({ kind, name }));
   if (objects.length === 0) return undefined;
   // A deletion that was found by polling has no exact time. The revert's object has the earliest possible one, and the
   // suspect the latest.
@@ -92,7 +92,7 @@ export const deployQuery = (
   return { deploy, firstMs, isPlanned: planned !== undefined };
 };
 
-/** Finds the application that deploys the objects. A deleted object names none, so the workload's is taken for it. */
+/** Finds the application that deploys the objects. For a deleted object, the workload's application is assumed. */
 const readDeployer = async (
   ports: ReadPorts,
   { objects, workload }: GitDeploy,
@@ -119,6 +119,7 @@ const readDeployer = async (
   return gone.some((each) => lists(application, application.raw, each)) ? 'none' : application;
 };
 
+/** Finds the good and the bad commit of a deploy in the history of its application. */
 const findDeploy = async (
   ports: ReadPorts,
   { workload: { ref }, argocdNamespace, earlier, corrected = (origin) => origin }: ReleaseQuery,
@@ -130,9 +131,10 @@ const findDeploy = async (
   const origin = corrected(await readOrigin(ports, application, times, argocdNamespace));
   const keys = deploy.objects.map(keyOf);
   // A deploy continues an earlier bad one if they share an object, and no good commit is known between them.
-  const continuesEarlier =
-    earlier?.release.deploy?.objects.some((each) => keys.includes(keyOf(each))) &&
-    [undefined, earlier.release.badRevision].includes(origin.goodRevision);
+  const sharesObject = earlier?.release.deploy?.objects.some((each) => keys.includes(keyOf(each)));
+  const hasGoodCommitBetween =
+    origin.goodRevision !== undefined && origin.goodRevision !== earlier?.release.badRevision;
+  const continuesEarlier = sharesObject && !hasGoodCommitBetween;
   return earlier && continuesEarlier
     ? originAfter(ports, origin, earlier, { workload: ref, isReused: true })
     : origin;

@@ -18,8 +18,8 @@ import { planRollback, type RollbackPlan, reads } from '../diagnose/release/revi
 import { templateChanges } from './template-changes.ts';
 
 /**
- * A release may seem this much later than its failure: an onset is rounded down, and comes from a different clock
- * than the API server's.
+ * A release may appear to come this long after the failure that it caused: the onset of a failure is rounded down,
+ * and comes from a different clock than the API server's.
  */
 const ONSET_SLACK_MS = 60_000;
 /** Where no history says more, changes within this time belong to one deploy. */
@@ -54,14 +54,23 @@ const goodAndBad = ({ from, to, revisions }: RollbackPlan, query: ReleaseQuery) 
   return query.isRolledBack ? revisions : [];
 };
 
-/** Returns the revisions around the release, and when its first step was deployed; `null` if none precedes the failure. */
+/**
+ * Returns the revisions around the release, and when its first step was deployed; `null` if none precedes the
+ * failure.
+ */
 const templatesOf = (plan: RollbackPlan, query: ReleaseQuery) => {
   const [good, bad] = goodAndBad(plan, query);
   if (good === undefined || bad === undefined) return null;
   const precedesFailure = bad.createdAtMs <= query.sinceMs + ONSET_SLACK_MS;
   if (!precedesFailure) return null;
-  const steps = plan.revisions.filter(({ number }) => number > good.number && number < bad.number);
-  return { good, bad, firstMs: Math.min(...[bad, ...steps].map((each) => each.createdAtMs)) };
+  const intermediate = plan.revisions.filter(
+    ({ number }) => number > good.number && number < bad.number,
+  );
+  return {
+    good,
+    bad,
+    firstMs: Math.min(...[bad, ...intermediate].map((each) => each.createdAtMs)),
+  };
 };
 
 /** The origin of a workload whose application cannot be read. */
@@ -100,6 +109,7 @@ export const findRelease = async (
 ): Promise<IncidentSource | 'none' | 'unrelated' | 'unknown'> => {
   const { workload, argocdNamespace, suspect, corrected = (origin) => origin } = query;
   const places = reads(workload) as Record<'workload' | 'revisions', Place> & { holder?: Place };
+  // Read the workload, and the application that deploys it.
   const raw = await readObject(ports, places.holder ?? places.workload);
   if (raw.kind === 'unknown') return 'unknown';
   const read = await readApplication(ports, raw.value, argocdNamespace);
@@ -107,6 +117,7 @@ export const findRelease = async (
   // A string says why there is no application to read.
   const application = read.value;
   if (typeof application === 'string' && gitToolOf(raw.value, 'template') === null) return 'none';
+  // Find the good and the bad pod template.
   const revisions = await readList(ports, places.revisions);
   if (revisions.kind === 'unknown') return 'unknown';
   // An Argo Rollout is rolled back by an abort, but Git needs the previous template as for a Deployment.
@@ -117,6 +128,7 @@ export const findRelease = async (
   const templates = typeof plan === 'string' ? null : templatesOf(plan, query);
   if (templates === null) return 'none';
   const { good, bad, firstMs } = templates;
+  // Match the times of those templates with the commits in the application's history.
   const originAt = async (fromMs: UnixMs, lastMs = fromMs): Promise<Origin> =>
     typeof application === 'string'
       ? unreadOrigin(raw.value, application)

@@ -48,8 +48,8 @@ const ORPHANS_INTERVAL_MS = 300_000;
 const MAX_NOTE_LENGTH = 1024;
 
 /**
- * Returns whether an action has at most evictions left. A resume need not wait for its verification, but must not
- * race with its writes.
+ * Returns whether an action has finished its writes, apart from evictions. A resume must not race with those writes,
+ * but need not wait until the action is verified.
  */
 const hasFinishedWriting = (action: HealingAction): boolean =>
   !isOpen(action) ||
@@ -89,7 +89,7 @@ export class SuspensionController {
     const nowMs = clock.monoMs();
     if (nowMs < this.#dueAtMs) return [];
     this.#dueAtMs = nowMs + INTERVAL_MS;
-    const watching = state.actions().flatMap((action): Task[] => {
+    const suspensionTasks = state.actions().flatMap((action): Task[] => {
       const { metadata, spec } = action;
       const { suspension } = spec;
       if (suspension === undefined) return [];
@@ -100,7 +100,7 @@ export class SuspensionController {
       };
       return [{ namespace: metadata.namespace, run }];
     });
-    const tasks = [...watching, ...baselineTasks(this.#ports)];
+    const tasks = [...suspensionTasks, ...baselineTasks(this.#ports)];
     if (nowMs < this.#orphansDueAtMs) return tasks;
     this.#orphansDueAtMs = nowMs + ORPHANS_INTERVAL_MS;
     return [...tasks, { namespace: '', run: () => reportOrphans(this.#ports, this.#scope) }];
@@ -134,14 +134,14 @@ export class SuspensionController {
       await this.#incidents.report(incident, { ...ended, reason: 'Resumed', message });
   }
 
-  /** Finds out whether Git still has the bad release. @param isLost a parent has undone the suspension */
-  async #askGit(action: HealingAction, isLost: boolean): Promise<BadTemplateAnswer> {
+  /** Finds out whether Git still has the bad release. @param isUndoneByParent a parent has undone the suspension */
+  async #askGit(action: HealingAction, isUndoneByParent: boolean): Promise<BadTemplateAnswer> {
     const { source: release, gitBaseline: baseline } = this.#incidentOf(action)?.status ?? {};
     if (release === undefined)
       return { answer: 'Unknown', message: 'the Incident with the bad revision was deleted' };
     const workload = { ...action.spec.workload, namespace: action.metadata.namespace };
     // Once the sync is on again, being in sync may mean that the bad release is back.
-    const goodSinceMs = isLost ? null : restoredAtMs(action);
+    const goodSinceMs = isUndoneByParent ? null : restoredAtMs(action);
     return holdsBadTemplate(
       this.#ports,
       { ...asSuspended(release), baseline },
@@ -150,6 +150,7 @@ export class SuspensionController {
     );
   }
 
+  /** Reads the suspended objects and Git, decides the next state, and stores it or resumes the sync. */
   async #reconcile(action: HealingAction, suspension: Suspension): Promise<void> {
     const ports = this.#ports;
     const { kind, name } = action.spec.workload;
@@ -181,6 +182,7 @@ export class SuspensionController {
       await this.#store(action, status);
       return;
     }
+    // Git is asked only if the suspension still has a purpose.
     const next =
       withoutPurpose(facts) ??
       afterAnswer(facts, await this.#askGit(action, lossOf(facts) !== null));
@@ -213,7 +215,10 @@ export class SuspensionController {
     return recordedHolds(others).length > 0;
   }
 
-  /** Stores Resuming before it writes, so that a new leader can finish. After a failed write, the next task tries again. */
+  /**
+   * Stores Resuming before it writes, so that a new leader can finish. After a failed write, the next task tries
+   * again.
+   */
   async #resume(
     { record: action, suspension, objects }: SuspensionFacts,
     { error: _, ...next }: SuspensionStatus,

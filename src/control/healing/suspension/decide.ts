@@ -44,7 +44,7 @@ export interface SuspensionFacts {
   readonly nowMs: UnixMs;
 }
 
-/** Returns a message if the Application's parent has switched its sync back on. Such a suspension stays lost. */
+/** Returns a message if the Application's parent has switched its sync back on. Once lost, a suspension stays lost. */
 export const lossOf = ({ record, suspension, objects }: SuspensionFacts): string | null => {
   const before = record.status?.suspension;
   return before?.reason === 'RestoredByParent'
@@ -104,10 +104,10 @@ export const isOverdue = ({ spec, status, metadata }: HealingAction, nowMs: Unix
  */
 export const afterAnswer = (
   facts: SuspensionFacts,
-  { answer, message: whole, revertedIn }: BadTemplateAnswer,
+  { answer, message: fullMessage, revertedIn }: BadTemplateAnswer,
 ): SuspensionStatus => {
   const { record, suspension, nowMs } = facts;
-  const message = whole.slice(0, MAX_ANSWER_LENGTH);
+  const message = fullMessage.slice(0, MAX_ANSWER_LENGTH);
   const loss = lossOf(facts);
   if (loss !== null) {
     // The Incident stays open until Git is fixed: without self-heal, the bad release returns with the next commit.

@@ -29,7 +29,10 @@ import type { HealingOptions, HealingPorts } from '../ports.ts';
 export type UnlistedSourcePorts = Pick<HealingPorts, 'clock' | 'cluster' | 'git'>;
 
 const MAX_AGE_MS = 60_000;
-/** The status waits for these reads. Further applications follow at its next refresh. */
+/**
+ * How many applications one refresh reads. The status waits for these reads, so the rest follow at the next
+ * refresh.
+ */
 const APPLICATIONS_AT_ONCE = 10;
 
 /** The last result for one application. */
@@ -79,7 +82,7 @@ export const parentCondition = (parents: readonly string[]): ConditionResult | u
 
 export type ArgoOptions = Pick<HealingOptions, 'argocdNamespace' | 'argocdSuspendable'>;
 
-/** Reads each application of such a policy at most once a minute. */
+/** Reads each application of a policy with `git: Suspend` at most once a minute. */
 export class UnlistedSources {
   readonly #ports: UnlistedSourcePorts;
   readonly #argocdNamespace: string;
@@ -131,7 +134,7 @@ export class UnlistedSources {
     };
   }
 
-  /** What cannot be read now keeps its last result. */
+  /** Checks the application of one workload. A part that cannot be read now keeps its last result. */
   async #check(workload: WorkloadFacts, last: SourceCheckResult): Promise<SourceCheckResult> {
     const application = await readApplication(
       this.#ports,

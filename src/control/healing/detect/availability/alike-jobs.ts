@@ -10,9 +10,9 @@ import { someOf } from '../../../../base/domain/evidence/platform.ts';
 import { counted } from '../../../../base/domain/text/format.ts';
 import type { Finding } from './finding.ts';
 
-/** A number, or a suffix as Kubernetes generates them, without vowels. */
+/** Matches a generated part of a name: it has a digit, or has no vowels, like the suffixes that Kubernetes adds. */
 const GENERATED = /\d|^[^aeiou]{5,}$/;
-/** Fewer Jobs whose names end in words, such as two migrations, may have nothing in common. */
+/** Jobs whose names end in words form a series only from this many on: two migrations may have nothing in common. */
 const LEAST_NAMED = 3;
 
 interface Failed {

@@ -179,6 +179,7 @@ const REPORTED_WITH_OTHER_JOB: AvailabilityVerdict = {
   note: 'it is reported with a Job that has failed alike',
 };
 
+/** The parameters of one trigger, with the time of the round. */
 type Limits = Omit<ReturnType<typeof triggersOf>[number], 'trigger'> & { readonly nowMs: UnixMs };
 type Watches = Map<
   string,
@@ -255,6 +256,7 @@ export class Availability {
     const isReported = (job: WorkloadFacts): boolean =>
       this.#recalled(job) !== undefined ||
       this.#store.get(trigger.policyUid, trigger.trigger, job.ref.uid)?.firing === true;
+    // Jobs that fail in the same way are reported once. The others map to `null`.
     const folded = foldAlikeJobs(subjects, isReported);
     const evidence = subjects.map(({ workload, ...verdict }) => {
       const { uid } = workload.ref;
@@ -312,6 +314,7 @@ export class Availability {
     return verdict;
   }
 
+  /** Adds the current count of Ready replicas to the history in the stored evidence. */
   #withReplicas(evidence: Evidence): Evidence {
     const { trigger, subject, newestSampleMs, measures } = evidence;
     if (subject.workload && isBatch(subject.workload)) return evidence;

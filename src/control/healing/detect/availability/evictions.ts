@@ -15,7 +15,7 @@ import { type Evaluation, type Finding, quoted } from './finding.ts';
  */
 const CALM_MS = { least: 120_000, most: 600_000, afterThree: 86_400_000 } as const;
 const MAX_EVICTIONS = 8;
-/** A replacement is created, and the status of the evicted pod is written, within this time. */
+/** A pod that was created within this time of an eviction is taken to be the replacement. */
 const SAME_TIME_MS = 60_000;
 
 interface Eviction {

@@ -69,11 +69,14 @@ export interface Past {
 /** What is the same for all pods of a workload in one evaluation. */
 export interface Evaluation {
   readonly nowMs: UnixMs;
+  /** How long a fault must last before it is a finding. */
   readonly afterMs: number;
   /** Missing: `afterMs` also applies to a total outage that follows a change. */
   readonly afterChangeMs?: number | undefined;
+  /** How long a pod may wait for a node, if that wait is likely to end by itself. */
   readonly nodeWithinMs: number;
   readonly eventsOf: EventsOf;
+  /** Set only in a scan. */
   readonly past?: Past;
   /** On these nodes a pod that has not started is not waited for. */
   readonly failingNodes?: ReadonlySet<string | null> | undefined;

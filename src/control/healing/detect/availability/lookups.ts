@@ -19,7 +19,7 @@ import type { Evaluation, EventsOf, ObjectEvent } from './finding.ts';
 
 /** A list is read again after a quarter of the time since it was first needed, within these bounds. */
 const REREAD_MS = { least: 15_000, most: 300_000 } as const;
-/** The API server has no cache for Events, so each read goes to etcd. */
+/** How many reads may run at once. The API server has no cache for Events, so each read goes to etcd. */
 const MAX_READS = 20;
 const MAX_EVENTS = 8;
 const FAILURE_WINDOW_MS = 120_000;
@@ -154,7 +154,7 @@ export class Lookups {
     const nowMs = this.#ports.clock.monoMs();
     const pauseMs = Math.max(REREAD_MS.least, (nowMs - entry.firstMs) / 4);
     entry.dueMs = nowMs + Math.min(entry.mostMs, pauseMs);
-    // A failed read must not leave `null`: the outage is then reported with less detail.
+    // After a failed read, an empty list lets the outage be reported with less detail. `null` would block the report.
     entry.items = items ?? entry.items ?? [];
   }
 }

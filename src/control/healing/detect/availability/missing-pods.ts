@@ -61,7 +61,7 @@ export const missingPodsFinding = (
   { nowMs, afterMs, eventsOf }: Evaluation,
 ): Finding | null => {
   const leaving = pods.filter(({ facts }) => facts.deleting);
-  // A pod that shuts down keeps its name and its share of the quota.
+  // The grace period does not count as waiting: a pod that shuts down still has its name and its share of the quota.
   const waitedMs = nowMs - sinceMs - Math.max(0, ...leaving.map(({ graceMs = 30_000 }) => graceMs));
   if (waitedMs < afterMs) return null;
   const command = `describe ${ref.kind.toLowerCase()}/${ref.name}`;

@@ -42,7 +42,7 @@ export interface PodContext {
 
 type Reason = Omit<Finding, 'sinceMs' | 'command'> & Partial<Pick<Finding, 'command'>>;
 
-const IMAGE = /Image|Registry|Signature/;
+const IMAGE_FAILURE = /Image|Registry|Signature/;
 const CONFIG_FIX =
   'create the ConfigMap or Secret with that name and key, or correct the reference';
 export const CONTAINER_FIX = "correct the container's command, mounts or security context";
@@ -50,7 +50,7 @@ export const CONTAINER_FIX = "correct the container's command, mounts or securit
 /** Mount errors that do not end by themselves, unlike a volume that is still attached to another node. */
 const BROKEN_VOLUME =
   /hostPath type check failed|no such file|does not exist|access denied|bad superblock/i;
-/** Events are read less often than pods. */
+/** How much older than a container's end the Event of its kill may be. Events are read less often than pods. */
 const KILL_SLACK_MS = 300_000;
 
 /** The latest start among the unready containers that run, or else among all that run; `null`: none runs. */
@@ -66,7 +66,7 @@ const containerNotCreated = ({ facts, obstacle }: ObservedPod): Reason | null =>
   if (obstacle?.container === undefined || obstacle.reason === 'CrashLoopBackOff') return null;
   const { container } = obstacle;
   const description = saying(`container ${container} of pod ${facts.name} is in`, obstacle, ' ');
-  if (IMAGE.test(obstacle.reason)) {
+  if (IMAGE_FAILURE.test(obstacle.reason)) {
     const fix = "check the image's name and tag, the registry and the imagePullSecrets";
     return { reason: 'ImageUnavailable', ...description, fix, container };
   }
@@ -81,9 +81,13 @@ const containerNotCreated = ({ facts, obstacle }: ObservedPod): Reason | null =>
   return { reason: 'ContainerNotCreated', ...description, fix: CONTAINER_FIX, container };
 };
 
-/** Istio and Consul point the probes at these ports of their proxies. */
+const ISTIO_PROBE_PORTS: readonly Port[] = [15_020, 15_021];
+const CONSUL_PROBE_PORTS = { from: 20_300, below: 20_600 } as const;
+
+/** Istio and Consul redirect probes to ports of their proxies, which the pod need not declare. */
 const isMeshProbePort = (port: Port): boolean =>
-  port === 15_020 || port === 15_021 || (Number(port) >= 20_300 && Number(port) < 20_600);
+  ISTIO_PROBE_PORTS.includes(port) ||
+  (Number(port) >= CONSUL_PROBE_PORTS.from && Number(port) < CONSUL_PROBE_PORTS.below);
 
 /** @param kind `liveness`, `readiness` or `startup` */
 const probeFailureIn = (events: readonly ObjectEvent[], kind: string): ObjectEvent | undefined =>
@@ -208,6 +212,7 @@ const notStarted = (
       };
 };
 
+/** Finds a Pending pod whose volume is attached to another pod of the same workload. */
 const volumeHeldByPeer = (
   { facts }: ObservedPod,
   { peers = [] }: PodContext,
@@ -241,6 +246,7 @@ const notReady = (
   };
 };
 
+/** Explains a running pod that is not Ready, once it has used up the time allowed for its start. */
 const runningButUnready = (
   pod: ObservedPod,
   context: PodContext,

@@ -18,12 +18,14 @@ import { type PodContext, podFinding, startedAtMs } from './pod-findings.ts';
 import { leftOnStoppedNodes, withNodes } from './pod-nodes.ts';
 import { isGated } from './scheduling.ts';
 
-/** A pod that has been Ready for this long has started. */
+/** A pod has settled, and its start is over, when it has been Ready for this long. */
 const SETTLED_MS = 30_000;
 /** A pod that has been Ready for less than this may still begin an outage. */
 const JUST_READY_MS = 10_000;
 /** A pod that took longer to start has probably lost its readiness in between. */
 const LONGEST_START_MS = 1_800_000;
+/** This many restarts before a pod has settled are a crash loop. */
+const CRASH_LOOP_RESTARTS = 2;
 
 export type WorkloadContext = Pick<PodContext, 'isDown' | 'firstStartMs' | 'doubtfulStartMs'>;
 
@@ -51,7 +53,10 @@ const restartsOf = ({ facts }: ObservedPod): number =>
 const readyForMs = ({ readySinceMs }: ObservedPod, nowMs: UnixMs): number =>
   nowMs - (readySinceMs ?? nowMs);
 
-/** Groups pods by template and state. The newest template is first: if several revisions fail, that is the one to fix. */
+/**
+ * Groups pods by template and state. The newest template is first: if several revisions fail, that is the one to
+ * fix.
+ */
 const groupAlike = (
   failing: readonly FailingPod[],
   pods: readonly ObservedPod[],
@@ -83,6 +88,7 @@ export class PodWatch {
     return this.#usualStart?.ms;
   }
 
+  /** Remembers when each unsettled pod was first seen in that state, and with how many restarts. */
   follow(pods: readonly ObservedPod[], { nowMs, past }: Evaluation): void {
     const previous = this.#unsettled;
     this.#unsettled = new Map();
@@ -99,7 +105,10 @@ export class PodWatch {
   isCrashing(pod: ObservedPod): boolean {
     const firstSeen = this.#unsettled.get(pod.facts.uid);
     if (firstSeen === undefined) return false;
-    return pod.obstacle?.reason === 'CrashLoopBackOff' || restartsOf(pod) - firstSeen.restarts >= 2;
+    return (
+      pod.obstacle?.reason === 'CrashLoopBackOff' ||
+      restartsOf(pod) - firstSeen.restarts >= CRASH_LOOP_RESTARTS
+    );
   }
 
   /** Learns from the serving pods how long a start takes, and on which ports probes pass. */
@@ -160,7 +169,7 @@ export class PodWatch {
     const onStoppedNodes = leftOnStoppedNodes(workload, pods, evaluation);
     // A scheduling gate is a fault only if it keeps a workload down that has been serving.
     const isInterrupted = isDown && (hasServed || hasOutage);
-    const gatesCount = isInterrupted && pods.every((pod) => isGated(pod) || pod.facts.deleting);
+    const areGatesFaults = isInterrupted && pods.every((pod) => isGated(pod) || pod.facts.deleting);
     // A pod that is Ready again will soon have crashed or settled, so no outage begins with it meanwhile.
     const isReadyAgain = (pod: ObservedPod): boolean =>
       !pod.trouble && readyForMs(pod, nowMs) >= JUST_READY_MS;
@@ -172,7 +181,7 @@ export class PodWatch {
     return pods
       .filter((pod) => !onStoppedNodes.includes(pod))
       .filter((pod) => hasOutage || past || !isReadyAgain(pod))
-      .filter((pod) => gatesCount || !isGated(pod))
+      .filter((pod) => areGatesFaults || !isGated(pod))
       .flatMap((pod) => {
         const isCrashing = !pod.facts.deleting && this.isCrashing(pod);
         const failure = isCrashing ? this.#unsettled.get(pod.facts.uid) : pod.trouble;

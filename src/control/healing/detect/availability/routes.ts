@@ -76,12 +76,12 @@ export class RouteWatch {
 
   /** Returns a backend that has stayed broken; `pending`: there is one, but it has not lasted yet. */
   look(
-    served: ServiceContext & WithChanges,
+    context: ServiceContext & WithChanges,
     { nowMs, afterMs, afterChangeMs = Infinity, past }: Evaluation,
   ): Finding | 'pending' | null {
-    const broken = served.state.routes
-      .brokenIn(served.workload.ref.namespace)
-      .find((each) => isMeantForWorkload(each, served));
+    const broken = context.state.routes
+      .brokenIn(context.workload.ref.namespace)
+      .find((each) => isMeantForWorkload(each, context));
     if (broken === undefined) {
       this.#sinceMs = undefined;
       return null;
@@ -94,7 +94,7 @@ export class RouteWatch {
       );
     const sinceMs = this.#sinceMs ?? changedMs ?? nowMs;
     this.#sinceMs = sinceMs;
-    if (nowMs - sinceMs >= afterChangeMs && wasMisdirected(broken, served, sinceMs))
+    if (nowMs - sinceMs >= afterChangeMs && wasMisdirected(broken, context, sinceMs))
       return { ...routeFinding(broken, sinceMs), followsChange: true };
     return nowMs - sinceMs < afterMs ? 'pending' : routeFinding(broken, sinceMs);
   }

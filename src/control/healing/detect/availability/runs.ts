@@ -28,11 +28,13 @@ export const NEWS_MS = 86_400_000;
 const OVERDUE = { factor: 3, leastRuns: 3, leastMs: 600_000 } as const;
 /** With fewer successes, a run is overdue when it has kept the next run from starting for this long. */
 const BLOCKING_MS = 3_600_000;
+/** Runs pile up if this many are active at once, or were replaced before they finished. */
 const PILE_UP_RUNS = 3;
 /** A run may start this late, because the controller manager may be electing a leader. */
 const LATE_MS = 60_000;
 const SCHEDULE_EVENTS = /^(?:FailedCreate|MissSchedule|TooManyMissedTimes|UnknownTimeZone)$/;
 
+/** What the checks read. A run is one Job. */
 interface History extends Evaluation {
   readonly state: Pick<ClusterState, 'podsOf'>;
   readonly workload: WorkloadFacts;
@@ -43,7 +45,10 @@ interface History extends Evaluation {
   readonly succeededMs: UnixMs;
 }
 
-/** The Job's name is the same for the same failure, so that running the command twice starts one Job. */
+/**
+ * Builds the command that starts a run by hand. One failure always gives the same name, so a repeat starts no
+ * second Job.
+ */
 const rerunCommand = ({ ref: { name } }: WorkloadFacts, sinceMs: UnixMs): string =>
   `create job ${name}-r${Math.floor(sinceMs / 1_000).toString(36)} --from=cronjob/${name}`;
 
@@ -106,8 +111,8 @@ const failedRun = ({ state, workload, runs, succeededMs, past }: History): Findi
 const deletedRun = (cron: CronFacts, history: History): Finding | null => {
   const { workload, runs, succeededMs, nowMs, afterMs } = history;
   const { scheduledMs: sinceMs } = cron;
-  const isLost = sinceMs > succeededMs && runs.every(({ startMs }) => startMs < sinceMs);
-  if (!isLost || cron.isActive || cron.mayMissSuccess || nowMs - sinceMs < afterMs) return null;
+  const isRunGone = sinceMs > succeededMs && runs.every(({ startMs }) => startMs < sinceMs);
+  if (!isRunGone || cron.isActive || cron.mayMissSuccess || nowMs - sinceMs < afterMs) return null;
   return {
     reason: 'JobFailed',
     message: `the run of ${timeText(sinceMs)} did not succeed, and its Job was deleted`,
@@ -163,14 +168,14 @@ const overlongRun = (
     .map((run) => run.endMs - run.startMs);
   const usualMs = durations.reduce((most, ms) => Math.max(most, ms), 0);
   const isReplacing = cron.concurrencyPolicy === 'Replace';
-  const pile = isReplacing
+  const unfinished = isReplacing
     ? runs.filter((run) => run.state === 'Cancelled' && run.startMs > succeededMs)
     : active;
   const limitMs = Math.max(OVERDUE.leastMs, OVERDUE.factor * usualMs);
   const command = `describe job/${oldest.name}`;
   const sinceMs = oldest.startMs + limitMs;
-  if (isReplacing && pile.length >= PILE_UP_RUNS) {
-    const message = `the last ${pile.length} runs were replaced before they had finished`;
+  if (isReplacing && unfinished.length >= PILE_UP_RUNS) {
+    const message = `the last ${unfinished.length} runs were replaced before they had finished`;
     const fix = 'find out why they take so long, or schedule them less often';
     return { reason: 'RunsPileUp', message, fix, command, sinceMs: oldest.startMs };
   }
@@ -181,11 +186,11 @@ const overlongRun = (
     command,
     sinceMs,
   };
-  if (pile.length >= PILE_UP_RUNS)
+  if (unfinished.length >= PILE_UP_RUNS)
     return {
       ...common,
       reason: 'RunsPileUp',
-      message: `${pile.length} runs are active, and ${running}`,
+      message: `${unfinished.length} runs are active, and ${running}`,
     };
   if (oldest.hasDeadline) return null;
   if (durations.length >= OVERDUE.leastRuns)
@@ -208,6 +213,7 @@ const nextScheduled = oncePer((cron: CronFacts) => ({
   atMs: nextRunMs(cron, Math.max(cron.scheduledMs, cron.editedMs)),
 }));
 
+/** Finds a run that was due, but has not started. */
 const missedSchedule = (cron: CronFacts, history: History): Finding | null => {
   const { workload, runs, succeededMs, nowMs, afterMs, eventsOf } = history;
   const isLate = (atMs: UnixMs): boolean => nowMs - atMs >= afterMs + LATE_MS;
@@ -242,6 +248,7 @@ export interface RunsResult {
   readonly note: string;
 }
 
+/** Evaluates a Job that has no CronJob. @param isReported it has an open outage */
 const evaluateJob = (history: History, isReported: boolean): RunsResult => {
   const {
     runs: [run],

@@ -11,6 +11,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isSelectedNode, isTolerated } from '../../../safety/spread.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
 
+/** A reason for which the scheduler places no pod, with the pattern of its message. */
 interface Obstacle {
   readonly reason: OutageReason;
   readonly pattern: RegExp;
@@ -118,6 +119,7 @@ const obstaclesIn = (message: string): readonly Obstacle[] =>
   OBSTACLES.filter(({ pattern }) => pattern.test(message));
 
 /**
+ * Lists what keeps a pod from being placed.
  * The scheduler counts cordoned and tainted nodes even if the pod is not meant for them. If its message names such
  * nodes and no later filter, the Nodes are checked. `null`: they are being read.
  */

@@ -28,6 +28,7 @@ const pairsOf = (labels: Labels): readonly string[] =>
 export const isPartOf = (part: Labels, whole: Labels): boolean =>
   Object.entries(part).every(([key, value]) => whole[key] === value);
 
+/** Drops a conventional suffix, so that the Service `web-svc` matches the Deployment `web`. */
 export const stemOf = (name: string): string =>
   name.replace(/-(?:svc|service|headless|deploy|deployment)$/, '');
 
@@ -95,14 +96,14 @@ export const selectedBy = (
   state.pods(namespace).filter(({ facts }) => !hasEnded(facts) && isPartOf(selector, facts.labels));
 
 /** Returns whether the Service selects other pods, or would select those of another workload that has none Ready. */
-const leadsElsewhere = (service: ServiceFacts, served: ServiceContext): boolean =>
-  selectedBy(service, served).length > 0 ||
-  served.state
+const leadsElsewhere = (service: ServiceFacts, context: ServiceContext): boolean =>
+  selectedBy(service, context).length > 0 ||
+  context.state
     .workloads(service.namespace)
     .some(
       (other) =>
-        other.ref.uid !== served.workload.ref.uid &&
-        other.ref.name !== served.workload.argo?.workloadRef?.name &&
+        other.ref.uid !== context.workload.ref.uid &&
+        other.ref.name !== context.workload.argo?.workloadRef?.name &&
         other.readyReplicas === 0 &&
         fitsLabels(service, other),
     );
@@ -131,15 +132,15 @@ export class ServiceWatch {
   #brokenSinceMs = new Map<string, UnixMs>();
 
   /** Returns a mismatch that has lasted; `pending`: there is one, but it has not lasted yet. */
-  look(served: ServiceContext, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
-    const [newest] = served.pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+  look(context: ServiceContext, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
+    const [newest] = context.pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
     if (newest === undefined) return null;
-    const services = this.#candidates(served, newest);
+    const services = this.#candidates(context, newest);
     for (const name of this.#matches.keys())
       if (!services.some((each) => each.name === name)) this.#matches.delete(name);
     const broken = services.flatMap((service) => {
       const { name } = service;
-      const mismatch = this.#check(service, served, newest);
+      const mismatch = this.#check(service, context, newest);
       const sinceMs = this.#brokenSinceMs.get(name) ?? past?.changedAtMs('Service', name) ?? nowMs;
       const command = `describe service/${name}`;
       return mismatch === null ? [] : [{ ...mismatch, service: name, sinceMs, command }];
@@ -162,13 +163,17 @@ export class ServiceWatch {
     return [...all].slice(0, MAX_SERVICES);
   }
 
-  #check(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
-    const selectsPods = served.pods.some(({ facts }) => isPartOf(service.selector, facts.labels));
-    if (!selectsPods) return this.#checkSelector(service, served, pod);
-    return this.#checkProtocol(service, served, pod) ?? this.#checkPorts(service, served, pod);
+  #check(service: ServiceFacts, context: ServiceContext, pod: ObservedPod): Mismatch | null {
+    const selectsPods = context.pods.some(({ facts }) => isPartOf(service.selector, facts.labels));
+    if (!selectsPods) return this.#checkSelector(service, context, pod);
+    return this.#checkProtocol(service, context, pod) ?? this.#checkPorts(service, context, pod);
   }
 
-  #checkSelector(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
+  #checkSelector(
+    service: ServiceFacts,
+    context: ServiceContext,
+    pod: ObservedPod,
+  ): Mismatch | null {
     const { name, selector } = service;
     const before = this.#matches.get(name);
     // A label such as `role=replica` comes and goes without a change of the Service or the template.
@@ -176,25 +181,28 @@ export class ServiceWatch {
       before !== undefined &&
       (before.selector !== pairsOf(selector).join() || before.template !== pod.facts.templateHash);
     const isMeant =
-      hasChanged || name === served.recalled || stemOf(name) === stemOf(served.workload.ref.name);
+      hasChanged || name === context.recalled || stemOf(name) === stemOf(context.workload.ref.name);
     // The preview Service of an aborted Rollout has no pods on purpose.
     const { [ARGO_HASH]: _, ...withoutHash } = selector;
-    const isParked = served.workload.argo !== undefined && isPartOf(withoutHash, pod.facts.labels);
-    if (isMeant && !isParked && !leadsElsewhere(service, served))
+    const isParked = context.workload.argo !== undefined && isPartOf(withoutHash, pod.facts.labels);
+    if (isMeant && !isParked && !leadsElsewhere(service, context))
       return selectorMismatch(service, pod);
     this.#matches.delete(name);
     return null;
   }
 
-  /** Many containers leave out the protocol of a UDP port, so a change or a probe must show that it is for TCP. */
+  /**
+   * Finds a Service that forwards no TCP to a TCP port. Many UDP ports omit their protocol, so a change or a probe
+   * must show it.
+   */
   #checkProtocol(
     { name, protocol, targetPorts = [] }: ServiceFacts,
-    served: ServiceContext,
+    context: ServiceContext,
     pod: ObservedPod,
   ): Mismatch | null {
     const port = targetPorts.find((each) => listensOn(pod, each));
     if (protocol === undefined || port === undefined || pod.ports?.hasOtherProtocol) return null;
-    const hasChanged = name === served.recalled || this.#matches.get(name)?.isTcp === true;
+    const hasChanged = name === context.recalled || this.#matches.get(name)?.isTcp === true;
     if (!hasChanged && !pod.ports?.probed.some((each) => each.port === port)) return null;
     return {
       reason: 'ServiceProtocol',
@@ -205,7 +213,7 @@ export class ServiceWatch {
   }
 
   /** Finds a target port that no selected pod has. If there is none, it remembers the Service as working. */
-  #checkPorts(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
+  #checkPorts(service: ServiceFacts, context: ServiceContext, pod: ObservedPod): Mismatch | null {
     const { name, selector, targetPorts = [] } = service;
     const { declared = [], probed = [] } = pod.ports ?? {};
     // Declaring a port is optional, so a port number can be missing only if the pod declares others.
@@ -218,20 +226,22 @@ export class ServiceWatch {
       before !== undefined &&
       matchingPorts < before.matchingPorts &&
       missing.length > before.missingPorts;
-    const hasWorkedBefore = name === served.recalled || hasLostPort;
+    const hasWorkedBefore = name === context.recalled || hasLostPort;
     // Many manifests declare a port that nothing listens on. A passing probe shows that the declared port is real.
     const isDeclarationProven = probed.some(({ port }) => declared.includes(port));
-    const isSuspect =
-      missing.length === targetPorts.length && (missing.every(isNamedPort) || isDeclarationProven);
+    const lacksAllPorts = missing.length === targetPorts.length;
+    const isSuspect = lacksAllPorts && (missing.every(isNamedPort) || isDeclarationProven);
+    // The Service may also select pods of other workloads, and one of those may have the port.
     const selected =
-      missing.length > 0 && (hasWorkedBefore || isSuspect) ? selectedBy(service, served) : [];
+      missing.length > 0 && (hasWorkedBefore || isSuspect) ? selectedBy(service, context) : [];
     const port = missing.find((each) => !selected.some((other) => listensOn(other, each)));
     if (selected.length > 0 && port !== undefined) {
       const mismatch = portMismatch(name, port, declared);
       if (hasWorkedBefore || isNamedPort(port)) return mismatch;
       return { ...mismatch, doubt: 'a container may listen on a port that it does not declare' };
     }
-    const isSettled = served.pods.every(
+    // During a rollout, the last working state is kept for comparison.
+    const isSettled = context.pods.every(
       ({ facts }) =>
         facts.templateHash === pod.facts.templateHash && isPartOf(selector, facts.labels),
     );

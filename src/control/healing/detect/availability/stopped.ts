@@ -11,11 +11,14 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { fitsLabels, type ServiceContext, selectedBy } from './services.ts';
 
-/** How long after the scaling failed requests count. Later ones come from somebody who tries a stopped service. */
+/**
+ * Failed requests count only for this long after the scaling. Later ones are just attempts to use a stopped
+ * service.
+ */
 const WATCHED_MS = 900_000;
 /** Requests that were under way during the scaling fail in any case, and do not count. */
 const IN_FLIGHT_MS = 15_000;
-/** More than health checks and crawlers send. */
+/** How many requests must fail. This is more than health checks and crawlers send. */
 const LEAST_FAILURES = 10;
 
 /** A workload with its recent changes, and its routes whose good responses have stopped. */
@@ -33,10 +36,10 @@ const isRejected = (name: string, { stoppedRoutes }: WithChanges, scaledMs: Unix
 
 /** Once reported, the finding lasts until the Service has pods or is deleted: clients that give up are no recovery. */
 export const stoppedFinding = (
-  given: WithChanges,
+  input: WithChanges,
   { nowMs, afterMs, failuresAt }: Evaluation,
 ): Finding | null => {
-  const { state, workload, recalled, changesSince } = given;
+  const { state, workload, recalled, changesSince } = input;
   const { kind, namespace, name } = workload.ref;
   if (failuresAt === undefined || DOWNSCALER_SAVED in workload.annotations) return null;
   const scaling = changesSince?.(nowMs - WATCHED_MS).findLast((each) => each.kind === 'Replicas');
@@ -47,11 +50,11 @@ export const stoppedFinding = (
   const service = state
     .services()
     .filter((each) => each.namespace === namespace && fitsLabels(each, workload))
-    .filter((each) => selectedBy(each, given).every(({ facts }) => facts.deleting))
+    .filter((each) => selectedBy(each, input).every(({ facts }) => facts.deleting))
     .find(
       (each) =>
         each.name === recalled ||
-        isRejected(each.name, given, sinceMs) ||
+        isRejected(each.name, input, sinceMs) ||
         (failuresAt(each, sinceMs + IN_FLIGHT_MS) ?? 0) >= LEAST_FAILURES,
     )?.name;
   if (service === undefined) return null;

@@ -3,6 +3,9 @@
  * Decides whether one workload is unavailable. It reads no clock and does no I/O. Each call of `look` collects
  * findings from the workload's Services, routes and pods, and picks one. An outage begins when findings have lasted
  * for `CONFIRMATION_MS`, and ends when the workload has been healthy for `CALM_MS`.
+ *
+ * A finding is one reason why the workload does not serve. "Recalled" values come from its open Incident. A scan is a
+ * single evaluation without earlier rounds; it sets `evaluation.past`.
  */
 
 import { type IncidentOutage, OUTAGE_LIMITS } from '../../../../api/unavailable.ts';
@@ -32,9 +35,12 @@ import { stoppedFinding, type WithChanges } from './stopped.ts';
 
 /** A workload that has been available for this long has recovered. */
 const CALM_MS = 30_000;
-/** A pod that has long been starting may still meet a passing error, so a finding must itself last this long. */
+/** Findings must last this long before an outage begins, so that a brief error in a slow start opens no Incident. */
 const CONFIRMATION_MS = 10_000;
+/** Replaces `CONFIRMATION_MS` for a finding that follows a change. */
+const CONFIRMATION_AFTER_CHANGE_MS = CONFIRMATION_MS / 2;
 
+/** The reasons of Incidents that name a Service without blaming it. */
 const ROUTE_REASONS: readonly unknown[] = ['RouteBackend', 'ScaledToZero', 'ResponsesStopped'];
 
 /** The result of one evaluation. */
@@ -98,7 +104,8 @@ const repeats = (previous: Finding, next: Finding): boolean => {
 
 /**
  * Returns whether a failing pod counts although the workload has all its replicas Ready. A fault that only Events show
- * counts at once. The triggers of a rollback see the other faults, so those wait for the rollout's progress deadline.
+ * (a missing volume or mounted config) counts at once. Other faults count only after the rollout's progress deadline,
+ * because the triggers of a rollback see them too.
  */
 const blocksRollout = (
   { reason, sinceMs, container }: Finding,
@@ -129,28 +136,31 @@ export class WorkloadWatch {
   readonly #routes = new RouteWatch();
   readonly #evictions = new Evictions();
   readonly #pods = new PodWatch(this.#evictions);
-  /** Since when pods have been missing. `pods` has the uids of those that exist; a change restarts the wait. */
-  #vacancy: { readonly pods: string; readonly sinceMs: UnixMs } | undefined;
+  /** Since when pods have been missing. `podUids` lists the pods that exist; any change to it restarts the wait. */
+  #shortage: { readonly podUids: string; readonly sinceMs: UnixMs } | undefined;
   /** Since when every evaluation has had a finding. */
-  #overdueSinceMs: UnixMs | undefined;
+  #findingsSinceMs: UnixMs | undefined;
+  /** The workload has been seen serving since it was last scaled to zero. */
   #hasServed = false;
   /** When the objects last showed a fault. */
-  #faultyMs: UnixMs = 0;
+  #lastFaultMs: UnixMs = 0;
   /** Since when the workload has had no Ready pod, or a broken Service or route. */
   #downSinceMs: UnixMs | undefined;
   /** Set from when the workload is found unavailable until it has recovered. */
   #outage: OpenOutage | undefined;
+  /** When an outage was last seen doing harm. After the recovery, this is the end of that outage. */
   #endedMs: UnixMs | undefined;
 
   constructor(recalled: Recalled | undefined, nowMs: UnixMs) {
     this.#outage = recalled && { sinceMs: recalled.sinceMs, seenMs: nowMs };
   }
 
+  /** Evaluates the workload once, and updates what is remembered for the next round. */
   look(input: WatchInput, evaluation: Evaluation): AvailabilityVerdict {
     const { state, workload } = input;
     const { nowMs, past } = evaluation;
     // A scan evaluates only once, so it cannot wait for a confirmation.
-    if (past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
+    if (past) this.#findingsSinceMs = Number.NEGATIVE_INFINITY;
     if (isBatch(workload.ref)) {
       const runs = evaluateRuns(state, workload, evaluation, this.#outage?.sinceMs);
       return this.#batchVerdict(runs, evaluation);
@@ -167,18 +177,18 @@ export class WorkloadWatch {
     if (desired === 0) return { ...this.#scaledToZeroVerdict(input, evaluation), ready };
 
     // A pod of a DaemonSet stays on a node that is tainted later. It must not make up for a pod that is missing.
-    const counted = isOnEachNode(workload.ref.kind)
+    const countedReady = isOnEachNode(workload.ref.kind)
       ? Math.min(ready, workload.readyReplicas)
       : ready;
-    // A queue holds these pods back on purpose, so they count as healthy while another pod serves.
+    // A queue holds gated pods back on purpose, so they count as healthy while another pod serves.
     const gated =
       ready === 0 ? 0 : pods.filter((pod) => isGated(pod) && !pod.facts.deleting).length;
     const { findings, isHealthy } = this.#findings(
       input,
-      { pods, serving, isShort: counted < desired },
+      { pods, serving, lacksReplicas: countedReady < desired },
       evaluation,
     );
-    const healthy = isHealthy ? counted + gated + onStoppedNodes : 0;
+    const healthy = isHealthy ? countedReady + gated + onStoppedNodes : 0;
     this.#followOutage(healthy, desired, nowMs);
     const verdict = this.#verdict(findings, healthy >= desired, nowMs);
     return { ...verdict, ready, endedMs: this.#endedMs };
@@ -194,7 +204,7 @@ export class WorkloadWatch {
   /** Runs every check. `isHealthy`: there is no finding, and no broken Service or route is pending either. */
   #findings(
     input: WatchInput,
-    { pods, serving, isShort }: Pods & { readonly isShort: boolean },
+    { pods, serving, lacksReplicas }: Pods & { readonly lacksReplicas: boolean },
     evaluation: Evaluation,
   ): { readonly findings: readonly Finding[]; readonly isHealthy: boolean } {
     const { workload } = input;
@@ -204,8 +214,8 @@ export class WorkloadWatch {
     const service = this.#services.look({ ...input, recalled, pods: serving }, evaluation) ?? route;
     const hasNoReadyPod = serving.length === 0;
     const isDown = hasNoReadyPod || service !== null;
-    const counts = (finding: Finding): boolean =>
-      isShort ||
+    const isRelevant = (finding: Finding): boolean =>
+      lacksReplicas ||
       evaluation.past !== undefined ||
       blocksRollout(finding, workload, evaluation.nowMs);
     const findings = [
@@ -213,7 +223,9 @@ export class WorkloadWatch {
       service === 'pending' ? null : service,
       this.#evictions.loop(evaluation),
       this.#missingPods(workload, pods, evaluation),
-      ...this.#failingPods(workload, pods, { isDown: hasNoReadyPod }, evaluation).filter(counts),
+      ...this.#failingPods(workload, pods, { isDown: hasNoReadyPod }, evaluation).filter(
+        isRelevant,
+      ),
     ].filter((each) => each !== null);
     const isFaulty = findings.length > 0 || service !== null;
     findings.push(...this.#stoppedResponses(input, isFaulty, evaluation));
@@ -226,8 +238,8 @@ export class WorkloadWatch {
     isFaulty: boolean,
     { nowMs }: Evaluation,
   ): readonly Finding[] {
-    if (isFaulty) this.#faultyMs = nowMs;
-    return stop && stop.seenMs > this.#faultyMs + CALM_MS ? [stop.finding] : [];
+    if (isFaulty) this.#lastFaultMs = nowMs;
+    return stop && stop.seenMs > this.#lastFaultMs + CALM_MS ? [stop.finding] : [];
   }
 
   /** Ends the open outage once the workload has been healthy for long enough. */
@@ -245,7 +257,7 @@ export class WorkloadWatch {
     input: WatchInput,
     evaluation: Evaluation,
   ): Omit<AvailabilityVerdict, 'ready'> {
-    this.#vacancy = undefined;
+    this.#shortage = undefined;
     this.#hasServed = false;
     this.#downSinceMs = undefined;
     const recalled = input.recalledReason === 'ScaledToZero' ? input.recalled : undefined;
@@ -270,11 +282,11 @@ export class WorkloadWatch {
     );
     const isChanged = changes.length > 0;
     const withShorterWait = { ...evaluation, afterMs };
-    // A new pod gets twice the start time of the previous pods. The wait counts towards that.
+    // A new pod may take twice as long to start as the previous pods did, including the wait `afterMs`.
     const { usualStartMs } = this.#pods;
     const startMs =
       usualStartMs === undefined ? undefined : Math.max(0, 2 * usualStartMs - afterMs);
-    const starts = {
+    const startAllowances = {
       doubtfulStartMs: startMs ?? 0,
       firstStartMs: explainsGap(workload, changes, this.#downSinceMs) ? undefined : startMs,
     };
@@ -283,8 +295,9 @@ export class WorkloadWatch {
         ? [this.#services.look({ ...input, pods: serving }, withShorterWait)]
         : [
             this.#missingPods(workload, pods, withShorterWait),
-            ...this.#failingPods(workload, pods, { isDown, ...starts }, withShorterWait),
+            ...this.#failingPods(workload, pods, { isDown, ...startAllowances }, withShorterWait),
           ];
+    // The shorter wait applies only to findings that are certain, and that a change can have caused.
     return results.flatMap((each) => {
       if (each === null || each === 'pending' || each.doubt || each.reason === 'NodeLost')
         return [];
@@ -303,6 +316,7 @@ export class WorkloadWatch {
     return { ...this.#verdict(finding ? [finding] : [], isWell, nowMs), ready: 0, note };
   }
 
+  /** Picks the finding to report, and opens an outage or continues the open one. */
   #verdict(
     findings: readonly Finding[],
     isWell: boolean,
@@ -311,12 +325,13 @@ export class WorkloadWatch {
     const previous = this.#outage?.finding;
     const best = mostRelevant(findings, previous);
     if (best === undefined) {
-      this.#overdueSinceMs = undefined;
+      this.#findingsSinceMs = undefined;
       return { state: isWell && !this.#outage ? 'available' : 'waiting' };
     }
-    this.#overdueSinceMs ??= nowMs;
-    const confirmationMs = best.followsChange ? CONFIRMATION_MS / 2 : CONFIRMATION_MS;
-    if (!this.#outage && nowMs - this.#overdueSinceMs < confirmationMs) return { state: 'waiting' };
+    this.#findingsSinceMs ??= nowMs;
+    const confirmationMs = best.followsChange ? CONFIRMATION_AFTER_CHANGE_MS : CONFIRMATION_MS;
+    if (!this.#outage && nowMs - this.#findingsSinceMs < confirmationMs)
+      return { state: 'waiting' };
     const sinceMs = this.#outage?.sinceMs ?? best.sinceMs;
     const message = best.message.slice(0, OUTAGE_LIMITS.message).toWellFormed();
     const finding =
@@ -338,7 +353,10 @@ export class WorkloadWatch {
     return this.#pods.findings(workload, pods, { ...context, ...history }, evaluation);
   }
 
-  /** A rollout whose pods are refused counts too: no pod exists that another trigger could evaluate. */
+  /**
+   * Finds that the workload has fewer pods than it should. This includes a rollout whose new pods the API server
+   * refuses, because no pod then exists that another trigger could evaluate.
+   */
   #missingPods(
     workload: WorkloadFacts,
     pods: readonly ObservedPod[],
@@ -350,16 +368,17 @@ export class WorkloadWatch {
     const isMissing =
       createFailure !== undefined ||
       (observedGeneration > 0 && Math.max(staying.length, readyReplicas) < desiredReplicas);
-    // The controller may be waiting for a pod that is not Ready, which then has the reason.
+    // The controller may be waiting for a pod that is not Ready. That pod then gets the finding.
     if (!isMissing || staying.some(({ facts }) => !facts.ready)) {
-      this.#vacancy = undefined;
+      this.#shortage = undefined;
       return null;
     }
     const uids = pods.map(({ facts }) => facts.uid).join();
-    if (this.#vacancy?.pods !== uids) this.#vacancy = { pods: uids, sinceMs: evaluation.nowMs };
+    if (this.#shortage?.podUids !== uids)
+      this.#shortage = { podUids: uids, sinceMs: evaluation.nowMs };
     const deadlineMs = workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS;
     const { kind, name } = workload.ref;
-    const sinceMs = evaluation.past?.changedAtMs(kind, name) ?? this.#vacancy.sinceMs;
+    const sinceMs = evaluation.past?.changedAtMs(kind, name) ?? this.#shortage.sinceMs;
     return missingPodsFinding(workload, { sinceMs, deadlineMs, pods }, evaluation);
   }
 }

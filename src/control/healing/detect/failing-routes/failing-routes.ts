@@ -117,7 +117,7 @@ export class FailingRoutes {
   #routeFindings(failing: FailingRoute, to: ToRoute, { open }: Scope): readonly PlatformFinding[] {
     const { state, clock } = this.#ports;
     const object = objectOf(to, state.routes);
-    // A route that was deleted is silent for that reason.
+    // If the route was deleted, its missing responses are no fault.
     if (object === undefined || (failing.byProxy === 'inferred' && object.kind === 'Service'))
       return [];
     const services = to.services.map((name) => ({ namespace: to.namespace, name }));
@@ -190,6 +190,7 @@ export class FailingRoutes {
       );
   }
 
+  /** Returns whether the errors have lasted, and go on for at least `LATE_MS` after anything else explained them. */
   #isUnexplained({ hasLasted, failedMs, proxy }: FailingRoute, keys: readonly string[]): boolean {
     return (
       hasLasted &&

@@ -18,10 +18,10 @@ import { podRefOf } from './pod-logs.ts';
 const STILL_MS = 22_000;
 /** Probes and callers notice a frozen process up to this much later. */
 const NOTICED_MS = 60_000;
-/** Work on a slow statement at least doubles the use, and adds this many cores. */
+/** A container is busy if its CPU use has at least doubled, and has risen by this many cores. */
 const BUSY_CORES = 0.05;
 
-/** `null`: a container is busy now, but its use before the fault was not measured. */
+/** Returns whether any container is busy. `null`: one is busy now, but its use before the fault was not measured. */
 const isBusy = (histories: readonly CpuHistory[]): boolean | null => {
   const risen = histories
     .map(({ cores }) => cores)

@@ -54,6 +54,7 @@ const settingLinks = (
   );
 };
 
+/** Lists the possible backends of a client: first those that its settings or errors name, then the guesses. */
 const linksOf = (
   inquiry: Inquiry,
   client: Consumer,
@@ -81,6 +82,7 @@ const linksOf = (
   const hasStore = named.some(({ server }) => server && peers.isStore(server));
   const shared = peers.sharing(client);
   const guessed = hasStore ? [] : peers.stores(client, shared);
+  // A guess is wrong if that workload's settings name the client: the calls then go the other way.
   const isCaller = ({ server }: Link): boolean =>
     server !== undefined && settingLinks(inquiry, server).some((each) => each.server === client);
   return [
@@ -114,7 +116,7 @@ const healthOf = ({ state, onsetMs }: Inquiry, { workload, pods }: Consumer) => 
 
 /**
  * Ranks backends for the case that there are too many: those that an error names, then those not Ready, then those
- * just changed.
+ * just changed. The weights 4, 2 and 1 make each criterion outweigh all later ones.
  */
 const interestOf = ({ sources, state, restartedMs, changes }: DependencyClue): number =>
   4 * Number(sources.some(({ type }) => type === 'Error')) +

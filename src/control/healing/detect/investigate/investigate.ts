@@ -28,8 +28,8 @@ import { checkedOf, isRead } from './reader.ts';
 /** Metrics show a fault up to two scrapes after the first error. */
 const LAG_MS = 60_000;
 /**
- * How much is read at each distance from the failing workload. `hop` is the distance of the backends that are found
- * there.
+ * How many workloads, and pods of each, are read: for the failing workload, its backends, and their backends. `hop` is
+ * the distance of the backends that a level finds; the last level looks for none.
  */
 const LEVELS = [
   { workloads: 1, pods: 5, hop: 1 },
@@ -72,6 +72,7 @@ const examine = (
 ) => {
   const { reader, peers, onsetMs } = inquiry;
   const workload = subject.workload.ref;
+  // Compare the logs with what was logged before the fault.
   const pods = podsToRead(subject.pods, level.pods);
   const sinceMs = onsetMs - LAG_MS;
   const knownBaselines = baselinesIn(baselinesByWorkload.get(workload.uid) ?? [], sinceMs);
@@ -83,6 +84,7 @@ const examine = (
   const errors = logReads.includes('Disabled')
     ? crashLineClues(inquiry, subject, sinceMs)
     : newErrors(compared);
+  // Read CPU use and the Events of probes, and find the backends.
   const measured = podsToRead(subject.pods, MEASURED_PODS);
   const cpu = reader.cpuOf(
     measured.map(({ facts }) => facts),

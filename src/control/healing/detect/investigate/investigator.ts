@@ -71,6 +71,7 @@ export class Investigator {
   readonly #objects: ReadQueue;
   readonly #metrics: ReadQueue;
   readonly #tenants = new Map<string, Tenant>();
+  /** Resolves when the next log may be parsed. */
   #parsing: Promise<unknown> = Promise.resolve();
 
   constructor(ports: Ports, crashLineOf?: CrashLineOf) {
@@ -191,6 +192,10 @@ export class Investigator {
       if (pendingOnsetMs !== undefined) this.cluesOf(workload, pendingOnsetMs);
   }
 
+  /**
+   * Builds the `Reader` of one investigation. Each call returns a cached result at once, and queues a read if
+   * needed.
+   */
   #reader(
     namespace: string,
     onsetMs: UnixMs,

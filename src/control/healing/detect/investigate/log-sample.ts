@@ -7,6 +7,7 @@ import { type LoggedError, readLog } from '../../../../base/domain/telemetry/log
 
 /** This many of the most frequent errors are kept, and as many of the newest. */
 const MAX_ERRORS = 12;
+/** How many of an error's newest records are searched for the text to quote. */
 const RECENT_RECORDS = 20;
 /** The size at which the kubelet rotates a log file by default. */
 const ROTATION_BYTES = 10 * 2 ** 20;
@@ -48,7 +49,7 @@ const typicalOf = (newestFirst: readonly LoggedError[]): LoggedError => {
 
 export const sampleOf = (log: string, { sinceMs }: LogRequest, nowMs: UnixMs): LogSample => {
   const isCut = Buffer.byteLength(log) >= LOG_PART.bytes;
-  // A line that is cut may have lost what a secret is recognized by.
+  // The last, incomplete line is dropped: a secret in it may no longer be recognized and masked.
   const text = isCut ? log.slice(0, log.lastIndexOf('\n') + 1) : log;
   const lines = text.trimEnd().split('\n');
   const firstMs = timeOf(lines[0]) ?? nowMs;

@@ -5,6 +5,8 @@
  *
  * A baseline is a log that covers some time before the fault. A record is one occurrence of an error. `sinceMs` is
  * the earliest time at which the fault may have begun. Rates are in records per minute.
+ *
+ * Start at `newErrors`, near the end. It groups the records by error, and `clueOf` compares each with the baselines.
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
@@ -14,10 +16,18 @@ import type { SampledError } from './log-sample.ts';
 import type { RunLog } from './pod-logs.ts';
 
 const MINUTE_MS = 60_000;
+/** How far before the fault a baseline reaches. */
 const BASELINE_MS = 30 * MINUTE_MS;
-/** A usual error must become this many times as frequent, in at least `MIN_RECORDS`. */
-const RISE = 4;
+/** An error that was logged before the fault counts if it becomes this many times as frequent. */
+const RISE_FACTOR = 4;
+/** Once an error has risen, the pods that log it at this many times the usual rate count as affected. */
+const AFFECTED_FACTOR = 2;
+/** Fewer records than this give no reliable rate. */
 const MIN_RECORDS = 5;
+/** An error is steady if it was logged in at least this many different seconds. */
+const MIN_STEADY_SECONDS = 2 * MIN_RECORDS;
+/** Records are averaged over at least this time, so that a short burst does not give a huge rate. */
+const MIN_SPAN_MS = { baseline: 4 * MINUTE_MS, fewRecords: MINUTE_MS, manyRecords: 100 } as const;
 /** A short log shows that an error is absent only if it would have had this many records at the present rate. */
 const MIN_EXPECTED = 3;
 /** An error is new only if the probability that it missed the baseline by chance is at most this. */
@@ -34,7 +44,7 @@ const MAX = { clues: 4, baselines: 12 } as const;
 const timesIn = ({ errors, toMs }: RunLog, key: string): readonly UnixMs[] =>
   errors.find((each) => each.key === key)?.times.filter((ms) => ms <= toMs) ?? [];
 
-/** The end of a run that crashed was not healthy, even if it came before the onset. */
+/** Returns when the healthy part of a log ends. The last seconds before a crash never count as healthy. */
 const healthyUntil = ({ part, toMs }: RunLog, sinceMs: UnixMs): UnixMs =>
   part === 'Crash' ? Math.min(sinceMs, toMs - BEFORE_EXIT.ms) : sinceMs;
 
@@ -52,7 +62,7 @@ export const baselinesIn = (logs: readonly RunLog[], sinceMs: UnixMs): readonly 
     .filter((each) => coveredBefore(each, sinceMs) > 0)
     .sort((a, b) => coveredBefore(b, sinceMs) - coveredBefore(a, sinceMs));
   return [...Map.groupBy(longestFirst, ({ pod, container }) => `${pod.uid}/${container}`).values()]
-    .flatMap((occurrences) => occurrences.slice(0, 1))
+    .flatMap((containerLogs) => containerLogs.slice(0, 1))
     .slice(0, MAX.baselines);
 };
 
@@ -64,6 +74,7 @@ interface Occurrence {
   readonly times: readonly UnixMs[];
 }
 
+/** Returns whether the error is among the last that a container logged before it crashed. */
 const explainsExit = ({ log, error, times }: Occurrence): boolean => {
   if (log.part !== 'Crash' || !log.errors.slice(-BEFORE_EXIT.errors).includes(error)) return false;
   if (log.toMs - Math.max(...times) < BEFORE_EXIT.ms) return true;
@@ -75,7 +86,7 @@ const explainsExit = ({ log, error, times }: Occurrence): boolean => {
 const continues = (occurrence: Occurrence): boolean => {
   const { log, error, times } = occurrence;
   if (explainsExit(occurrence)) return !log.hasRecovered;
-  // A state is logged once, and lasts for the run.
+  // A line that reports a state is logged only once, and that state lasts until the container ends.
   if (error.isState) return log.part === 'Early' || log.part === 'Tail';
   if (log.part === 'Early' || times.length < 2) return false;
   const lastMs = Math.max(...times);
@@ -99,8 +110,8 @@ const usualRate = (baselines: readonly RunLog[], key: string, after: number, sin
     const isComplete = !log.isPartial || log.errors.some((each) => each.key === key);
     const showsAbsence = isComplete && (minutes >= 1 || minutes * after >= MIN_EXPECTED);
     if (times.length === 0) return showsAbsence ? 0 : [];
-    // The log may have been rotated, or the traffic have begun, just before the first record.
-    const spanMs = Math.max(4 * MINUTE_MS, Math.min(log.toMs, sinceMs) - Math.min(...times));
+    // Measured from the first record, since the traffic may have begun, or the log been rotated, just before it.
+    const spanMs = Math.max(MIN_SPAN_MS.baseline, Math.min(log.toMs, sinceMs) - Math.min(...times));
     return times.length / Math.min(minutes, spanMs / MINUTE_MS);
   });
   return rates.length === 0 ? null : Math.max(...rates);
@@ -117,7 +128,7 @@ const hasReturned = (
 ) =>
   occurrences.some(({ error: { key }, times }) => {
     const secondsWithRecords = new Set(times.map((ms) => Math.floor(ms / 1_000))).size;
-    if (secondsWithRecords < 2 * MIN_RECORDS) return false;
+    if (secondsWithRecords < MIN_STEADY_SECONDS) return false;
     const firstMs = Math.min(...times);
     const spanMs = Math.max(...times) - firstMs;
     const pauseMs = Math.max(
@@ -143,7 +154,7 @@ const podsOf = (logs: readonly RunLog[]) => [
   ...new Map(logs.map(({ pod }) => [pod.uid, pod])).values(),
 ];
 
-/** A rare harmless error can miss a short baseline by chance. */
+/** Returns whether an error is so rare that a short baseline may lack it by chance. */
 const mayBeChance = (
   { logs, baselines, sinceMs }: Compared,
   container: string,
@@ -176,23 +187,29 @@ const clueOf = (occurrences: readonly Occurrence[], compared: Compared): ErrorCl
   const baselines = compared.baselines.filter((each) => each.container === container);
   const rateOf = ({ log, times }: Occurrence): number => {
     // One record in a run of a second is not sixty a minute.
-    const shortestMs = times.length < MIN_RECORDS ? MINUTE_MS : 100;
+    const shortestMs =
+      times.length < MIN_RECORDS ? MIN_SPAN_MS.fewRecords : MIN_SPAN_MS.manyRecords;
     return (MINUTE_MS * times.length) / Math.max(coveredAfter(log, sinceMs), shortestMs);
   };
   const after = Math.max(...occurrences.map(rateOf));
   const before = usualRate(baselines, key, after, sinceMs);
   const hasRisen = occurrences.some(
-    (each) => each.times.length >= MIN_RECORDS && rateOf(each) >= RISE * (before ?? 0),
+    (each) => each.times.length >= MIN_RECORDS && rateOf(each) >= RISE_FACTOR * (before ?? 0),
   );
-  if (before && !hasRisen && !hasReturned(occurrences, baselines, sinceMs)) return undefined;
+  const isAsUsual = before && !hasRisen && !hasReturned(occurrences, baselines, sinceMs);
+  if (isAsUsual) return undefined;
+
   const times = occurrences.flatMap((each) => each.times);
   const firstMs = Math.min(...times);
+  // A pod is clean if its log is complete, and long enough that the error should have appeared in it.
   const hasShownAbsence = (log: RunLog): boolean =>
     log.container === container &&
     log.part === 'Tail' &&
     !log.isPartial &&
     (coveredAfter(log, firstMs) * after) / MINUTE_MS >= MIN_EXPECTED;
-  const affected = occurrences.filter((each) => !hasRisen || rateOf(each) >= 2 * (before ?? 0));
+  const affected = occurrences.filter(
+    (each) => !hasRisen || rateOf(each) >= AFFECTED_FACTOR * (before ?? 0),
+  );
   return {
     type: 'Error',
     workload,
@@ -237,6 +254,7 @@ const mostRelevantFirst = (a: ErrorClue, b: ErrorClue): number => {
   return 0;
 };
 
+/** Returns the clues for the errors that came with the fault, the most relevant first. */
 export const newErrors = (compared: Compared): readonly ErrorClue[] => {
   const duringFault = compared.logs.flatMap((log) =>
     log.errors.toReversed().flatMap((error) => {
@@ -250,7 +268,8 @@ export const newErrors = (compared: Compared): readonly ErrorClue[] => {
     .flatMap((occurrences) => clueOf(occurrences, compared) ?? [])
     .sort(mostRelevantFirst);
   return clues.slice(0, MAX.clues).map((clue) => {
-    // Replicas can word one failure differently, for example with their own names.
+    // Replicas can word one failure differently, for example with their own names. A pod with a
+    // similar error is therefore not clean.
     const alike = clues.filter(
       (each) => each === clue || (each.continues && each.classes[0] === clue.classes[0]),
     );

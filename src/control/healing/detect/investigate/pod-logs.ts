@@ -15,8 +15,8 @@ import { isRead, type Read, type Reader } from './reader.ts';
 
 const MAX_CONTAINERS = 3;
 const MINUTE_MS = 60_000;
-/** If a tail covers less than `least` before the fault, a second read starts `read` before it. */
-const BASELINE_MS = { least: 2 * MINUTE_MS, read: 5 * MINUTE_MS } as const;
+/** If a tail starts less than `required` before the fault, a second read begins `lookBack` before the fault. */
+const BASELINE_MS = { required: 2 * MINUTE_MS, lookBack: 5 * MINUTE_MS } as const;
 
 /** A part of the log of one run of a container. */
 export interface RunLog extends LogSample {
@@ -65,6 +65,7 @@ interface ContainerRun {
   readonly endedMs: UnixMs;
 }
 
+/** Lists the runs of a container whose logs matter: the last one that ended, unless it is old, and the current one. */
 const runsOf = (
   container: Container,
   pod: ObservedPod,
@@ -113,6 +114,7 @@ const atItsEnd = (log: RunLog): RunLog => ({
   errors: log.errors.map((each) => ({ ...each, times: each.times.map(() => log.toMs) })),
 });
 
+/** Reads the tail of each run of a container, and an earlier part where that is needed as a baseline. */
 const containerLogs = (
   reader: Reader,
   pod: ObservedPod,
@@ -137,11 +139,11 @@ const containerLogs = (
       toMs: Math.min(sample.toMs, untilMs),
     });
     if (tail.isUndated) return [atItsEnd(logOf(tail, endedMs))];
-    const coversBaseline = tail.fromMs <= sinceMs - BASELINE_MS.least;
+    const coversBaseline = tail.fromMs <= sinceMs - BASELINE_MS.required;
     const startedDuringFault = startedMs >= sinceMs;
     if (coversBaseline || startedDuringFault) return [logOf(tail, endedMs)];
     // Rounded, so that the cached read is still used when the estimate of the onset moves.
-    const fromMs = Math.floor((sinceMs - BASELINE_MS.read) / MINUTE_MS) * MINUTE_MS;
+    const fromMs = Math.floor((sinceMs - BASELINE_MS.lookBack) / MINUTE_MS) * MINUTE_MS;
     const early = reader.logOf(ref, { ...place, sinceMs: fromMs });
     // Without a baseline, the usual errors would be reported as new until this read is done.
     if (early === 'Pending' && !hasBaseline) return [early];
@@ -149,6 +151,7 @@ const containerLogs = (
   });
 
 /**
+ * Returns the logs of a pod's containers, or why none could be read.
  * @param sinceMs the earliest time at which the fault may have begun
  * @param baselines what is already known about the time before that
  */

@@ -18,7 +18,7 @@ export interface ReadLimits {
   readonly namespace: Limit;
 }
 
-/** When the cache is full, only namespaces with few entries get more. */
+/** Once the cache has `all` entries, only a namespace with fewer than `assured` gets more. */
 const MAX_ENTRIES = { all: 4_096, assured: 48 } as const;
 const UNUSED_MS = 60_000;
 /** The kubelet has no log for a moment while it replaces a container. */
@@ -66,6 +66,7 @@ interface Entry {
   failures: number;
 }
 
+/** The cache entries and queued reads of one namespace. */
 interface Tenant {
   readonly allowance: Allowance;
   readonly entries: Map<string, Entry>;

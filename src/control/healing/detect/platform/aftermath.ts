@@ -4,7 +4,10 @@
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ExaminedWorkload } from './finding.ts';
 
-/** The kubelet waits up to five minutes before it restarts a container, and a crash counts for ten. */
+/**
+ * How long a victim is remembered after the fault has ended. The kubelet waits up to five minutes before it restarts a
+ * container, and a crash then counts for another ten.
+ */
 export const AFTERMATH_MS = 900_000;
 /** A probe that has begun to fail may still kill its container. */
 const PROBE_MS = 30_000;

@@ -71,7 +71,7 @@ const findingsAt = (
   const pods = (listed.length > 0 ? listed : state.pods(namespace)).filter(
     ({ facts }) => facts.labels[label] === value && !hasEnded(facts),
   );
-  // With Cloud DNS, GKE has its kube-dns scaled to zero.
+  // A workload named kube-dns that is scaled to zero is ignored: GKE leaves it so when it uses Cloud DNS.
   const workloads = state
     .workloads(namespace)
     .filter(

@@ -28,7 +28,7 @@ import {
 
 /** How many workloads must fail on a node: fewer if each has a witness. */
 const LEAST_WORKLOADS = { withWitness: 2, withoutWitness: 3 } as const;
-/** A network plugin may need a while to get addresses for a new node. */
+/** How long a pod's sandbox may fail at most: a network plugin may need a while to get addresses for a new node. */
 const SANDBOX_MS = 120_000;
 const SANDBOX_FAILURE = /^(?:FailedCreatePodSandBox|NetworkNotReady|FailedCreatePodContainer)$/;
 
@@ -63,6 +63,7 @@ const sandboxFailure = ({ facts, trouble }: ObservedPod, eventsOf: View['eventsO
 const findingAbout = ({ subject: { finding }, pod }: Placed): ExaminedWorkload['finding'] =>
   finding?.pods?.some(({ uid }) => uid === pod.facts.uid) ? finding : undefined;
 
+/** Describes a pod's failure if its node may be the cause. The list has at most one item. */
 const failureOf = (placed: Placed, { nowMs, afterMs, eventsOf }: View): readonly Failure[] => {
   const { subject, pod } = placed;
   const { facts, trouble } = pod;
@@ -144,7 +145,8 @@ const findingOf = (node: Node, view: View): readonly PlatformFinding[] => {
     return [];
   const harmed = subjectsOf(failures);
   const namespaces = namespacesOf(harmed);
-  // One other tenant's pods must not be enough to explain away the fault of a workload.
+  // The node explains a workload's fault only if it reports trouble itself, pods of three namespaces fail, or the
+  // workload's own namespace shows enough. Otherwise one tenant could explain away the fault of another.
   const isAttested = (namespace: string): boolean =>
     node.trouble !== undefined ||
     namespaces.size > 2 ||
@@ -189,6 +191,7 @@ const unreadNode = (name: string): Node => ({
 });
 
 export const failingNodes = (view: View): readonly PlatformFinding[] => {
+  // Count the pods first, so that only nodes with several failing pods are examined, and only if another node works.
   const counts = new Map<string, { failing: number; ready: number }>();
   for (const { pods, finding } of view.subjects)
     for (const pod of pods) {

@@ -64,7 +64,9 @@ export interface View {
 
 export interface PlatformVictim {
   readonly workload: WorkloadRef;
-  /** The cause accounts for the workload's whole fault, and the evidence does not come from just one other namespace. */
+  /**
+   * The cause accounts for the workload's whole fault, and the evidence does not come from just one other namespace.
+   */
   readonly isExplained: boolean;
 }
 
@@ -111,6 +113,7 @@ export const kubectl = (words: readonly string[], namespace = ''): string =>
 
 /** Names an object for kubectl. A custom kind gets its group, since several operators have a kind such as Cluster. */
 export const targetOf = ({ apiVersion, kind, name }: WorkloadRef): string => {
+  // Built-in groups need no mention: they have no dot, or end in `registration.k8s.io`.
   const [, group] = /^(.*\..*)(?<!registration\.k8s\.io)\//.exec(apiVersion) ?? [];
   return `${kind.toLowerCase()}${group ? `.${group}` : ''}/${name}`;
 };

@@ -26,8 +26,8 @@ import {
 
 export type Node = PlatformObject & { readonly node: NodeState };
 
-/** A node registers before its network plugin runs. A fault from its first `registeredMs` gets `withinMs` to end. */
-const JOIN = { registeredMs: 60_000, withinMs: 600_000 } as const;
+/** A new node registers before its network plugin runs. A fault within `firstMs` of that is tolerated for `graceMs`. */
+const JOIN = { firstMs: 60_000, graceMs: 600_000 } as const;
 
 export const nodesIn = oncePer((objects: View['objects']) =>
   objects.filter((each): each is Node => each.node !== undefined),
@@ -94,7 +94,7 @@ const isDown = ({ finding, ready, workload }: ExaminedWorkload): boolean =>
   workload.ref.kind !== 'Pod';
 
 const isJoining = ({ createdMs }: Node, sinceMs: number | null): boolean =>
-  sinceMs !== null && sinceMs - createdMs < JOIN.registeredMs;
+  sinceMs !== null && sinceMs - createdMs < JOIN.firstMs;
 
 /** A node that was drained or is being removed may have been shut down on purpose. */
 const isRetired = ({ ref, node }: Node, view: View): boolean =>
@@ -115,12 +115,13 @@ const lostNodesFinding = (lost: readonly [Node, ...Node[]], view: View): Platfor
   const hasWorker = nodesIn(view.objects).some(
     ({ node }) => node.ready?.status === 'True' && !node.isControlPlane,
   );
+  // With no worker left, pods stay Pending because of the taints of the remaining nodes.
   const unplaced = view.subjects.filter(
     ({ finding }) => !hasWorker && finding?.reason === 'TaintNotTolerated',
   );
   const harmed = [...new Set([...placed.map(({ subject }) => subject), ...unplaced])];
   const isOutage = harmed.some(isDown);
-  const isNew = status === 'False' && isJoining(first, sinceMs) && !placed.some(isMovable);
+  const isStillJoining = status === 'False' && isJoining(first, sinceMs) && !placed.some(isMovable);
   const usualWaitMs = isOutage ? 0 : view.nodeMs;
   return {
     object: first.ref,
@@ -131,7 +132,7 @@ const lostNodesFinding = (lost: readonly [Node, ...Node[]], view: View): Platfor
     impact: 'its pods get no requests, and no new pod is placed there',
     fix: `check the machine, its kubelet and its network plugin. ${NODE_DELETION}`,
     sinceMs,
-    waitMs: isNew ? JOIN.withinMs : usualWaitMs,
+    waitMs: isStillJoining ? JOIN.graceMs : usualWaitMs,
     victims: harmed.map((each) => ({
       workload: each.workload.ref,
       isExplained: each.finding !== undefined && victimOn(names, each).isExplained,
@@ -164,7 +165,8 @@ export const unhealthyNodes = (view: View): readonly PlatformFinding[] =>
   nodesIn(view.objects).flatMap((each) => {
     const { ref, trouble, node } = each;
     if (!trouble || node.ready?.status !== 'True' || isRetired(each, view)) return [];
-    const isNew = trouble.type === 'NetworkUnavailable' && isJoining(each, trouble.sinceMs);
+    const isStillJoining =
+      trouble.type === 'NetworkUnavailable' && isJoining(each, trouble.sinceMs);
     const evicted = view.subjects.filter(
       ({ finding, pods }) =>
         finding?.reason === 'Evicted' &&
@@ -178,12 +180,13 @@ export const unhealthyNodes = (view: View): readonly PlatformFinding[] =>
       impact: 'its pods may fail or be evicted',
       ...drainAdvice(each, view),
       sinceMs: trouble.sinceMs,
-      waitMs: isNew ? JOIN.withinMs : view.nodeMs,
+      waitMs: isStillJoining ? JOIN.graceMs : view.nodeMs,
       // An evicted pod may itself have used up the node.
       victims: evicted.map(({ workload }) => ({ workload: workload.ref, isExplained: false })),
     };
   });
 
+/** Finds nodes that are being drained, and have a pod that a PodDisruptionBudget keeps from being evicted. */
 export const blockedDrains = (view: View): readonly PlatformFinding[] => {
   const budgets = Map.groupBy(
     view.objects.filter(({ budget }) => budget),

@@ -19,8 +19,8 @@ import { afterFailure } from '../../../../kubernetes/objects/platform/retries.ts
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 
 /**
- * Pauses between two reads of a kind. A long list is read less often. Steady denials would fire the alert
- * HomeostatRightMissing.
+ * Pauses between two reads of a kind. A long list is read less often. After a denial the pause is long, because
+ * frequent denials would fire the alert HomeostatRightMissing.
  */
 const PAUSE_MS = {
   least: 30_000,
@@ -48,6 +48,7 @@ interface Collection {
   state: 'Unknown' | 'Read' | 'Denied';
   objects: readonly PlatformObject[];
   readMs: UnixMs;
+  /** When the next read is due; `Infinity` while one is under way. */
   dueMs: MonoMs;
 }
 

@@ -19,7 +19,7 @@ const DEFAULT_MEANING: Meaning = {
   impact: 'what it asks for may not be in effect',
   fix: 'correct what the condition names; its Events and the log of its controller say more',
 };
-/** A cloud resource may take most of an hour, but a certificate or a listener does not. */
+/** The time allowed for kinds that become ready quickly. The default is longer, because cloud resources are slow. */
 const QUICK_MS = 900_000;
 
 /** What a failed condition means for each kind, where that differs from `DEFAULT_MEANING`. */
@@ -212,7 +212,7 @@ interface FailedObject {
 
 /**
  * An attempt is an object that its owner creates to do one piece of work, such as the CertificateRequest of a
- * Certificate. The kinds in `MEANINGS` are none: the status of an HPA's owner does not reflect the HPA.
+ * Certificate. The kinds in `MEANINGS` never count as attempts: an HPA, for example, may fail under a healthy owner.
  */
 const isAttempt = ({ object, finding }: FailedObject): boolean =>
   Boolean(object.ownerUid && object.trouble) && !finding.victims && !MEANINGS.has(object.ref.kind);

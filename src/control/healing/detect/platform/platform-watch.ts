@@ -36,7 +36,7 @@ import { slowCrashLoop } from './slow-crashes.ts';
 
 /** A fault that pauses for less than this, as a controller's retry or a crash loop does, is the same fault. */
 export const CALM_MS = 60_000;
-/** The rules use the default, because no tenant's `after` may decide when a shared fault counts. */
+/** How long a fault must last. This is the default of `after`: no tenant's policy may decide it for a shared fault. */
 const AFTER_MS = durationMs(UNAVAILABLE_DEFAULTS.after);
 
 /** Reasons that follow from pods, which are watched and so always current. */
@@ -107,11 +107,12 @@ export class PlatformWatch {
   /** By `objectKey`. It also has the findings that have not lasted yet, or have paused. */
   readonly #seen = new Map<string, SeenFinding>();
   #subjects: ReadonlyMap<string, ExaminedWorkload> = new Map();
+  /** The fault that explains each victim, by its uid. */
   #causes: ReadonlyMap<string, PlatformFinding> = new Map();
-  /** By the uid of each recent victim. */
+  /** When and by which fault each recent victim was harmed, by its uid. */
   readonly #harms = new Map<string, Harm>();
   /** How many workloads had pods on lost nodes, and refused pods, in the last round. */
-  #signs = { lost: 0, refused: 0 };
+  #lastCounts = { lost: 0, refused: 0 };
 
   constructor(ports: ControllerPorts & Pick<HealingPorts, 'analysis'>, options: Options) {
     this.routes = new FailingRoutes(ports);
@@ -136,7 +137,8 @@ export class PlatformWatch {
         ? [...platformFindings(view), ...this.#slowCrashes(view, open)]
         : emptyRoutes(view);
     const seesAllNamespaces = view.allNamespaces !== undefined;
-    // A finding with a note is not reported. A stopped DNS is still dated, or it would be blamed for every later crash.
+    // A finding with a note is not reported, so it is dropped. That of a stopped DNS is kept to remember when it
+    // began; otherwise the DNS would be blamed for every later crash.
     const objectFindings = ruleFindings.filter(
       ({ note, reason }) => !note || reason === 'DnsUnavailable',
     );
@@ -151,8 +153,8 @@ export class PlatformWatch {
   }
 
   /**
-   * Names the fault of the platform because of which no action on a workload can help. It does not wait until that
-   * fault has lasted, since a rollback would not wait either.
+   * Names the platform fault that makes any action on this workload useless. Even a fault that is too young to be
+   * reported counts, since a rollback would not wait for that report.
    */
   readonly causeOf = (uid: string): string | undefined => {
     // The diagnosis handles lost nodes, and the pods elsewhere can still show a bad release.
@@ -164,7 +166,7 @@ export class PlatformWatch {
     return cause?.forVictims ?? this.#endedCauseOf(subject);
   };
 
-  /** A workload whose symptom began after the last round is not yet listed as a victim of the DNS. */
+  /** Finds a recent DNS outage for a workload that was healthy in the last round, and so is no listed victim yet. */
   #dnsOutageBehind(
     subject: ExaminedWorkload | undefined,
     findings: readonly DatedFinding[],
@@ -177,6 +179,7 @@ export class PlatformWatch {
     );
   }
 
+  /** Names a platform fault that has ended, if the workload is still recovering from it. */
   #endedCauseOf(subject: ExaminedWorkload | undefined): string | undefined {
     const harm = subject && this.#harms.get(subject.workload.ref.uid);
     return harm && isAftermath(subject, harm)
@@ -293,13 +296,13 @@ export class PlatformWatch {
       pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
     ).length;
     const refused = subjects.filter(({ workload }) => workload.createFailure !== undefined).length;
-    if (lost !== this.#signs.lost) this.#poll.hurry(/^nodes$/);
-    if (refused !== this.#signs.refused) this.#poll.hurry(/webhookconfigurations$/);
-    this.#signs = { lost, refused };
+    if (lost !== this.#lastCounts.lost) this.#poll.hurry(/^nodes$/);
+    if (refused !== this.#lastCounts.refused) this.#poll.hurry(/webhookconfigurations$/);
+    this.#lastCounts = { lost, refused };
     this.#poll.round();
   }
 
-  /** A leak or a crash loop that has an Incident needs no second one. */
+  /** Finds slow crash loops, except in workloads that already have another Incident, such as one for a leak. */
   #slowCrashes({ subjects, nowMs }: View, open: ReadonlySet<string>): readonly PlatformFinding[] {
     return subjects.flatMap(({ workload: { ref }, pods }) => {
       const crashLoop = slowCrashLoop(pods, nowMs);
@@ -327,6 +330,7 @@ export class PlatformWatch {
     });
   }
 
+  /** Returns whether a finding has lasted long enough. In a tenant's namespace, its shortest `after` applies too. */
   #isDue(finding: DatedFinding): boolean {
     if (finding.waitMs === 0) return true;
     const { object, reason } = finding;
@@ -340,6 +344,7 @@ export class PlatformWatch {
     return hasLasted({ ...finding, waitMs }, this.readingOf(object, reason)?.readMs ?? 0);
   }
 
+  /** Dates this round's findings, forgets those that have ended, and publishes those that have lasted. */
   #remember(findings: readonly PlatformFinding[], open: ReadonlySet<string>, nowMs: UnixMs): void {
     for (const each of findings) {
       const key = objectKey(each.object);

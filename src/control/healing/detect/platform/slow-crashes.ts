@@ -8,7 +8,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Finding } from '../availability/finding.ts';
 
 const LEAST_RESTARTS = 3;
-/** A shorter run is part of an ordinary crash loop. */
+/** How long the runs of a slow crash loop last. A shorter run is part of an ordinary crash loop. */
 const RUN_MS = { least: 300_000, most: 12 * 3_600_000 } as const;
 /**
  * The factor by which the last run may differ from the average of the earlier runs. Beyond that, the earlier restarts

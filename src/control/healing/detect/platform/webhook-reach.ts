@@ -5,7 +5,7 @@ import { type Selector, selectorMatches } from '../../../../base/domain/cluster/
 import type { Webhook } from '../../../../kubernetes/objects/platform/platform-object.ts';
 import type { View } from './finding.ts';
 
-/** Templates count too: the pods that the webhook blocks do not exist. */
+/** Returns whether a pod matches. Pod templates count too, because the pods that the webhook blocks do not exist. */
 const hasPodFor = (selector: Selector, namespace: string, { state }: View): boolean =>
   state.pods(namespace).some(({ facts }) => selectorMatches(selector, facts.labels)) ||
   state.workloads(namespace).some(({ podLabels }) => selectorMatches(selector, podLabels));

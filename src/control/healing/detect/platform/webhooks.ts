@@ -25,7 +25,10 @@ type Configured = Webhook & { readonly configuration: PlatformObject };
 const FIX =
   'repair its backend. Delete the configuration only if its product was uninstalled: without it, or with failurePolicy Ignore, objects are admitted without its checks and changes';
 
-/** A controller keeps its last refusal for up to 17 minutes after the backend has returned. */
+/**
+ * Returns whether a workload's refusal is older than a Ready pod of the backend. A controller keeps reporting its last
+ * refusal for up to 17 minutes after the backend has returned.
+ */
 const isOutdated = (
   { finding }: ExaminedWorkload,
   { pods }: ReturnType<typeof backendOf>,
@@ -81,6 +84,7 @@ const findingOf = (
     victims: refused.map(explained),
     forVictims: 'an admission webhook does not answer',
   } as const;
+  // First case: the backend has no Ready pod.
   if (absence && service) {
     // If no object has a date, a scan uses the creation of the configuration.
     const sinceMs = absence.sinceMs ?? (view.changedAtMs ? 0 : null);
@@ -96,6 +100,7 @@ const findingOf = (
       },
     ];
   }
+  // Second case: the backend is not known to be down, but calls to it fail.
   const [first] = refused
     .flatMap(({ finding }) => finding ?? [])
     .sort((a, b) => a.sinceMs - b.sinceMs);

@@ -53,6 +53,7 @@ const changesBefore = (
 export const changesProgram = ({ kind }: WorkloadChange): boolean =>
   kind === 'Template' || kind === 'ConfigMap';
 
+/** Returns whether a change of the workload can produce what the route shows now, which is its `sign`. */
 const fitsWorkload = (
   change: WorkloadChange,
   { sign, service, sinceMs, latestMs }: StoppedRoute,

@@ -97,6 +97,7 @@ export class StopWatch {
     if (!this.#isQuerying) void this.#query();
   }
 
+  /** Records a finding for a stopped route, if a change or a probe explains the stop. */
   #explain(stop: StoppedRoute, isWatched: (uid: string) => boolean): void {
     const { state } = this.#ports;
     const blame = blameFor(stop, state, isWatched);
@@ -113,6 +114,7 @@ export class StopWatch {
     if (finding) this.#findings.set(uid, { finding, seenMs: stop.seenMs });
   }
 
+  /** Returns whether a finding still applies, and updates when its stop was last seen. */
   #lasts(
     { uid, namespace }: WorkloadRef,
     current: StopFinding,
