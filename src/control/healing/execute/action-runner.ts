@@ -6,6 +6,9 @@ import { actionIdOf, isOpen, phaseOf } from '../../../kubernetes/objects/healing
 import type { HealingPorts } from '../ports.ts';
 import { unfinishedAction } from './unfinished-action.ts';
 
+/** The API server's limit for the note of an Event. */
+const MAX_EVENT_NOTE = 1024;
+
 /**
  * Runs this leader's HealingActions, never the same one twice at a time. Each resumes from its current phase, whether
  * it is new, adopted from another leader or left over from a crash.
@@ -71,7 +74,7 @@ export class ActionRunner {
       type: 'Warning',
       reason: 'ActionUnfinished',
       action: 'Watch',
-      note: detail.slice(0, 1024),
+      note: detail.slice(0, MAX_EVENT_NOTE),
       regarding: { ...record.spec.workload, namespace },
     });
   }

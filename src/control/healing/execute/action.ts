@@ -175,7 +175,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly asksByDefault?: boolean;
   /** The other pods of a call cycle. */
   readonly together?: readonly PodFacts[];
-  /** True if the restart asks for an exception from the cooldowns or the budget. False once it would pass without. */
+  /** True if the restart requests an exception from the cooldowns or the budget; false once it needs none. */
   readonly skipsCooldown?: boolean;
   /** The reasons that the policy's step waives now. */
   readonly waive?: readonly string[] | undefined;
@@ -240,7 +240,7 @@ export interface SettleInput extends SeenWorkload {
   readonly answer?: AnalysisAnswer | null;
 }
 
-/** `settle` is called again with the answer. */
+/** A query to the analysis that `settle` returns. `settle` is then called again with the answer. */
 export interface SettleQuery {
   readonly kind: 'query';
   readonly query: AnalysisQuery;
@@ -362,7 +362,7 @@ export interface Action<Id extends string = string, Params = unknown>
   jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
   /** The logs of pods created since this time are searched for a migration; `null`: no logs are read. */
   migrationLogsSince?(facts: ActionFacts<Params>): UnixMs | null;
-  /** The volume claims on which it would start pods, once {@link Action.reads} is answered. */
+  /** The volume claims that the action's new pods would mount, once {@link Action.reads} is answered. */
   claims?(facts: ActionFacts<Params>): readonly ClaimUse[];
   /** Says what a user has to check first. If a clause has a reason, mode Auto asks for approval too. */
   whyAsk?(facts: ActionFacts<Params>): Clauses;
@@ -372,12 +372,12 @@ export interface Action<Id extends string = string, Params = unknown>
   readonly asRule?: {
     /** What the rule does, for an approver, as in "restarts Deployment web". */
     effect(facts: ActionFacts<Params>): string;
-    /** Takes the place of `whyAsk`, without doubts about the cause. */
+    /** Replaces `whyAsk` for a rule. It lists only risks, because a rule needs no confirmed cause. */
     risks(facts: ActionFacts<Params>): Clauses;
     /** Replaces the default verification, which only checks that the trigger has stopped firing. */
     verify?(check: VerifyInput): VerifyResult;
   };
-  /** How it replaces pods that are meant to keep their images; `null`: it does not. */
+  /** How the action replaces pods whose images should stay the same; `null` if it replaces no such pods. */
   replaces?(facts: ActionFacts<Params>): 'OneByOne' | 'ByRollout' | null;
   readonly preconditions: readonly Precondition<Params>[];
   /**
@@ -408,7 +408,7 @@ export interface Action<Id extends string = string, Params = unknown>
       'raisedLimit' | 'revert' | 'trial' | 'job' | 'predicted' | 'exceptions'
     >
   >;
-  /** For an action whose values are kept in the operator's Secret, not in its intents: the functions that know them. */
+  /** For an action that keeps its values in the operator's Secret: returns these functions, bound to those values. */
   withValues?(values: Reversal): Pick<Action, 'request' | 'probe' | 'deployed' | 'replaced'>;
   /**
    * Returns the object of a write, and a test for whether the replaced values are back. Without this function,

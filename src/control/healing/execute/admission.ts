@@ -43,7 +43,7 @@ export interface AdmissionContext {
   readonly ports: ExecutionPorts;
   readonly options: ExecutionOptions;
   readonly action: Action;
-  /** Fenced for `epoch`. */
+  /** Sends writes only while this replica is still the leader of `epoch`. */
   readonly cluster: ClusterPort;
   /** `null`: this replica is not the leader. */
   readonly epoch: number | null;
@@ -54,7 +54,10 @@ export interface AdmissionContext {
 /** `isOutdated`: other HealingActions were recorded while it was evaluated, so new facts may give another result. */
 type Attempt = Submission & { readonly isOutdated?: boolean };
 
-/** A plan with one variant of its action. `missingPermission`: it is simulated without a server-side dry run, which was denied with this message. */
+/**
+ * A plan with one variant of its action. `missingPermission` is the message with which the API server denied the dry
+ * run; the plan is then simulated without one.
+ */
 type Variant = GatheredPlan & { readonly missingPermission?: string };
 
 /** Computes the mode in force; `null` while the policy or its namespace is unknown. */
@@ -72,7 +75,10 @@ const lowestMode = (facts: GatheredFacts): Mode | null => {
   return modes.includes(null) ? null : (MODES.find((mode) => modes.includes(mode)) ?? null);
 };
 
-/** A plan as the pipeline sees it. The other pods of a call cycle pass the guards with it, against the same records. */
+/**
+ * Converts a plan into a change for the pipeline. If the plan covers several pods, as for a call cycle, each must
+ * pass the guards, against the same HealingActions.
+ */
 export const changeOf = (
   ports: ExecutionPorts,
   action: Action,
@@ -210,6 +216,7 @@ const create = async (context: AdmissionContext, gathered: Variant): Promise<Sub
   return sendCreation(context, gathered, creation);
 };
 
+/** Sends the create request, and finds out whether the HealingAction exists if the response leaves that open. */
 const sendCreation = async (
   { cluster, ports }: AdmissionContext,
   gathered: Variant,
@@ -274,7 +281,7 @@ export const dryRunAction = async (
   // Only the first write, and those that depend on no earlier one, have to be accepted.
   const { true: independent = [], false: dependent = [] } = Object.groupBy(
     action.intents(facts),
-    (intent, at) => String(at === 0 || action.isIndependent?.(intent) === true),
+    (intent, index) => String(index === 0 || action.isIndependent?.(intent) === true),
   );
   if (independent.length === 0) return unknown('a request for the dry run: the action has none');
   const result = await dryRun(ports, independent.map(requestOf), dependent.map(requestOf));
@@ -342,7 +349,10 @@ const reasonToAskInstead = (result: Attempt, facts: GatheredFacts): ApprovalReas
   return facts.plan.live && runsByWaiver(facts) ? ASKS_INSTEAD[result.verdict.reason] : undefined;
 };
 
-/** @param isPreliminary a recent list of HealingActions is enough for the gathering */
+/**
+ * Gathers the facts, applies the mode in force, and admits the plan, unless it already has an open HealingAction.
+ * @param isPreliminary a recent list of HealingActions is enough, so they need not be read live
+ */
 const attempt = async (
   context: AdmissionContext,
   submitted: Plan,

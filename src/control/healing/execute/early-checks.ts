@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Mode Auto restarts a leaking pod as late as is safe, which is too late to find out that it cannot run. So the
+ * Mode Auto restarts a leaking pod as late as is safe, which is too late to find out that a guard refuses it. So the
  * guards evaluate the restart beforehand, for the most urgent pod of each workload. That changes nothing in the cluster.
  */
 import type { Refusal } from '../../../api/container-decision.ts';
@@ -25,7 +25,7 @@ import type { PlanInput, PlannedLeak } from '../plan/remedy.ts';
 import type { HealingPorts } from '../ports.ts';
 import { refusalOf } from './submissions.ts';
 
-/** Checks and approval requests begin this many times earlier than a page, so that a user can respond before it. */
+/** Checks and approval requests begin this many times as long before the OOM kill as the on-call is paged. */
 const BEFORE_PAGE = 4;
 /**
  * A check is repeated after `share` of the time until the OOM kill, but not before `leastMs`. A refusal pages, so it
@@ -73,6 +73,7 @@ const tooManyAtOnce = (
     leaks[0]?.plan.diagnosis.evidence.measures['replacementMs'] ?? 0,
   );
   const turnMs = Math.max(startupMs, cooldownMs);
+  // Each replacement begins when it is due, but not before the previous one has had its turn.
   let beginMs = -turnMs;
   for (const [index, { timeToOomMs, horizonMs }] of leaks.entries()) {
     beginMs = Math.max(beginMs + turnMs, timeToOomMs - horizonMs);
@@ -116,6 +117,8 @@ export class EarlyChecks {
     const { policy, diagnoses } = problem;
     const nowMs = this.#ports.clock.monoMs();
     for (const [key, { untilMs }] of this.#checked) if (untilMs <= nowMs) this.#checked.delete(key);
+
+    // Find the step that replaces pods. If none would act, note that for every leak.
     const actions = policy.spec.actions.map((each) => actionOf(each).type);
     const index = actions.findIndex(isReplacement);
     const name = policy.spec.actions[index]?.name;
@@ -128,6 +131,8 @@ export class EarlyChecks {
         this.#note(problem, evidence, { reason: 'Observed', message });
       return;
     }
+
+    // Pick the most urgent leak whose workload has no valid result yet.
     const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
     const leaks = leaksFor({ ...problem, mode }, { index, name, action });
     const early = leaks.filter(
@@ -150,6 +155,7 @@ export class EarlyChecks {
     for (const { plan } of workloadLeaks) this.#note(problem, plan.diagnosis.evidence, refusal);
   }
 
+  /** Runs the guards on a restart, stores the result, and returns the refusal that the restart would meet. */
   async #check(
     { policy }: PlanInput,
     { plan, timeToOomMs }: PlannedLeak,

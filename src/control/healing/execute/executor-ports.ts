@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The executor's dependencies, injected so that the operator and tests on a virtual clock run the same code. */
+/**
+ * The executor's dependencies, settings and results. The dependencies are injected, so that the operator and tests on
+ * a virtual clock run the same code. A "record" is a HealingAction, and an "epoch" is the number of a leader's term.
+ */
 
 import type { ResourceMetrics } from '../../../analysis/windows/resource-metrics.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
@@ -40,7 +43,7 @@ export interface ExecutionObserver {
 
 /** Everything that execution uses to reach the outside. */
 export interface ExecutionPorts {
-  /** Unfenced: execution wraps it itself. */
+  /** The plain client. The executor adds the check that only the leader writes. */
   readonly cluster: ClusterPort;
   readonly analysis: Pick<Analysis, 'query'>;
   readonly clock: Clock;

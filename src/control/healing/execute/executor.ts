@@ -62,12 +62,13 @@ import { isTargetDown, NEXT_POD_GUARDS } from './trial/guards.ts';
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
 /**
- * Returns whether only the trigger shows that the problem continues, and the pods that the record acts on do not.
- * That is so for a rule, and for a trial on the backend of an unavailable client.
+ * Returns whether only the trigger, and not the state of the target's pods, shows if the problem continues.
+ * That applies to a rule, and for a trial on the backend of an unavailable client.
  */
 const isEndedByTrigger = ({ spec }: HealingAction): boolean =>
   spec.rule !== undefined || (spec.trial?.client !== undefined && spec.cause.type === UNAVAILABLE);
 
+/** Returns whether the record can continue without fresh evidence from its trigger. */
 const needsNoTelemetry = (record: HealingAction): boolean => {
   // A trial that has begun has its own evidence.
   if (record.status?.trial !== undefined) return true;
@@ -86,7 +87,7 @@ const ifFiring = (
   return isTrial(record) || !isReportedByCallers(evidence) ? evidence : null;
 };
 
-/** Verdicts that mean nothing while telemetry has not come back after a restart. */
+/** Returns whether a refusal may only be due to missing telemetry, as just after the operator has restarted. */
 const needsTelemetry = (verdict: Verdict): boolean =>
   verdict.kind === 'Refuse' &&
   ['StaleData', 'NotCorroborated', 'NotConfident'].includes(verdict.reason);
@@ -283,6 +284,7 @@ export class Executor {
     return evidence ? asFollowedBy(record, evidence) : null;
   }
 
+  /** Returns a client that sends writes only while this replica is still the leader of `epoch`. */
   #fenced(epoch: number, namespace: string | undefined): ClusterPort {
     const { cluster, leadership, clock } = this.#ports;
     const deadlineMs = this.#options.writeDeadlineMs;
@@ -349,6 +351,8 @@ export class Executor {
       (each) => ifFiring(record, each) === null,
     );
     const newest = notFiring.length > 0 ? (notFiring[0] ?? null) : evidence;
+
+    // Run the guards. A trial that has begun needs only those for its next pod.
     const params = record.spec.action[action.id];
     const request = { plan, recordName: record.metadata.name, action, params };
     const gathered = await gather(request, this.#ports, this.#options);
@@ -356,6 +360,8 @@ export class Executor {
     const refusal = evaluate(facts, record.status?.trial && NEXT_POD_GUARDS);
     const guardVerdict = refusal === null ? PASS : verdictOf(refusal);
     const decided = { target: objectOfFirstWrite(action, gathered), gathered };
+
+    // Their verdict counts if the problem is known to continue, or if telemetry cannot change it.
     const isFinal = guardVerdict.kind === 'Refuse' && !needsTelemetry(guardVerdict);
     const isConfirmed =
       ifFiring(record, newest) !== null || (isTrial(record) && isTargetDown(facts));

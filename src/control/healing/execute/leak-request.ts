@@ -27,15 +27,16 @@ export const isLeakOver = (
   if (startedAtMs === null || isLeakClass || !hasCleared(newest)) return false;
   const { floorBytes = 0, limitBytes = 0, slopeBytesPerSecond = 0 } = measuresOf(cause.measures);
   const leakedSince = (ms: UnixMs): number =>
-    (slopeBytesPerSecond * (newest.newestSampleMs - ms)) / 1e3;
+    (slopeBytesPerSecond * (newest.newestSampleMs - ms)) / 1_000;
   const observedAtMs = Date.parse(cause.observedAt);
   // A later run shows that the leak is over if the recorded trend would have killed it by now.
   if (startedAtMs > observedAtMs) return leakedSince(startedAtMs) > limitBytes;
+  // In the same run, compare the growth of the memory baseline with what the trend predicts.
   const expectedBytes = leakedSince(observedAtMs);
   const grownBytes = (newest.measures['floorBytes'] ?? Number.NaN) - floorBytes;
-  return (
-    grownBytes < expectedBytes / 2 && expectedBytes - grownBytes > MEASURABLE_SHARE * limitBytes
-  );
+  const grewMuchLess = grownBytes < expectedBytes / 2;
+  const isBeyondNoise = expectedBytes - grownBytes > MEASURABLE_SHARE * limitBytes;
+  return grewMuchLess && isBeyondNoise;
 };
 
 /** Returns the last moment at which an approval still prevents the next OOM kill; `null` without an estimate. */

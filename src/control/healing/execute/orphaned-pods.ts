@@ -38,6 +38,7 @@ export class OrphanedPods {
     }));
   }
 
+  /** Waits `GRACE_MS` after a pod is first seen as orphaned, and again after each attempt. */
   async #recover(pod: ObservedPod): Promise<void> {
     const { clock, execution, log } = this.#ports;
     const { uid, namespace, name } = pod.facts;

@@ -49,6 +49,11 @@ const ABOUT_ONE_STEP: ReadonlySet<string> = new Set([
   'Recurrence',
 ]);
 
+/** The `lineageGeneration` of an action on a pod that is itself the first replacement. */
+const FIRST_RECURRENCE = 2;
+/** The API server's limit for the note of an Event. */
+const MAX_EVENT_NOTE = 1024;
+
 /** Returns whether the next plan is tried after `plan` was refused for `reason`. */
 const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
   if (plan.rule) return true;
@@ -123,6 +128,7 @@ export class Submissions {
     return this.#submit(policy, [plan, ...later], signal);
   }
 
+  /** @param earlier the most useful refusal among the plans that were tried before */
   async #submit(
     policy: HealingPolicy,
     [plan, ...later]: readonly [Plan, ...Plan[]],
@@ -172,6 +178,8 @@ export class Submissions {
       this.#warnOfRecurrence(plan, submission.record);
       return true;
     }
+
+    // Nothing was recorded: try the next plan, or report the most useful refusal.
     const { reason } = refusalOf(submission);
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
     const [next, ...rest] = afterRefusal(plan, reason, later);
@@ -217,7 +225,7 @@ export class Submissions {
 
   /** Warns early, once for each chain of replacements, that restarts only gain time and do not fix the cause. */
   #warnOfRecurrence({ target, step }: Plan, { spec }: HealingAction): void {
-    if (spec.lineageGeneration !== 2 || spec.rule || isUndo(step.action)) return;
+    if (spec.lineageGeneration !== FIRST_RECURRENCE || spec.rule || isUndo(step.action)) return;
     const { namespace, ...workload } = target.workload;
     this.#ports.events.emit({
       type: 'Warning',
@@ -254,7 +262,7 @@ export class Submissions {
       type: WARNINGS.has(refusal.reason) ? 'Warning' : 'Normal',
       reason: refusal.reason,
       action: plan.step.action,
-      note: refusal.message.slice(0, 1024),
+      note: refusal.message.slice(0, MAX_EVENT_NOTE),
       regarding: { apiVersion: 'v1', kind: 'Pod', ...pod },
     });
   }

@@ -18,6 +18,7 @@ export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unf
   const doneCount = status?.doneAt?.length ?? 0;
   const isTemplateSent =
     doneCount > templateSeq || (doneCount === templateSeq && status?.phase === 'Executing');
+  // The earlier writes only prepare, so the workload is unchanged until the template is sent.
   if (templateSeq > 0 && !isTemplateSent) return null;
   const { namespace } = metadata;
   const { kind, name } = spec.workload;

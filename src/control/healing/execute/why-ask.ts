@@ -15,6 +15,7 @@ const clausesOfAction = (action: Action, facts: ActionFacts): Clauses => [
   because('NewImage', imageDoubt(action, facts)),
 ];
 
+/** The action's own reasons to request approval, with the clauses that explain them. */
 export const approvalCaseFor = (action: Action, facts: ActionFacts): ApprovalCase =>
   caseOf(clausesOfAction(action, facts));
 

@@ -78,6 +78,7 @@ const recordOf = (
   };
 };
 
+/** Reads all places at once. The result has the same keys, and is unknown if any read is. */
 const readEach = async (
   places: Readonly<Record<string, Place>>,
   read: (place: Place) => Promise<Fact<unknown>>,
@@ -91,6 +92,7 @@ const readEach = async (
   );
 };
 
+/** Reads the action's dependencies, and repeats that until it names no new one. */
 const withDependencies = async (
   ports: ReadPorts,
   action: Action,
@@ -151,6 +153,7 @@ export const withOwnReads = async (
   return withMigrationLogs(ports, action, facts);
 };
 
+/** The evidence about the last release, if the diagnosis blames the plan's own workload. */
 const releaseOf = ({ target }: Plan, causeFact: GatheredFacts['cause']): ActionFacts['release'] => {
   const cause = causeFact.kind === 'known' ? causeFact.value : undefined;
   return cause?.party.workload?.uid === target.workload.uid ? cause.release : undefined;
@@ -168,12 +171,12 @@ const diagnosedIn = (
   };
 };
 
-/** A restart is urgent once the time to the OOM kill is below this share of the horizon. */
+/** A restart is urgent once the time to the OOM kill is below this share of the policy's `memoryLeak.horizon`. */
 const URGENT_SHARE = 0.75;
 
 /**
- * Returns whether the plan still needs its exception from the cooldowns. An unanswered request for one must not keep
- * the pod from an urgent restart that has become possible without it.
+ * Returns whether the plan still needs its exception from the cooldowns. An urgent restart that the cooldowns now
+ * allow must not wait for an unanswered request for that exception.
  */
 const needsException = (
   { plan, recordName: existingName }: GatherRequest,

@@ -47,7 +47,10 @@ const whyAskedEarly = (
  * Returns whether a plan that needs approval still does, although its reasons are waived now. A request is withdrawn
  * only if it was made for `NoContrast` and waived reasons. With any other reason, the next plan would ask again.
  */
-const staysRequest = ({ plan }: GatherRequest, { record, waive = [] }: ActionFacts): boolean => {
+const stillNeedsApproval = (
+  { plan }: GatherRequest,
+  { record, waive = [] }: ActionFacts,
+): boolean => {
   const reasons = record.spec?.approvalCase?.reasons ?? [];
   const others = reasons.filter((each) => each !== 'NoContrast');
   const askedOnlyForContrast = others.length < reasons.length && isWaived(others, waive);
@@ -80,6 +83,7 @@ interface ApprovalInput {
   whyUnchecked(): Promise<string | null>;
 }
 
+/** Returns the reasons to request approval. `approvalReason` is `null` or absent if the action may run without. */
 export const gatherApproval = async (
   request: GatherRequest,
   { records, input, chosen, whyUnchecked }: ApprovalInput,
@@ -109,11 +113,12 @@ export const gatherApproval = async (
     plan.askedFor && named(plan.askedFor),
   ];
   const fullCase = withReasons(actionCase, furtherClauses, { isWorded });
-  if (!isWaived(fullCase.reasons, waive) || staysRequest(request, input.value)) {
+  if (!isWaived(fullCase.reasons, waive) || stillNeedsApproval(request, input.value)) {
     const clauses = [...actionCase.reasons.map(named), ...furtherClauses];
     return { ...asking(fullCase), wait: waitForEvidence(clauses, input.value) };
   }
 
+  // Every reason is waived. That counts only if the admission policy checks who may set a waiver.
   const unchecked = plan.live ? await whyUnchecked() : null;
   if (unchecked === null)
     return { approvalReason: mapFact(input, () => null), approvalCase: fullCase };

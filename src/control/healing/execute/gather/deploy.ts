@@ -51,6 +51,7 @@ export const deployFacts = (
 ): DeployFacts | undefined => {
   if (ports.changes === undefined || !isUndo(step.action)) return undefined;
   const changes = ports.changes.of(workload, 0);
+  // The deploy is the last change of the pod template, and the other changes near that time.
   const releasedMs = changes.findLast(
     ({ kind, operation }) => kind === 'Template' && operation !== 'Created',
   )?.atMs;

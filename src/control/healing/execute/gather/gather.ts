@@ -62,7 +62,7 @@ import { type ActionPreview, previewAction, resolveAndPreview } from './preview.
 import { readRevertFacts, withOtherWorkloads } from './revert.ts';
 import { gatherSurroundings } from './surroundings.ts';
 
-/** The snapshot, and the records in full. */
+/** The facts for the guards, and the namespace's HealingActions in full (`facts` has only their summaries). */
 export interface GatheredPlan {
   readonly facts: GatheredFacts;
   readonly records: Fact<readonly HealingAction[]>;
@@ -73,7 +73,7 @@ export interface GatheredPlan {
   readonly together: readonly GatheredPlan[];
 }
 
-/** Reads the target and walks up to its workload; without a pod, the plan's workload is read. */
+/** Reads the target pod, and follows its owners up to its workload. Without a pod, it reads the plan's workload. */
 const gatherTarget = async (
   ports: ExecutionPorts,
   plan: Plan,
@@ -82,6 +82,7 @@ const gatherTarget = async (
     return readBatchWorkload(ports, plan.target.workload);
   const { namespace, name } = plan.target.pod;
   const place = { group: '', version: 'v1', resource: 'pods', namespace, name };
+  // A workload without pods is its own target, so there is no pod to read.
   const isWorkloadItself = plan.target.pod.uid === plan.target.workload.uid;
   const raw = isWorkloadItself
     ? known(null, ports.clock.wallMs(), 'the plan')
@@ -127,7 +128,7 @@ const gatherOwned = async (
 };
 
 /**
- * Reads the pods of all workloads that the policy selects. Those of other workloads may come from a cache that is
+ * Reads the pods of all workloads that the policy selects. The pods of other workloads may come from a cache that is
  * known to be only seconds old, because listing a namespace of ten thousand pods takes longer than that.
  */
 const gatherSelected = async (
@@ -151,8 +152,8 @@ const gatherSelected = async (
 };
 
 /**
- * Returns whether the plan is expected to fix a workload, which then does not count towards a storm. A bad release or
- * a deadlock takes down its own pods and those of its callers, and waiting would not end that.
+ * Returns whether the plan is expected to fix a workload, which then does not count towards a storm (so many pods down
+ * that healing pauses). A bad release or a deadlock takes down its callers too, and waiting would not end that.
  */
 const isFixedByPlan = (
   { failingIn }: ExecutionPorts,
@@ -166,16 +167,14 @@ const isFixedByPlan = (
   if (trial !== undefined || (rule && !isUndo(step.action))) return ref.uid === target.workload.uid;
   if (!isUndo(step.action) || cause.kind === 'unknown') return false;
   const victims = cause.value?.victimUids ?? [];
-  // Without traces, the client of a changed backend is no known victim.
+  // Without traces, the diagnosis does not list the clients of a changed backend as victims.
   const clients = [
     diagnosis.evidence.subject.workload?.uid,
     ...(failingIn?.(ref.namespace, incident) ?? []),
   ];
   if (restoresObjects(step.action) && clients.includes(ref.uid)) return true;
-  return (
-    [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid) ||
-    victims.includes(ref.uid)
-  );
+  const isTarget = [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid);
+  return isTarget || victims.includes(ref.uid);
 };
 
 /** Counts the replicas of all workloads that the policy selects, usually just one. */
@@ -288,7 +287,7 @@ const gatherTrigger = (
   return { triggerEvidence: known(evidence, clock.wallMs(), 'the triggers') };
 };
 
-/** Runs independent reads concurrently. */
+/** Reads what every action needs. Each `…Read` is a promise that starts as soon as the reads it needs are done. */
 const readAll = async (
   { plan, isPreliminary }: GatherRequest,
   ports: ExecutionPorts,
@@ -373,7 +372,10 @@ const readAll = async (
   };
 };
 
-/** @param others the gatherings of the plans in `plan.together`, which run at the same time */
+/**
+ * Builds the snapshot of one plan.
+ * @param others the snapshots of the plans in `plan.together`, which are read at the same time
+ */
 const gatherOne = async (
   request: GatherRequest,
   others: readonly Promise<GatheredPlan>[],
@@ -387,10 +389,12 @@ const gatherOne = async (
   ]);
   const together = await Promise.all(others);
   const nowMs = ports.clock.wallMs();
+
+  // Build the action's input: the common facts, then the context, then the action's own reads.
   const common = gatherActionFacts(request, { ...read, rawTarget, surroundings, records, nowMs });
   const context = {
     argocd: options.argocd,
-    // The group that the guard `quorum` sees. Without that fact, the guard does not pass.
+    // Prefer the group that the guard `quorum` sees. If that is unknown, the guard refuses anyway.
     isQuorumGroup:
       (read.invariantInputs.kind === 'known'
         ? read.invariantInputs.value.group
@@ -418,7 +422,8 @@ const gatherOne = async (
   }));
   const withReads = await withOwnReads(ports, action, withContext);
   const input = withOtherWorkloads(await withClaimUsers(ports, action, withReads), together);
-  // An existing record fixes the variant, so it is not chosen again.
+
+  // Choose the variant, unless an existing record has fixed it, and check whether it needs approval.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
   const { wait = null, ...approval } = await gatherApproval(request, {
@@ -427,6 +432,7 @@ const gatherOne = async (
     chosen: preview.actFacts,
     whyUnchecked: () => whyWaiversUnchecked(ports, options.operatorNamespace, read.policy),
   });
+
   const facts: GatheredFacts = {
     nowMs,
     plan,

@@ -32,6 +32,7 @@ const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unkn
   return snapshot === liveSnapshot;
 };
 
+/** Returns whether the object's replicas have changed, and an autoscaler sets them. */
 const isAutoscaled = (
   { object, replicas }: ChangedObject,
   autoscalers: readonly unknown[],
@@ -124,7 +125,7 @@ const dependentsNow = (
     : [];
 };
 
-/** Returns `undefined` if the revert has neither stored values nor a proposal. */
+/** Reads the facts of a revert. Returns `undefined` if it has neither stored values nor a proposal. */
 export const readRevertFacts = async (
   ports: Ports,
   options: StoreOptions,
@@ -139,6 +140,8 @@ export const readRevertFacts = async (
     : store.value.get({ namespace, name: recordName ?? '' });
   const objects = stored?.edits ?? plan.revert?.objects;
   if (objects === undefined) return undefined;
+
+  // Read the Incident and each object that the revert changes.
   const places = [
     { ...INCIDENTS, namespace, name: plan.incident },
     ...objects.map(({ object }) => placeOf(object)),
@@ -149,6 +152,8 @@ export const readRevertFacts = async (
     values.push(read.value);
   }
   const [incident, ...liveObjects] = values;
+
+  // A recorded revert keeps its stored edits. For a new one they are computed from the live objects.
   const reversalFact = stored
     ? known(stored, 0, 'the Secret')
     : await reversalOf(ports, plan.revert as RevertProposal, liveObjects);

@@ -34,7 +34,7 @@ const imageFindings = ({ history, target, record }: ActionFacts) =>
     )
     .sort((a, b) => (a.action.actedAtMs ?? 0) - (b.action.actedAtMs ?? 0));
 
-/** Returns the latest new image if it has not passed, and the target's replacement may get it. */
+/** Returns the latest image that has not proved to work, if the target's replacement may pull it. */
 const openFinding = (facts: ActionFacts) => {
   const { target, peers } = facts;
   const last = imageFindings(facts).at(-1);
@@ -54,6 +54,7 @@ const openFinding = (facts: ActionFacts) => {
 const hasNotStarted = ({ reason }: Pick<ActionSummary, 'reason'>): boolean =>
   reason === 'SettleTimeout' || reason === 'Timeout' || reason === 'ReplacementNotReady';
 
+/** Refuses to replace a pod while its replacement would probably pull an image that has just failed. */
 export const noFailedImage: Precondition = {
   title:
     'If a new pod would pull another image under the same tag: has that image not just failed?',
@@ -124,7 +125,7 @@ export const knownImages = (
     const digests = running.flatMap(({ container, digest }) => (container === name ? digest : []));
     return { name, image, digests: [...new Set([...digests, ...passed])].slice(0, MAX_IMAGES) };
   });
-  // The approval request has said that no requests prove the image, so readiness is enough.
+  // The approver was told that traffic could not prove this image, so readiness is enough.
   const isAccepted = openFinding(facts)?.verdict === 'Unproven';
   const hasClients = facts.surroundings.kind === 'unknown' || isServer(facts);
   const proof = hasClients && !isAccepted ? 'Requests' : 'Readiness';

@@ -30,7 +30,11 @@ const BEFORE_MS = 180_000;
 const LEAST_REQUESTS = 10;
 /** The new pod's error rate may exceed the baseline by `tolerated`. Above `most` it never passes. */
 const ERRORS = { tolerated: 0.05, most: 0.25 } as const;
-/** The evidence, in nats, that proves a higher error rate. Chance reaches it about once in a thousand comparisons. */
+/** Without a baseline, an error rate above this is clearly worse. */
+const FAILING_RATE = 0.5;
+/** Errors count as ongoing if there is one in this many of the latest steps (a few seconds of requests each). */
+const RECENT_STEPS = 3;
+/** The log-likelihood ratio that proves a higher error rate. Chance reaches it about once in a thousand comparisons. */
 const PROOF_NATS = 7;
 
 export interface ProofInput extends SettleInput {
@@ -57,7 +61,7 @@ const errorRate = ({ bad, total }: Outcomes): number => (total > 0 ? bad / total
 const isClearlyWorse = (observed: Outcomes, baseline: Outcomes, podCount: number): boolean => {
   if (observed.bad < LEAST_REQUESTS) return false;
   // A new leader has no earlier requests to compare with.
-  if (baseline.total < LEAST_REQUESTS) return podCount * errorRate(observed) > 0.5;
+  if (baseline.total < LEAST_REQUESTS) return podCount * errorRate(observed) > FAILING_RATE;
   return (
     evidenceOfChange(
       { count: baseline.total, odd: baseline.bad },
@@ -87,8 +91,8 @@ const resultFromRequests = (
   const podCount = usesWholeWorkload ? pods.filter(({ facts }) => serves(facts)).length : 1;
   const why = `${Math.round(observed.bad)} of ${Math.round(observed.total)} requests ${usesWholeWorkload ? 'to the workload have failed since' : 'to it failed'}`;
   if (podCount * (errorRate(observed) - errorRate(baseline)) > ERRORS.tolerated) {
-    // A few failures right after the pod's start are no regression.
-    const isStillFailing = allOf(sinceReady.slice(-3)).bad > 0;
+    // A few failures right after the pod's start are not a regression.
+    const isStillFailing = allOf(sinceReady.slice(-RECENT_STEPS)).bad > 0;
     const hasFailed = isStillFailing && isClearlyWorse(observed, baseline, podCount);
     return { verdict: hasFailed ? 'Failed' : 'Unproven', why };
   }
@@ -135,6 +139,7 @@ const findNewImage = (
     ...(last?.passedBefore ?? []),
     ...(last?.verdict === 'Passed' ? last.digests : []),
   ];
+  // The containers of a pod that run a digest that is not known to work.
   const changesIn = ({ facts }: ObservedPod) =>
     runningImages(facts).flatMap((running) => {
       const recorded = containers.find(({ name }) => name === running.container);
@@ -173,6 +178,7 @@ const findNewImage = (
   };
 };
 
+/** Images are checked only while the action settles, and until a trial stops or an image has not passed. */
 const isToBeChecked = ({ record: { spec, status }, done }: SettleInput): boolean =>
   status?.phase === 'Settling' &&
   status.trial?.stop === undefined &&
@@ -180,7 +186,10 @@ const isToBeChecked = ({ record: { spec, status }, done }: SettleInput): boolean
   // The evictions of a call cycle must follow each other at once.
   !(spec.together && done < spec.intents.length);
 
-/** Returns the next move of the proof, or `null` if the action may continue. The action itself waits for a pod that is not Ready. */
+/**
+ * Returns the next move of the proof, or `null` if the action may continue. The action itself waits for a pod that is
+ * not Ready.
+ */
 export const proveImage = (input: ProofInput): ProofMove | null => {
   const { record, requests, nowMs } = input;
   const { spec, status = { phase: 'Planned' } } = record;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A new leader first writes its epoch into every open record. The previous leader's next write to any of them then
- * fails, because its resourceVersion is outdated.
+ * A new leader first "adopts" every open HealingAction ("record"): it writes its epoch, the number of its term, into
+ * `status.fence`. The previous leader's next write to the record then fails, because its resourceVersion is outdated.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { ClusterPort } from '../../../../base/domain/cluster/cluster.ts';
@@ -85,6 +85,7 @@ const reread = async (cluster: ClusterPort, record: HealingAction): Promise<Adop
 const isRecord = (result: AdoptionResult): result is HealingAction =>
   result !== null && 'spec' in result;
 
+/** Writes the epoch into one record. After a conflict it reads the record again and retries. */
 const adoptOne = async (
   cluster: ClusterPort,
   first: HealingAction,

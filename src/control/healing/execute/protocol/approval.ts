@@ -39,6 +39,9 @@ const RETRY_EVERY_MS = 10_000;
 /** Minimum time between two reads of the approvals, in ms. */
 const MIN_POLL_INTERVAL_MS = 1_000;
 
+/** The schema's limit for `status.approval.problem`. */
+const MAX_PROBLEM = 2048;
+
 /** Refusals that go away by themselves; every other one ends the wait. */
 const TRANSIENT_REASONS: ReadonlySet<BlockReason> = new Set<BlockReason>([
   'NotLeader',
@@ -92,7 +95,7 @@ const approvalPrompt = (record: HealingAction): string => {
 const leftMs = (state: ProtocolState, now: ClockReading): number =>
   timeoutMs(state.record) - since(state, state.record.metadata.creationTimestamp, now);
 
-/** Evidence that removes a doubt usually comes within this time, such as the telemetry that a new leader lacked. */
+/** Evidence that makes approval unnecessary, such as telemetry that a new leader lacked, usually comes this soon. */
 const EARLY_MS = 300_000;
 
 /** Returns whether the reason to ask may soon go away, so that the guards should run more often. */
@@ -115,7 +118,7 @@ const guardPauseMs = (state: ProtocolState, now: ClockReading): number => {
   return Math.min(waitReportedAtMs + RETRY_EVERY_MS - now.monoMs, leftMs(state, now));
 };
 
-/** A new revert asks without running the guards again. They have just passed, and run again after the approval. */
+/** A new revert requests approval at once. Its guards have just passed, and run again after the approval. */
 const isJustPlanned = (state: ProtocolState, now: ClockReading): boolean => {
   const { status, metadata } = state.record;
   return (
@@ -215,6 +218,7 @@ const isOff = (stored: string | undefined, ms: UnixMs | null, now: ClockReading)
   return Math.abs(Date.parse(stored) - ms) > toleranceMs;
 };
 
+/** The times for the status: an approved request may be blocked until a time, and a pending one may be urgent. */
 const timesOf = (
   { record }: ProtocolState,
   { answer, verdict, decideByMs = null }: WaitInput,
@@ -253,7 +257,7 @@ const reportWait = (
   const { message, problem, leaderToMove, approvedBy, decideByMs, blockedUntilMs } = report;
   const approval = {
     deadline: deadlineOf(state.record),
-    ...(problem !== '' && { problem: problem.slice(0, 2048) }),
+    ...(problem !== '' && { problem: problem.slice(0, MAX_PROBLEM) }),
     ...(leaderToMove && { leaderToMove }),
     ...(approvedBy && { approvedBy }),
     ...(blockedUntilMs !== null && { blockedUntil: iso(blockedUntilMs) }),

@@ -51,7 +51,7 @@ import {
 
 /** What one drive needs. */
 export interface DriverPorts extends Pick<OverwritePorts, 'changes'> {
-  /** Fenced for {@link DriverPorts.epoch}. */
+  /** Sends writes only while this replica is still the leader of {@link DriverPorts.epoch}. */
   readonly cluster: ClusterPort;
   readonly analysis: Pick<Analysis, 'query'>;
   readonly clock: Clock;
@@ -94,6 +94,7 @@ const furtherWorkloadsOf = (record: HealingAction): readonly WorkloadRef[] => {
     return [{ ...workloadOf(record), ...client, uid }];
   if (!undoesDeploy(record)) return [];
   // A revert writes its workloads one after the other, without waiting for any of them in between.
+  // Workloads are under `/apis/`, unlike ConfigMaps and Secrets.
   const writesWorkloadNext = dueIntent(record)?.intent.path.startsWith('/apis/');
   return writesWorkloadNext ? [] : otherPartsOf(record).map(workloadOf);
 };

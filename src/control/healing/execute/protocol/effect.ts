@@ -2,7 +2,10 @@
 /**
  * The part of the protocol around each write: announce it, send it, and handle the response.
  *
- * `sentAt` is stored before the call. A crash therefore leaves either no announcement and certainly no effect, or
+ * To "announce" a write is to store its `sentAt` in the HealingAction ("the record") before the call. To "probe" is to
+ * read the object, to see whether the write took effect. The "due" write is the one to send next.
+ *
+ * A crash leaves either no announcement and certainly no effect, or
  * an announcement with an unknown outcome, which a probe resolves. Whenever a write is known not to be done, the
  * record returns to its waiting phase, so Executing always means that an outcome is unknown.
  */
@@ -42,6 +45,13 @@ type Probe = Extract<ProtocolState['awaiting'], { for: 'probe' }>;
 const NOT_SENT = 0;
 /** `httpStatus` of a JSON patch whose `test` failed. */
 const FAILED_TEST = 422;
+/** `httpStatus` of a write to an object that has changed since it was read. */
+const CONFLICT = 409;
+const NOT_FOUND = 404;
+const UNAUTHORIZED = 401;
+const TOO_MANY_REQUESTS = 429;
+/** Up to this many attempts, a conflict is retried without a pause. */
+const IMMEDIATE_ATTEMPTS = 2;
 /** Backoff between two attempts in ms, doubled each time up to the maximum. */
 const BACKOFF = { firstMs: 5_000, maxMs: 60_000 };
 /** After the first write, a conflict is retried this often with only a short pause. */
@@ -90,6 +100,7 @@ const jitter = (text: string): number => {
   return 0.8 + (0.4 * hash) / 2 ** 32;
 };
 
+/** The backoff before the next attempt, with jitter so that records do not all retry at once. */
 const retryPauseMs = (record: HealingAction): number => {
   const attempts = attemptsOf(record).length;
   const base = backoffMs(BACKOFF, attempts);
@@ -125,7 +136,10 @@ export const announce = (state: ProtocolState, now: ClockReading): ProtocolTrans
   return writeStatus(state, now, { phase, steps }, sentAt);
 };
 
-/** Announces a write that is not among the intents. It is based on a fresh read, so it needs no other. */
+/**
+ * Announces an unplanned write that the effect needs in order to settle. Its preconditions come from a fresh
+ * observation, so the object is not read again.
+ */
 export const announceExtra = (
   state: ProtocolState,
   extraIntent: Intent,
@@ -219,22 +233,28 @@ const onDone = (
   const steps = completeStep(record, now, result);
   if (record.status?.extraIntent !== undefined)
     return writeStatus(state, now, { phase: 'Settling', steps });
-  const before = doneTimes(record);
+  const doneBefore = doneTimes(record);
   if (!isUndoing(state)) {
     const at = iso(now.wallMs);
     const actedAt = record.status?.actedAt ?? at;
-    return writeStatus(state, now, { phase: 'Settling', steps, actedAt, doneAt: [...before, at] });
+    return writeStatus(state, now, {
+      phase: 'Settling',
+      steps,
+      actedAt,
+      doneAt: [...doneBefore, at],
+    });
   }
-  const doneAt = before.slice(0, -1);
+  const doneAt = doneBefore.slice(0, -1);
   // A final undo intent reverses no single write. It is sent once `doneAt` is empty.
   const hasFinalUndo = record.spec.undo?.some(({ seq }) => seq === record.spec.intents.length);
-  const hasMoreToUndo = hasFinalUndo ? before.length > 0 : doneAt.length > 0;
+  const hasMoreToUndo = hasFinalUndo ? doneBefore.length > 0 : doneAt.length > 0;
   if (hasMoreToUndo) return writeStatus(state, now, { phase: 'Undoing', steps, doneAt });
   const { reason = 'Timeout', message = '' } = record.status ?? {};
   const ending = { phase: 'Undone', reason, message: `undone: ${message}` } as const;
   return finish(state, ending, now, { steps, doneAt });
 };
 
+/** Ends the record, and stores the result of its last attempt. */
 const failWith = (
   state: ProtocolState,
   now: ClockReading,
@@ -255,11 +275,15 @@ const onRefusedEffect = (
   const cause = refusalCause(httpStatus, reply.message);
   const message = refusalText(httpStatus, reply.message);
   const note = truncate(`${httpStatus} ${reply.reason} ${message}`);
+  // An unexplained server error may have come after the write took effect.
   if (httpStatus >= 500 && cause === null) {
     return startProbe(state, { isOurs: true, ifNotDone: { kind: 'again', httpStatus, note } });
   }
   const due = dueIntent(state.record);
-  if ([404, 409].includes(httpStatus) || (due && isFailedTest(reply, requestOf(state, due)))) {
+  const hasTargetChanged =
+    [NOT_FOUND, CONFLICT].includes(httpStatus) ||
+    (due && isFailedTest(reply, requestOf(state, due)));
+  if (hasTargetChanged) {
     // This attempt certainly did not change the target, so only an earlier one of ours can have.
     const isOurs = attemptsOf(state.record).slice(0, -1).some(isInDoubt);
     return startProbe(state, { isOurs, ifNotDone: { kind: 'again', httpStatus, note } });
@@ -268,7 +292,8 @@ const onRefusedEffect = (
   // If they do not, the next refusal ends it.
   const isFirstTwoBudgets =
     cause === 'twoBudgets' && !attemptsOf(state.record).some((step) => causeOf(step) === cause);
-  const isTransient = httpStatus === 429 || httpStatus === 401 || cause === 'budget';
+  const isTransient =
+    httpStatus === TOO_MANY_REQUESTS || httpStatus === UNAUTHORIZED || cause === 'budget';
   if (isTransient || isFirstTwoBudgets || isCommitted(state)) {
     const waitMs = Math.max(reply.retryAfterMs ?? 0, retryPauseMs(state.record));
     return retryWrite(state, now, { httpStatus, note, waitMs });
@@ -303,7 +328,7 @@ export const onEffect = (
 /** Determines from a read whether the due write is done. Nothing needs undoing on a deleted object. */
 const probeResultOf = (state: ProtocolState, reply: ApiReply): ProbeResult => {
   const due = dueIntent(state.record);
-  const isGone = reply.kind === 'refused' && reply.status === 404;
+  const isGone = reply.kind === 'refused' && reply.status === NOT_FOUND;
   if (due === null || (reply.kind !== 'ok' && !isGone)) return 'unknown';
   const object = reply.kind === 'ok' ? reply.body : null;
   const isSameObject = textAt(object, 'metadata', 'uid') === due.intent.preconditions.uid;
@@ -316,10 +341,11 @@ const probeResultOf = (state: ProtocolState, reply: ApiReply): ProbeResult => {
  * of status updates that the first write causes.
  */
 const afterConflictMs = (state: ProtocolState, attempts: number): number | null => {
-  if (attempts <= 2) return 0;
+  if (attempts <= IMMEDIATE_ATTEMPTS) return 0;
   return isCommitted(state) && attempts <= BURST.attempts ? BURST.pauseMs : null;
 };
 
+/** Retries the write or ends the record, after a probe has shown that the write had no effect. */
 const onNotDone = (
   state: ProtocolState,
   ifNotDone: IfNotDone,
@@ -335,10 +361,11 @@ const onNotDone = (
   }
   // The first unknown outcome is retried at once; repeated failures back off.
   const waitMs = attempts > 1 || httpStatus !== null ? retryPauseMs(state.record) : 0;
-  const conflictMs = httpStatus === 409 ? afterConflictMs(state, attempts) : null;
+  const conflictMs = httpStatus === CONFLICT ? afterConflictMs(state, attempts) : null;
   return retryWrite(state, now, { httpStatus, note, waitMs: conflictMs ?? waitMs });
 };
 
+/** The ending of an interrupted create, as of a Job, which must not run twice. */
 const NOT_REPEATED: TerminalStatus = {
   phase: 'Inconclusive',
   reason: 'FactMissing',
@@ -419,6 +446,7 @@ const finishUnlessActed = (
   return startProbe(state, { isOurs: true, ifNotDone: { kind: 'end', ending } });
 };
 
+/** Explains a timeout by the last attempt, or by the missing fact if nothing was sent. */
 const timeoutEnding = (state: ProtocolState): TerminalStatus => {
   const { timeout } = state.record.spec.limits;
   const lastAttempt = attemptsOf(state.record).at(-1);

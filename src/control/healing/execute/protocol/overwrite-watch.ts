@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Detects that another field manager, such as a GitOps controller, has restored the values that an action replaced.
- * The action then ends, because continuing would only fight that controller. The driver asks after each reply.
+ * The action then ends, because continuing would only fight that controller. The driver calls `after` with
+ * each reply.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Suspension } from '../../../../api/suspension.ts';
@@ -59,10 +60,10 @@ const writerAfter = (live: unknown, doneMs: UnixMs): string | undefined =>
 const writesTo = ({ path }: Intent, { kind, name }: Overwrite['object']): boolean =>
   path.endsWith(`/${kind.toLowerCase()}s/${name}`);
 
-/** Follows one HealingAction. */
+/** Watches the writes of one HealingAction. */
 export class OverwriteWatch {
   readonly #ports: OverwritePorts;
-  /** The `seq` of each write that was not overwritten in time, and is no longer checked. */
+  /** The `seq` of each write that has lasted for `OVERWRITE_MS`, and is no longer checked. */
   readonly #lasted = new Set<number>();
 
   constructor(ports: OverwritePorts) {
@@ -126,7 +127,7 @@ export class OverwriteWatch {
     if (application.kind === 'unknown') return undefined;
     const message = restoredByParent(suspension, application.value);
     if (!message) return undefined;
-    // It looks the same when Homeostat resumes the sync, but Homeostat records its reason in the status first.
+    // Homeostat may have resumed the sync itself. If so, it has recorded its reason in the status first.
     const { namespace, name } = record.metadata;
     const live = await readObject(this.#ports, { ...RECORDS, namespace, name });
     if (live.kind === 'unknown') return undefined;
@@ -158,7 +159,7 @@ export class OverwriteWatch {
     return this.#ports.changes?.().find(overwritesOurWrite);
   }
 
-  /** The change log only polls ConfigMaps, so it may have seen neither our write nor the overwrite. */
+  /** Reads the objects themselves. The change log only polls ConfigMaps, so it may miss both writes. */
   async #findInLiveObjects(record: HealingAction): Promise<Overwrite | undefined> {
     const { action, clock } = this.#ports;
     const overwrites = doneTimes(record).map(async (time, seq) => {

@@ -19,8 +19,8 @@
  *   A verification may also have them undone. Each write is sent until it is done.
  * - What to do next follows from the record alone ({@link proceed}); the rest of the state only saves
  *   requests. A crash at any point therefore loses nothing: the next leader continues from the record.
- * - Every status write carries the record's resourceVersion and the writer's epoch. A conflict means:
- *   read again; a higher epoch in it means: stop permanently.
+ * - Every status write carries the record's resourceVersion and the writer's epoch, which numbers the leaders'
+ *   terms. After a conflict the record is read again. If it has a higher epoch, this leader stops for good.
  * - `limits.timeout` bounds Admitted to Settling; `limits.settle` each Settling. A deadline ends something
  *   only on a fresh response from the API server: while that is unreachable, nothing is concluded.
  * - Unknown facts and a lost lease do not block a record, they make it wait, until `timeout` expires.
@@ -127,6 +127,7 @@ const evaluateGuards = (state: ProtocolState, now: ClockReading): ProtocolTransi
   };
 };
 
+// The next four functions each continue a record in the phase of the same name.
 const planned = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
   if (state.record.spec.mode === 'DryRun') {
     const { missingPermission } = state.record.spec;

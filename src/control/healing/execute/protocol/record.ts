@@ -36,6 +36,7 @@ import { recordedCase } from './recorded-case.ts';
 /** The schema's limits for texts and lists. */
 const MAX_SUMMARY = 1024;
 const MAX_MEASURES = 48;
+const MAX_MEASURE_NAME = 64;
 const MAX_PEERS = 256;
 const MAX_PREDICTED = 8;
 const MAX_INVARIANTS = 32;
@@ -69,13 +70,13 @@ export const recordName = (policyName: string, key: RecordKey, attempt: number):
     key.live ? 'live' : 'simulated',
   ]);
 
-/** The highest epoch that a record has seen. */
+/** The epoch (the number of the leader's term) of the newest leader that has written the record. */
 export const fenceEpochOf = (record: HealingAction): number =>
   Math.max(record.spec.fencing.epoch, record.status?.fence?.epoch ?? 0);
 
 /**
- * The completion times of the writes that are in effect, in order. A record of the first release has only
- * `actedAt`, for its single write.
+ * The completion times of the writes that are in effect, in order. A record from Homeostat's first release
+ * has only `actedAt`, for its single write.
  */
 export const doneTimes = ({ spec, status }: HealingAction): readonly string[] => {
   if (status?.doneAt !== undefined) return status.doneAt;
@@ -161,7 +162,7 @@ const measureTexts = (measures: Readonly<Record<string, number>>): Record<string
   Object.fromEntries(
     Object.entries(measures)
       .slice(0, MAX_MEASURES)
-      .map(([name, value]) => [name.slice(0, 64), String(value)]),
+      .map(([name, value]) => [name.slice(0, MAX_MEASURE_NAME), String(value)]),
   );
 
 const iso = (ms: number): string => new Date(ms).toISOString();

@@ -54,6 +54,7 @@ export const runsByWaiver = ({ approvalReason, approvalCase, plan }: GatheredFac
   approvalReason.value === null &&
   plan.needsApproval !== true;
 
+/** Builds both fields. An action that runs by a waiver stores only the waived reasons and what it will do. */
 export const recordedCase = (
   facts: GatheredFacts,
   action: Action,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The state of a record's protocol between two steps, and the messages that it exchanges with its driver.
+ * The state of the protocol of a HealingAction ("the record") between two steps, and the messages that the protocol
+ * exchanges with its driver.
  *
  * Everything that must survive a crash is in the record. The other fields of {@link ProtocolState} may be lost at
  * any time: without them, the protocol reads, probes and decides again.
@@ -116,7 +117,7 @@ export interface ProtocolState {
   /** When this process began to drive the record. */
   readonly begunAtMs: MonoMs;
   readonly awaiting: Awaiting;
-  /** The object version that the next write may change, from a passed decision or a read. */
+  /** The go-ahead for the next write: the object version that the guards passed or that was just read, and when. */
   readonly pass:
     | (ObjectPreconditions & { readonly atMs: MonoMs; readonly object?: unknown })
     | null;
@@ -142,6 +143,7 @@ export interface ProtocolTransition {
   readonly request: ProtocolRequest;
 }
 
+/** The schema's limits for texts and lists. */
 const MAX_NOTE = 1000;
 const MAX_MESSAGE = 2000;
 const MAX_STEPS = 48;
@@ -244,9 +246,10 @@ export const readRecord = (state: ProtocolState): ProtocolTransition => {
 
 /**
  * Builds the status patch of a record. It is guarded by the resourceVersion, so a concurrent writer wins. Each
- * patch has the writer's epoch and the conditions of the new phase. It clears `nextAttemptAt` and `decideBy` unless
- * it sets them, and likewise reason and message in the forward phases. `extraIntent` stays while its outcome is
- * unknown.
+ * patch has the writer's epoch and the conditions of the new phase. Unless `change` sets them, it clears:
+ * - `nextAttemptAt` and `decideBy`;
+ * - `reason` and `message`, in every open phase except Undoing;
+ * - `extraIntent`, except in Executing, where its outcome is still unknown.
  */
 export const statusPatch = (
   record: HealingAction,

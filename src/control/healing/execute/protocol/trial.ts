@@ -31,6 +31,7 @@ interface TrialResponse {
   readonly admission?: Verdict;
 }
 
+/** Asks the trial for its next move, and returns the request that carries it out. */
 export const continueTrial = (
   state: ProtocolState,
   awaiting: Extract<Awaiting, { for: 'trial' }>,

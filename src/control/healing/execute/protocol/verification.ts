@@ -89,6 +89,7 @@ const notSettled = (
   // New pods that are still starting extend that time.
   const waitsForPods = !isUrgent && !isStopgapRecord(record);
   const { untilMs, obstacle, hasRun } = podWaitOf(record, waitsForPods ? seen : { pods: [] });
+  // Without a completed write the difference is NaN, which counts as 0.
   const podStartMs = untilMs - Date.parse(done.at(-1) ?? '') || 0;
   const leftMs = Math.max(settleMs, podStartMs) - settlingMs;
   const isLate = leftMs <= 0;
@@ -100,6 +101,8 @@ const notSettled = (
   if (keepWaiting)
     return waitFor(state, Math.min(againInMs, isLate ? OBSERVE_LATE_MS : everyMs), 'pods');
   if (!isLate) return waitFor(state, Math.min(everyMs, leftMs), 'pods');
+
+  // The time is over: report the most specific reason.
   if (obstacle !== null) {
     const message = overdueText(obstacle);
     return finishOrUndo(state, { phase: 'Inconclusive', reason: 'SettleTimeout', message }, now);

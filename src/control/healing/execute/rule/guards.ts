@@ -27,7 +27,7 @@ import { withFacts } from '../../../safety/required-facts.ts';
 import type { Action } from '../action.ts';
 import { ALL_GUARDS } from '../shared/all-guards.ts';
 
-/** Two workloads may have the same fault by chance. */
+/** The fewest firing workloads that count as a shared failure (a storm). Two may have the same fault by chance. */
 const MIN_STORM = 3;
 
 /** Lists the HealingActions of the same step on the same workload. */
@@ -41,6 +41,7 @@ const earlierRuns = (input: GuardInput, records: readonly ActionSummary[]) => {
   );
 };
 
+/** Refuses a step that an approver has rejected for this workload. Rejections of other rules do not count. */
 const noRejection = (input: GuardInput): Verdict =>
   withFacts({ records: input.records, policy: input.policy }, ({ records, policy }) => {
     const { plan, nowMs } = input;
@@ -74,6 +75,7 @@ const noControllerFight = ({ plan, livelocks }: GuardInput): Verdict =>
     return message === null ? PASS : { kind: 'Refuse', reason: 'NotConfident', message };
   });
 
+/** Refuses if the trigger fires for so many workloads that they probably share one cause. */
 const notFiringEverywhere = (input: GuardInput): Verdict => {
   const { policy, plan, triggerEvidence: all = unknown('where else the trigger fires') } = input;
   return withFacts({ policy, all }, (known) => {

@@ -50,6 +50,7 @@ const resultWhenOver = (
   };
 };
 
+/** Fails as soon as a container leaks again, succeeds once all are free of the leak, and otherwise waits. */
 const verifyLeak = (check: VerifyInput, triggerEvidence: readonly Evidence[]): VerifyResult => {
   const { record, elapsedMs, watchedMs, windowMs, nowMs } = check;
   const { cause, workload, target, peersBefore } = record.spec;
@@ -74,6 +75,7 @@ const verifyLeak = (check: VerifyInput, triggerEvidence: readonly Evidence[]): V
     run.newestSampleMs > sinceMs &&
     isFreeOf(cause, run, { startedMs: nowMs - (run.measures['ageMs'] ?? 0), nowMs });
   if (runs.length > 0 && runs.every(isLeakFree)) return resultWhenOver(check, runs, sinceMs);
+  // A slow leak needs time to show, so wait up to twice as long as it takes to fill a new container.
   const mayYetShow = runs.length > 0 && elapsedMs < Math.min(OVERTIME.mostMs, 2 * fillingMs(cause));
   if (mayYetShow || pastWindowMs < OVERTIME.leastMs) return { kind: 'continue' };
   const message = `the memory samples of ${workload.name} do not show whether the leak is over`;

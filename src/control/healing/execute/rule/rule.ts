@@ -46,12 +46,12 @@ const overtimeMs = (check: VerifyInput, newest: Evidence | null): number => {
     newest.classification === 'unknown' &&
     nowMs - newest.newestSampleMs < OVERTIME_MS;
   if (!isUndecided) return OVERTIME_MS;
-  // An alert that is pending, or has only just gone, will have ended or be back.
+  // Wait until an alert that is pending, or has only just gone, has either ended or fired again.
   const { state } = newest.symptom?.alerts?.[0] ?? {};
   return state === 'Pending' || state === 'Ending' ? PENDING_MS : 2 * OVERTIME_MS;
 };
 
-/** Verifies a rule by what its trigger has seen since the action. A new leader watches a whole window itself. */
+/** Verifies a rule by what its trigger has seen since the action. The window starts again for a new leader. */
 export const verifyTrigger = (check: VerifyInput): VerifyResult => {
   const { record, elapsedMs, watchedMs, windowMs } = check;
   const pastWindowMs = Math.min(elapsedMs, watchedMs) - windowMs;
@@ -112,6 +112,7 @@ export const takenByRule = (action: Action | undefined): Action | undefined => {
         effect: effectText,
       };
       if (hasReason(doubts)) return [planClause, ...doubts];
+      // Without a doubt, only the mode requires approval.
       const byMode = facts.asksByDefault ? because('RuleMode', ASKS_BY_DEFAULT) : named('RuleMode');
       return [planClause, byMode];
     },

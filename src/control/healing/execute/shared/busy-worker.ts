@@ -10,9 +10,9 @@ import { BUSY_CORES } from '../../../../base/domain/telemetry/telemetry.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
 
-/** A process that hangs uses less. Above this it may be a job that mostly waits for I/O, or only its timers. */
+/** A hung process uses less CPU than this. A little more may be a job that mostly waits for I/O, or just timers. */
 const IDLE_CORES = 0.01;
-/** More than two of the longest usual intervals of metrics-server. */
+/** An older CPU reading is ignored. This is more than two of the longest usual intervals of metrics-server. */
 const STALE_MS = 150_000;
 const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|telemetry/;
 /** A probe command that calls the pod over the network, which shows that the pod is a server. */

@@ -53,6 +53,7 @@ const containersOf = (pod: unknown): readonly unknown[] => [
 
 const listedPods = ({ dependencies }: ActionFacts) => listAt(dependencies, 'pods', 'items');
 
+/** The unfinished pods that run to completion, such as those of Jobs. */
 const runningTasks = (facts: ActionFacts): readonly unknown[] =>
   listedPods(facts).filter(
     (pod) =>
@@ -214,7 +215,7 @@ export const jobsAtRisk = (facts: ActionFacts): Clause | null => {
   return certain.size > 0 || facts.needsApproval ? because('DataAtRisk', text) : note(text);
 };
 
-/** The Jobs of a CronJob differ in the scheduled time that ends their names. */
+/** A Job's name without the scheduled time at its end, so that all Jobs of a CronJob have the same series. */
 const seriesOf = ({ name }: JobUsingStore): string => name.replace(/-\d{8,}$/, '');
 
 /** The Jobs that have begun to use the store since the request was made. */

@@ -11,6 +11,7 @@ const claimInUse = ({ claimUsers = [], peers, workload }: ActionFacts): string |
     const isRunning = endMs === Infinity;
     if (!isRunning) return false;
     const mounting = peers.filter(({ claims, deleting }) => claims.includes(claim) && !deleting);
+    // A long-running pod blocks only a workload that does not share the claim with it already.
     if (!isTask) return mounting.length === 0;
     // A backup that already runs beside several writers is not disturbed by another. A
     // Job that writes may be a restore.
@@ -34,7 +35,7 @@ export const waitStep = (until: string, { workload: { ref } }: ActionFacts) => (
 const isInFirstRun = ({ containers }: PodFacts): boolean =>
   containers.every(({ restartCount }) => restartCount === 0);
 
-/** @param stopped the pods that the action evicts, or has their controller replace */
+/** @param stopped returns the pods that the action stops, by an eviction or through a rollout */
 export const dataPreconditions = <Params>(
   stopped: (facts: ActionFacts<Params>) => readonly PodFacts[],
 ): readonly Precondition<Params>[] => [

@@ -12,7 +12,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 
-/** A new pod may exit once or twice while its sidecar starts. */
+/** The restarts that count as a crash loop. A new pod may exit once or twice while its sidecar starts. */
 const CRASHES = 3;
 
 export const keepsCrashing = ({ facts }: ObservedPod): boolean =>
@@ -76,7 +76,10 @@ export interface PodWait {
   readonly hasRun: boolean;
 }
 
-/** As with the progress deadline of a Deployment, `timeout` begins again with each pod that becomes Ready. */
+/**
+ * Computes how long the action waits for its new pods. As with the progress deadline of a Deployment, `timeout` begins
+ * again with each pod that becomes Ready.
+ */
 export const podWaitOf = (record: HealingAction, seen: SeenPods): PodWait => {
   const { spec, status, metadata } = record;
   const settleMs = durationMs(spec.limits.settle);
@@ -89,6 +92,7 @@ export const podWaitOf = (record: HealingAction, seen: SeenPods): PodWait => {
       Math.max(ms, Math.min(readySinceMs ?? 0, facts.createdAtMs + timeoutMs) + minReadyMs),
     0,
   );
+  // For the first write, `timeout` counts from the admission. For a later one it counts from that write.
   const lastWriteAt =
     status?.doneAt?.slice(1).at(-1) ?? status?.admittedAt ?? metadata.creationTimestamp;
   const unready = pods.filter(({ facts }) => !facts.ready);

@@ -48,7 +48,7 @@ import type {
 
 /** The default of `suspendFor`. */
 export const SUSPEND_FOR = '4h';
-/** Argo CD's controller decides from its cache, so it could still answer a write that comes sooner with a sync. */
+/** Argo CD's controller decides from its cache, so it may still sync over a write made this soon after the suspension. */
 const PROPAGATION_MS = 5_000;
 
 export type SuspendFacts = ActionFacts<{
@@ -57,7 +57,7 @@ export type SuspendFacts = ActionFacts<{
   readonly requireRecognizableFix?: boolean | undefined;
 }>;
 
-/** What an action would suspend. */
+/** What an action would suspend. The functions below call it `subject`. */
 export interface Suspendable {
   readonly facts: SuspendFacts;
   /** The object whose labels name the application; `undefined` if no suspension is wanted. */
@@ -65,7 +65,7 @@ export interface Suspendable {
   /** The existing objects from Git that the action writes. */
   readonly objects: readonly { readonly kind: string; readonly raw: unknown }[];
   readonly badTemplate: string;
-  /** What the Incident has recorded of the sources, if that is about these objects as they are now. */
+  /** The Git sources of the bad release, as the Incident recorded them; `undefined` if missing or outdated. */
   readonly baseline: GitBaseline | undefined;
 }
 
@@ -140,7 +140,7 @@ export const planSuspension = (subject: Suspendable): Suspension | null => {
 
 /**
  * Says why suspending an Application that has a parent needs approval. Earlier versions of Homeostat refused that, so
- * an existing policy is no consent.
+ * the author of an existing policy has not agreed to it.
  */
 export const parentToWeigh = (subject: Suspendable): string | null => {
   const planned = planSuspension(subject);
@@ -149,6 +149,7 @@ export const parentToWeigh = (subject: Suspendable): string | null => {
     : null;
 };
 
+/** Says why an Argo CD Application cannot be suspended, as a clause about the object; `null` if it can. */
 const argoRefusal = (application: Application, subject: Suspendable): string | null => {
   const applicationName = nameOf(application);
   if (at(application.raw, 'operation') !== undefined)
@@ -241,6 +242,7 @@ export const suspendRequest = (
   { path, body = '{}' }: Intent,
   sending: { readonly preconditions: ObjectPreconditions; readonly dryRun: boolean },
 ): ApiRequest => {
+  // The path ends with NAMESPACE/applications/NAME.
   const [namespace = '', , name = ''] = path.split('/').slice(-3);
   const patch = JSON.parse(body) as { readonly metadata?: object };
   return {

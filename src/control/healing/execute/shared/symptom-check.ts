@@ -28,6 +28,7 @@ const inconclusive = (message: string): VerifyResult => ({
   message,
 });
 
+/** Decides from the trigger's newest evidence and the diagnosis whether the symptom has ended. */
 const conclude = (
   { record: { metadata, spec, status } }: VerifyInput,
   evidence: Evidence,
@@ -88,16 +89,17 @@ export const verdictSoFar = (check: VerifyInput): VerifyResult => {
       question: { kind: 'query', query: { kind: 'disturbances', nowMs } },
     };
   }
-  return symptom.kind === 'symptom' &&
-    symptom.evidence !== null &&
-    diagnosis.kind === 'disturbances'
-    ? conclude(check, symptom.evidence, diagnosis)
-    : inconclusive(
-        `trigger ${record.spec.cause.trigger} has no data about ${record.spec.workload.name}`,
-      );
+  if (symptom.kind === 'symptom' && symptom.evidence !== null && diagnosis.kind === 'disturbances')
+    return conclude(check, symptom.evidence, diagnosis);
+  return inconclusive(
+    `trigger ${record.spec.cause.trigger} has no data about ${record.spec.workload.name}`,
+  );
 };
 
-/** Evaluates one check. A new leader watches a whole window itself. */
+/**
+ * Waits for the verification window, which starts again for a new leader. A success then ends the verification at
+ * once, and any other result only after some overtime.
+ */
 export const checkSymptom = (check: VerifyInput): VerifyResult => {
   const { answers, elapsedMs, watchedMs, windowMs } = check;
   if (Math.min(elapsedMs, watchedMs) < windowMs) return { kind: 'continue' };

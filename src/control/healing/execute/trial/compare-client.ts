@@ -38,6 +38,7 @@ const hadTimeToReconnect = ({ facts }: ObservedPod, { sinceMs, nowMs }: Compared
     ({ startedAtMs }) => nowMs - Math.max(sinceMs, startedAtMs ?? Infinity) >= RECONNECT_MS,
   );
 
+/** `Better` once a pod of the client has become and stayed Ready; `NotBetter` if none has, despite time to reconnect. */
 export const byClientPods = (input: Compared, pods: readonly ObservedPod[]): Comparison => {
   const { spec, actedMs, sinceMs, nowMs } = input;
   const name = spec.client?.name;

@@ -18,9 +18,33 @@ import type {
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { evidenceOfChange } from '../../../../theory/inference/shift.ts';
 
-/** In nats. Over all checks of one trial, chance reaches `proof` about once in a thousand trials. */
-const EVIDENCE = { hint: 3.5, proof: 7 } as const;
-/** Fewer requests show nothing. */
+/**
+ * Thresholds for the G-test, as natural logarithms of the likelihood ratio ("nats"). Over all checks of one trial,
+ * chance reaches `proof` about once in a thousand trials.
+ */
+const EVIDENCE = { slight: 1, hint: 3.5, proof: 7 } as const;
+/** Factors by which one share is compared with another. */
+const FACTOR = {
+  /** The trial pod is cured below this fraction of the control's share. */
+  cured: 1 / 4,
+  /** The trial pod has begun to recover below this fraction of the control's share. */
+  improved: 3 / 4,
+  /** The trial pod does worse if the control is below this fraction of the trial pod's share. */
+  worse: 2 / 3,
+  /** The fault has ended by itself if the untreated pods are below this fraction of their earlier share. */
+  recovered: 1 / 10,
+  /** A share is still falling if its last third is below this fraction of its first third. */
+  falling: 0.9,
+  /** A share has reached an expected level from this fraction of that level on. */
+  atLevel: 0.75,
+} as const;
+/** The fault goes on unless the share of the untreated pods has fallen this many times. */
+const FADED_TIMES = 5;
+/** The other pods are silent if the trial pod reports this many times as many requests. */
+const SILENT_TIMES = 10;
+/** Clients have left the other pods only if the trial pod gets this many times as many requests. */
+const ABANDONED_TIMES = 4;
+/** With fewer requests than this, no verdict is possible. */
 const MIN_REQUESTS = 5;
 /** How much of the time before the trial is compared. */
 export const BEFORE_MS = 60_000;
@@ -41,13 +65,17 @@ export interface RequestComparison extends ComparedRequests {
 export interface RequestResult {
   /** `NoTraffic` and `Unclear` may change with more requests. */
   readonly verdict: TrialVerdict;
-  /** With `Mixed`, `trial` has the requests of all pods together, and `control` the same before the trial. */
+  /**
+   * The control: the other pods (`Others`), or the time before the trial (`Before`). `Mixed` also uses that time, but
+   * for all pods together, treated or not, because the telemetry does not tell them apart.
+   */
   readonly basis: 'Others' | 'Before' | 'Mixed';
   readonly trial: Outcomes;
   readonly control: Outcomes;
 }
 
 type Steps = readonly ComparedStep[];
+/** Who served a request. `unassigned`: the telemetry does not say which pod. */
 type Side = 'trial' | 'others' | 'unassigned';
 
 export const sumOf = (steps: Steps, ...sides: readonly Side[]): Outcomes =>
@@ -109,7 +137,7 @@ const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
   const trialTotal = trial(during).total;
   const others = sumOf(during, 'others');
   // Pods that hang report nothing, so the calls that got no response are theirs.
-  const areOthersSilent = others.total < trialTotal / 10;
+  const areOthersSilent = others.total < trialTotal / SILENT_TIMES;
   // Too many requests belong to no known pod, so only the sum of all pods can be compared.
   if (!areOthersSilent && sumOf(during, 'unassigned').total > others.bad)
     return {
@@ -125,7 +153,7 @@ const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
   const areOthersAbandoned =
     others.total - others.bad < 1 &&
     control(third(during, 2)).total === 0 &&
-    trialTotal > 4 * control(during).total;
+    trialTotal > ABANDONED_TIMES * control(during).total;
   if (areOthersAbandoned) return { ...againstBefore, trial };
   return { basis: 'Others', trial, control, remaining: 0, untreated: control };
 };
@@ -139,11 +167,12 @@ const staysAtLevel = (steps: Steps, expectedShare: number): boolean => {
   const last = allOf(third(steps, 2));
   return (
     lengthMs(steps) >= BEFORE_MS &&
-    share(last) >= 0.75 * expectedShare &&
-    !isBelow(last, first, 0.9, 1)
+    share(last) >= FACTOR.atLevel * expectedShare &&
+    !isBelow(last, first, FACTOR.falling, EVIDENCE.slight)
   );
 };
 
+/** Returns whether the trial side is clearly better, overall and in each third, while the fault goes on elsewhere. */
 const isBetter = (steps: Steps, { trial, control, remaining, untreated }: Design): boolean => {
   const controlShare = share(control(steps));
   const hasEnoughRequests = trial(steps).total >= MIN_REQUESTS;
@@ -152,11 +181,11 @@ const isBetter = (steps: Steps, { trial, control, remaining, untreated }: Design
     return false;
   // The factor that lies halfway between no effect and a cure.
   const halfway = (1 + remaining) / 2;
-  if (!isBelow(trial(steps), control(steps), isMixed ? halfway : 1 / 4, EVIDENCE.proof))
+  if (!isBelow(trial(steps), control(steps), isMixed ? halfway : FACTOR.cured, EVIDENCE.proof))
     return false;
   return inEachThird(steps, (part) => {
     const doesBetter = share(trial(part)) < halfway * share(control(part));
-    const faultGoesOn = share(untreated(part)) > controlShare / 5;
+    const faultGoesOn = share(untreated(part)) > controlShare / FADED_TIMES;
     return doesBetter && faultGoesOn;
   });
 };
@@ -172,6 +201,7 @@ const failsLikeControl = (steps: Steps, { trial, control, remaining }: Design): 
   return share(actual) >= halfway * controlShare && isBelow(ifCured, actual, 1, EVIDENCE.hint);
 };
 
+/** Checks in this order: too few requests, clearly worse, too early to say, better, and ended by itself. */
 const verdictOn = (
   input: RequestComparison,
   before: Steps,
@@ -183,24 +213,29 @@ const verdictOn = (
   if (trial.total < MIN_REQUESTS) return 'NoTraffic';
   const isWarm = (during.at(-1)?.toMs ?? 0) - input.sinceMs >= input.warmUpMs;
   const trialPodFails = trial.bad >= MIN_REQUESTS && isWarm;
-  // A pod that does worse than the others is not given its full time.
-  if (trialPodFails && design.basis === 'Others' && isBelow(control, trial, 2 / 3, EVIDENCE.hint))
+  // A pod that does worse than the others fails at once, before the minimum time is over.
+  if (
+    trialPodFails &&
+    design.basis === 'Others' &&
+    isBelow(control, trial, FACTOR.worse, EVIDENCE.hint)
+  )
     return 'NotBetter';
   const isTooShortForMixed = design.remaining > 0 && lengthMs(during) < BEFORE_MS;
   if (!isLongEnough(during, input) || isTooShortForMixed) return 'Unclear';
 
   const early = design.trial(during.filter(({ toMs }) => toMs <= input.sinceMs + PROMPT_MS));
-  const improvedPromptly = share(early) < (3 / 4) * share(control);
+  const improvedPromptly = share(early) < FACTOR.improved * share(control);
   const mayGetCredit = design.basis !== 'Before' || improvedPromptly;
   // The second half is also judged by itself, because a new process may be slow at first.
   const secondHalf = during.slice(Math.floor(during.length / 2));
   const isBetterIn = (steps: Steps) => isLongEnough(steps, input) && isBetter(steps, design);
   if (mayGetCredit && (isBetterIn(during) || isBetterIn(secondHalf))) return 'Better';
-  if (isBelow(design.untreated(secondHalf), allOf(before), 1 / 10, EVIDENCE.proof))
+  if (isBelow(design.untreated(secondHalf), allOf(before), FACTOR.recovered, EVIDENCE.proof))
     return 'OthersRecovered';
   return trialPodFails && failsLikeControl(secondHalf, design) ? 'NotBetter' : 'Unclear';
 };
 
+/** Splits the steps into those before and during the trial, chooses the control, and gives the verdict. */
 export const compareRequests = (input: RequestComparison): RequestResult => {
   const { steps, actedMs, sinceMs, otherPods } = input;
   // An evicted pod serves nothing until its replacement does.

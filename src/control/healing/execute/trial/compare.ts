@@ -26,14 +26,16 @@ import { hasFailedSince } from './trial-pod.ts';
 const PATIENCE_MS = 150_000;
 /** A new process may be slow for this long. */
 const WARM_UP_MS = 90_000;
+/** The time that one stored point of the comparison covers. */
 const POINT_MS = 10_000;
-/** If each other pod serves so many requests, it is no chance that the trial pod gets none. */
+/** If each other pod serves this many requests, chance does not explain that the trial pod gets none. */
 const AMPLE_REQUESTS = 10;
-/** So many failed requests speak against a trial pod that the kubelet reports as Ready. */
+/** From this many failed requests on, a trial pod can fail although the kubelet reports it as Ready. */
 const MIN_FAILED_REQUESTS = 5;
 /** The sender of telemetry chooses its interval, which must not extend a trial without limit. */
 const MAX_RESOLUTION_MS = 120_000;
 
+/** Returns whether the trial is judged by requests, rather than by what the kubelet reports. */
 const comparesRequests = ({ spec, others, sinceMs }: Compared): boolean => {
   if (!isByRequests(spec)) return false;
   // Pods often fail their requests first and then their probes, after which they get no requests to compare.
@@ -79,6 +81,7 @@ const isOnlyIdlePod = ({ spec, others }: Compared, during: ComparedRequests['ste
   );
 };
 
+/** Compares by readiness and restarts: the trial pod has stayed Ready, so do the other pods still fail? */
 const byKubelet = (input: Compared): Comparison => {
   const { spec, pod, others, requests, sinceMs, nowMs } = input;
   const isDue = nowMs - sinceMs >= 1_000 * spec.minSeconds;
@@ -101,8 +104,8 @@ const byKubelet = (input: Compared): Comparison => {
     };
   if (others.length === 0) return { verdict: 'Better', summary: stayed, isFinal: isDue };
   const summary = `${stayed}, while ${failing} of ${others.length} without the remedy kept failing`;
-  // One other pod that is Ready again shows that the fault has ended. But a pod that has not been killed yet may still
-  // be, so half of them are enough for Survival.
+  // One other pod that is Ready again shows that the fault has ended. For Survival, it is enough that half of the
+  // others have failed, because the rest may just not have been killed yet.
   const isBetter =
     spec.measure === 'Survival' ? 2 * failing >= others.length : failing === others.length;
   if (isBetter && isOnlyIdlePod(input, during))

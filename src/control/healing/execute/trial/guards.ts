@@ -57,7 +57,7 @@ const oneTrialPerFault = (input: GuardInput): Verdict =>
   });
 
 /**
- * Returns whether the remedy cannot end this cause, so that its request is withdrawn. High load is no such cause,
+ * Returns whether the remedy cannot end this cause, so that its request is withdrawn. High load does not count,
  * because the retries of failed requests look like load.
  */
 const isBeyondRemedy = (cause: Cause, { target, trial }: Plan): boolean => {
@@ -69,7 +69,7 @@ const isBeyondRemedy = (cause: Cause, { target, trial }: Plan): boolean => {
   return followsFlag && trial !== undefined && isByRequests(trial);
 };
 
-/** A request may wait for hours, while the logs come to rule its restart out, or to point to other pods. */
+/** Says why a request for a restart is outdated: while it waited, logs ruled it out or pointed to other pods. */
 const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): string | null => {
   if (trial === undefined || traitsOf(step.action).effect !== 'Replaced') return null;
   if (restartCheck === 'OutsideOfPods' || restartCheck === 'StoreRecovering')
@@ -82,6 +82,7 @@ const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): 
     : null;
 };
 
+/** Refuses a trial if the symptom has a known explanation that the remedy does not address. */
 const noBetterExplanation = (input: GuardInput): Verdict => {
   const { plan, cause, livelocks, records, isDeadlockVictim } = input;
   return withFacts({ cause, livelocks, records }, (known) => {
@@ -116,6 +117,7 @@ const noBetterExplanation = (input: GuardInput): Verdict => {
   });
 };
 
+/** Refuses a remedy that has helped too often lately, because the fault then keeps coming back. */
 const notRecurring = (input: GuardInput): Verdict =>
   withFacts({ records: input.records, policy: input.policy }, ({ records, policy }) => {
     const { plan, nowMs } = input;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The state machine of a trial. The executor calls `nextMove` with the record and the pods as they are now, and carries
- * out the move. Pods get the remedy one at a time; `current` is the pod whose turn it is.
+ * The state machine of a trial, which tries a remedy on one pod ("the trial pod") and gives it to the others only if
+ * that pod does better. The protocol calls `nextMove` with the HealingAction ("the record") and the pods as they are
+ * now, and carries out the move. Pods get the remedy one at a time; `current` is the pod whose turn it is.
  *
  * ```
  *   Comparing --clearly better--> Extending --every pod has the remedy--> verification
@@ -9,8 +10,8 @@
  * ```
  *
  * Each stage and each pod's turn is recorded before anything is sent for it. Nothing leads out of Stopping.
- * A rule needs no comparison, and begins with Extending. A trial that compares afterwards, such as the restart of a
- * backend, begins with Extending too; it then goes on to Comparing, and from there to the verification.
+ * A rule (a step that names its triggers) needs no comparison, and begins with Extending. A trial that compares
+ * afterwards, such as the restart of a backend, begins with Extending too, and then goes on to Comparing.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { TrialStatus } from '../../../../api/trial.ts';
@@ -37,7 +38,7 @@ import type { Comparison } from './comparison.ts';
 import type { TrialInput, TrialRemedy, TrialStep } from './remedy.ts';
 import { externalObstacle, hasFailedSince, wasNotReadyAt } from './trial-pod.ts';
 
-/** A refused write is given up after so many attempts over this time. A budget's status lags by seconds. */
+/** A refused write is given up after so many attempts over this time. A PodDisruptionBudget's status lags by seconds. */
 const REFUSED = { attempts: 3, ms: 30_000 } as const;
 /** The kubelet's longest wait before it starts a crashed container again. */
 const BACK_OFF_MS = 300_000;
@@ -71,6 +72,7 @@ interface Context extends StageInput, TrialInput {
 
 const WAIT = { kind: 'wait' } as const;
 
+/** Moves the trial to the stage Stopping. */
 const stop = (context: Context, reason: TerminalStatus['reason'], what: string): TrialMove => ({
   kind: 'record',
   trial: {
@@ -91,6 +93,7 @@ const WHY_UNPROVEN: Readonly<Partial<Record<TrialVerdict, string>>> = {
   Unclear: 'the difference may be chance',
 };
 
+/** Stores the verdict of the comparison. The trial continues if it is `Better`, and stops otherwise. */
 const conclude = (
   context: Context,
   { verdict, summary }: Omit<Comparison, 'isFinal'>,
@@ -126,11 +129,13 @@ const concludeFailure = (context: Context, pod: ObservedPod, summary: string): T
   );
 };
 
+const WRITES_PER_POD = 3;
+
 /** Gives each write of a pod's turn its own sequence number, so that their attempts are counted separately. */
 const seqOf = ({ trial }: Context, write: 'apply' | 'keep' | 'putBack'): number =>
-  3 * trial.completed + { apply: 1, keep: 2, putBack: 3 }[write];
+  WRITES_PER_POD * trial.completed + { apply: 1, keep: 2, putBack: 3 }[write];
 
-/** Returns the last refusal of a write that is not worth another attempt. A conflict is no refusal. */
+/** Returns the write's last refusal once it has been refused for too long to retry. Conflicts (409) do not count. */
 const lastingRefusal = ({ record, nowMs }: Context, seq: number) => {
   const refused = stepsOf(record).filter(
     ({ seq: stepSeq, httpStatus = 0 }) =>
@@ -180,7 +185,7 @@ const takeStep = (
   const seq = seqOf(context, write);
   const { name } = context.current;
   const { httpStatus, note = '' } = lastingRefusal(context, seq) ?? {};
-  // After so long, as when there was no leader, the guards' decision is outdated.
+  // A late write, for example after a time without a leader, would rely on an outdated decision of the guards.
   if (write === 'apply' && isLate(context))
     return stop(context, 'Timeout', `pod ${name} was not changed in time`);
   if (httpStatus === undefined) return { kind: 'write', intent: { ...step.intent, seq } };
@@ -218,6 +223,7 @@ const awaitReady = (context: Context, pod: ObservedPod): TrialMove => {
     : stop(context, 'ReplacementNotReady', summary);
 };
 
+/** Requests the telemetry to compare, from shortly before the action, but not from before the fault began. */
 const queryOf = (
   { record, spec, nowMs }: Pick<Context, 'record' | 'spec' | 'nowMs'>,
   podUid: string,
@@ -268,6 +274,7 @@ const interruption = (context: Context, pod: ObservedPod, sinceMs: number): Tria
   return { kind: 'record', trial: { ...trial, pod: { name, uid, since: iso(readyMs) } } };
 };
 
+/** The stage Comparing: treats the trial pod, and compares it with the others until there is a verdict. */
 const comparing = (context: Context): TrialMove => {
   const { remedy, record, spec, trial, requests, nowMs, watchedMs } = context;
   if (trial.pod === undefined) return startTrialPod(context);
@@ -288,9 +295,11 @@ const comparing = (context: Context): TrialMove => {
     return concludeFailure({ ...context, trial: withPoints }, pod, summary);
   }
   const result = compare(input);
-  if (result.isFinal || (isOutOfTime(input) && watchedMs >= TAKEOVER_MS))
+  const hasWatchedEnough = watchedMs >= TAKEOVER_MS;
+  if (result.isFinal || (isOutOfTime(input) && hasWatchedEnough))
     return conclude({ ...context, trial: withPoints }, result);
-  return withPoints.points === points ? WAIT : { kind: 'record', trial: withPoints };
+  const hasNewPoints = withPoints.points !== points;
+  return hasNewPoints ? { kind: 'record', trial: withPoints } : WAIT;
 };
 
 /** Ends the stage Extending of a trial that compares afterwards. */
@@ -300,7 +309,7 @@ const toComparison = (context: Context, trial: TrialStatus, { facts }: ObservedP
   const isOldPodPresent = pods.some((each) => each.facts.uid === current.uid);
   if (isOldPodPresent && !isLate(context)) return WAIT;
   const pod = { name: facts.name, uid: facts.uid, since: iso(nowMs) };
-  // Redirects and denials are no failed requests, so only the trigger can tell whether they have ended.
+  // Redirects and denials do not count as failed requests, so only the trigger can tell whether they have ended.
   if (isByRequests(spec) && record.spec.cause.type === UNAVAILABLE)
     return { kind: 'verify', trial: { ...trial, pod } };
   return { kind: 'record', trial: { ...trial, stage: 'Comparing', pod } };
@@ -332,6 +341,7 @@ const nextPod = (context: Context, last: ObservedPod): TrialMove => {
   return stop({ ...context, trial: turn, current: turn.current }, reason, message);
 };
 
+/** The stage Extending: gives the remedy to the current pod, as long as the trial pod stays healthy. */
 const extending = (context: Context): TrialMove => {
   const { remedy, trial } = context;
   const trialPod = trialPodOf(context);
@@ -351,6 +361,7 @@ const extending = (context: Context): TrialMove => {
 
 type Stop = NonNullable<TrialStatus['stop']>;
 
+/** Undone if no change remains, Inconclusive if the remedy was never really tested, and otherwise Failed. */
 const finalPhase = (trial: TrialStatus, { putsBack, reason }: Stop, isPutBack: boolean) => {
   if (putsBack && isPutBack && trial.completed === 0) return 'Undone';
   const isUntested =
@@ -395,8 +406,8 @@ const whyObsolete = ({ workload, templateHash, spec }: Context): string | null =
 };
 
 /**
- * Stops if a new pod has pulled another image and fails with it, or if approval was waived, so that nobody has agreed
- * to that image.
+ * Handles a new pod that has pulled a different image. Stops if the pod fails with that image, or if the action runs
+ * by a waiver, since nobody has then approved the new image.
  */
 const stopForImage = (context: Context): TrialMove | null => {
   const { spec, status } = context.record;
@@ -417,6 +428,7 @@ const firstMove = (input: StageInput, spec: TrialSpec): TrialMove => {
   return { kind: 'record', trial: { stage, current, completed: 0, ...(points && { points }) } };
 };
 
+/** Decides what the trial does next. */
 export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
   const { record } = input;
   const { workload, rule } = record.spec;

@@ -14,10 +14,7 @@ const hasEndedSince = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
 export const hasFailedSince = (pod: ObservedPod, sinceMs: UnixMs): boolean =>
   !pod.facts.ready || hasEndedSince(pod, sinceMs);
 
-/**
- * True if the pod, which seemed Ready at that time, was in fact not: one of the two statuses that we read was
- * outdated.
- */
+/** True if the pod was already not Ready at `atMs`, so the status that showed it as Ready then was outdated. */
 export const wasNotReadyAt = (pod: ObservedPod, atMs: UnixMs): boolean =>
   !pod.facts.ready &&
   !hasEndedSince(pod, atMs) &&

@@ -64,6 +64,7 @@ const checkTrialPod = ({
       };
 };
 
+/** Returns the parts of an action that make it a trial of `remedy`. */
 export const asTrial = (remedy: TrialRemedy): Pick<Action, 'guards' | 'settle' | 'verify'> => ({
   guards: trialGuards,
   settle: () => ({ kind: 'trial', remedy }),

@@ -12,7 +12,7 @@ import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.t
 import type { Templates, Undo } from '../../../diagnose/release/undo.ts';
 import { ROUNDING_MS } from './timestamps.ts';
 
-/** A program that exits sooner has most likely refused to start. */
+/** A program that exits sooner than this has most likely refused to start, and converted nothing. */
 const MIN_UPGRADE_MS = 10_000;
 
 /**

@@ -21,6 +21,7 @@ export const migrates = (container: unknown): boolean =>
     JSON.stringify(['name', 'image', 'command', 'args'].map((each) => at(container, each))),
   );
 
+/** @param isSkipped the deploy lies between the previous template and the present one */
 const migrationInDeploy = (undo: Undo, isSkipped: boolean): string | undefined => {
   const { from, to, fromMs, deploy, peers, raw, rawTarget } = undo;
   const { images, releases } = releaseTraits(raw, from);
@@ -50,7 +51,10 @@ const migrationInDeploy = (undo: Undo, isSkipped: boolean): string | undefined =
     : undefined;
 };
 
-/** Checks the templates in between. Their pods may be gone, so their init containers are taken to have run. */
+/**
+ * Checks the templates between the previous and the present one. Their pods may be gone, so their init containers are
+ * assumed to have run.
+ */
 export const skippedMigration = (undo: Undo): string | undefined =>
   undo.skipped?.map((each) => migrationInDeploy({ ...undo, ...each }, true)).find(Boolean);
 

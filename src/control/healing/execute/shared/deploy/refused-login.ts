@@ -21,7 +21,7 @@ const hasSameSecrets = ({ from, to, fromMs }: Undo, deploy: ActionFacts['deploy'
   const checksums = Object.entries(textsAt(from, 'metadata', 'annotations')).filter(
     ([name]) => checksumOf(name) === 'Secret',
   );
-  // A revert keeps the new checksum, so only the log shows that it has changed.
+  // A revert keeps the new checksum, so only the change log shows that it has changed.
   const paths = (deploy?.changes ?? [])
     .filter(({ atMs }) => atMs >= fromMs)
     .flatMap(({ fields }) => fields.map(({ path }) => path));
@@ -42,6 +42,7 @@ export const refusedLogin = (undo: Undo, { diagnosed, deploy }: ActionFacts): st
   const secrets = usesOf([configurationOf(from)]).filter(({ kind }) => kind === 'Secret');
   // Running pods keep the password that they started with.
   const staying = peers.filter((pod) => pod.ready && !pod.deleting && !isNew(pod));
+  // The undo may help if no Secret is to blame, if no pod has to start, or if it restores other login settings.
   const mayHelp =
     secrets.length === 0 ||
     staying.length >= workload.desiredReplicas ||

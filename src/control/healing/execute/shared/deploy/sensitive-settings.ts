@@ -11,6 +11,7 @@ import { hasCredential } from '../../../../../base/domain/text/redact.ts';
 import { nameList } from '../../../../safety/object-names.ts';
 import type { Setting } from './settings.ts';
 
+/** Limits, in characters. */
 const MAX = { place: 80, searchedForCredentials: 2_000 } as const;
 
 /** `spring.dataSource.URL` becomes ` spring data source url `, and `-Dauth` becomes ` auth `. */
@@ -74,6 +75,7 @@ const NON_HTTP_URL = /(?<![a-z\d+])(?!https?:|wss?:|grpcs?:)[a-z][a-z\d+]{1,20}:
 /** A host without a scheme, which may therefore be a store. */
 const BARE_HOST =
   /(host(name)?|addr(ess)?|server|endpoint)s?["']?[\s=:]{1,8}["']?[a-z\d][\w.-]*(:\d+)?(["',;\s]|$)/i;
+/** The pod's own address, or that of a telemetry collector. Neither is a store. */
 const NOT_A_PEER = /listen|bind|otel|otlp|jaeger|zipkin|statsd|0\.0\.0\.0|127\.0\.0\.1|localhost/i;
 
 interface Candidate extends Setting {

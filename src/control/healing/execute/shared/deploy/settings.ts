@@ -105,6 +105,7 @@ const plainSetting = (place: string, text: string, source?: Setting['source']): 
   ...(source && { source }),
 });
 
+/** The settings of an environment variable, whether its value is literal or comes from a Secret or a ConfigMap. */
 const variableSettings = (variable: unknown, objects: unknown): readonly Setting[] => {
   const name = textAt(variable, 'name');
   const place = `variable ${name}`;
@@ -150,6 +151,7 @@ const mountSetting = (mount: unknown): Setting => {
 const containerSettings = (container: unknown, objects: unknown): readonly Setting[] => {
   const name = textAt(container, 'name');
   const commandLine = [...listAt(container, 'command'), ...listAt(container, 'args')].join(' ');
+  // The image without its tag and digest.
   const repository = textAt(container, 'image').replace(/(:[^:/@]*)?(@.*)?$/, '');
   return [
     plainSetting(`the image of ${name}`, repository, 'Image'),
@@ -198,6 +200,7 @@ export const exchangedConfigMaps = ({ from, to }: Templates): readonly Reference
 const dataSettings = (data: Readonly<Record<string, string>>): readonly Setting[] =>
   Object.entries(data).flatMap(([key, value]) => entrySettings(`ConfigMap key ${key}`, key, value));
 
+/** All settings of `template`. `other` is the template that it is compared with. */
 const templateSettings = (template: unknown, other: unknown, objects: unknown) => [
   ...metadataSettings(template),
   ...addedContainers(template, other),
@@ -226,7 +229,7 @@ const onlyInOne = (now: readonly Setting[], before: readonly Setting[]): readonl
 };
 
 /**
- * A changed setting is listed twice, once with each value.
+ * Lists the settings in which two pod templates differ. A changed setting is listed twice, once with each value.
  * @param objects the {@link exchangedConfigMaps} that could be read, by their keys
  */
 export const changedInTemplates = ({ from, to }: Templates, objects: unknown) => {

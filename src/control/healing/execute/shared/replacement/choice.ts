@@ -46,9 +46,7 @@ const whyHealthyPodStays = (pod: PodFacts, members: Members): string | null => {
   return out && `pod ${pod.name} works and may hold data, so it is not stopped while ${out}`;
 };
 
-/**
- * The same check just before an eviction, when only the pods have been read. Returns `null` if the pod may be stopped.
- */
+/** Repeats `noOtherMemberOut` just before an eviction, from the pods alone; `null` if the pod may be stopped. */
 export const whyMemberStays = (pod: PodFacts, members: Members): string | null =>
   whyStateful(pod) === null ? null : whyHealthyPodStays(pod, members);
 
@@ -84,7 +82,10 @@ const hasOwnFault = (facts: ActionFacts): boolean =>
   facts.evidence?.deadlock !== undefined ||
   (facts.rule !== undefined && isNamedByTrigger(facts));
 
-/** @param isExempt the action has another reason to replace this pod */
+/**
+ * Refuses to replace a pod if the diagnosis names another pod as the cause.
+ * @param isExempt the action has another reason to replace this pod
+ */
 export const isNamedPod = (isExempt?: (facts: ActionFacts) => boolean): Precondition => ({
   title: 'If the cause names one pod of the workload: is it this pod?',
   reason: 'TargetChanged',

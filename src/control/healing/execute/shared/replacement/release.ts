@@ -20,6 +20,7 @@ import { HASH } from './surge.ts';
 const LABEL = `/metadata/labels/${HASH}`;
 const OWNER = '/metadata/ownerReferences/0';
 const ANNOTATIONS = '/metadata/annotations';
+/** In a JSON pointer, `~1` stands for a slash. */
 const ANNOTATION = `${ANNOTATIONS}/${RELEASED.replace('/', '~1')}`;
 
 /** The content of the annotation on a released pod. */
@@ -31,7 +32,7 @@ export interface ReleaseAnnotation {
   /** The previous label value and owner. */
   readonly hash: string;
   readonly owner: Controller;
-  /** Its replacement has to do better before it may be evicted. */
+  /** The pod may be evicted only once its replacement has done better. */
   readonly isTrial?: true;
 }
 

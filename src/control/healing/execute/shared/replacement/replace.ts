@@ -41,6 +41,7 @@ export const predictReplacement = (
     : Math.max(0, desiredReplicas - others.filter(isLiving).length);
   const replacement = evicted.slice(0, missing).map(replacementOf);
   const after = [...others, ...replacement];
+  // Either the replacement starts and becomes Ready beside the old pod, or the old pod goes first.
   const between = isReplacementFirst
     ? [
         [...peers, ...replacement.map((pod) => ({ ...pod, ready: false }))],

@@ -42,7 +42,10 @@ const exclusiveResourceBlocker = ({ target }: ActionFacts): string | null =>
 const claimBlocker = ({ target }: ActionFacts, known: PodSurroundings): string | null =>
   singleNodeClaim(target, known.claims);
 
-/** Kubernetes would add the replicas of the Rollout to those of its ReplicaSet, and then refuse the eviction. */
+/**
+ * Finds a PodDisruptionBudget that depends on the number of replicas. Kubernetes would add the replicas of an Argo
+ * Rollout to those of its ReplicaSet, and then refuse the eviction.
+ */
 const relativeBudget = (
   { target, workload }: ActionFacts,
   known: PodSurroundings,

@@ -55,7 +55,7 @@ export const handBack = (firstWrite: Intent, workload: unknown): Intent | null =
   };
 };
 
-/** `null`: nothing is left to hand back. */
+/** Combines the hand-back of each recorded path into one patch; `null` if nothing is left to hand back. */
 const patchFor = ({ body = '[]' }: Intent, workload: unknown): ReturnType<typeof handBackPatch> =>
   (JSON.parse(body) as readonly Part[]).reduce<ReturnType<typeof handBackPatch>>(
     (patch, { path, managers }) => handBackPatch(patch ?? workload, path, managers) ?? patch,

@@ -87,6 +87,7 @@ export const settleRollout = ({
     if (!hasBecomeReady) return { kind: 'settled' };
   }
   const { desiredReplicas, readyReplicas, updatedReplicas } = workload;
+  // The time limit is suspended while new pods keep becoming Ready.
   const isProgressing = pods.some(
     (pod) =>
       serves(pod) &&
