@@ -142,7 +142,8 @@ export class DiagnosisPass {
     this.#rankedSymptoms = symptoms.filter(({ detector }) => !isConcurrencyDetector(detector));
     this.#investigations = investigationsOf(this.#rankedSymptoms, this.#parts.cluesOf);
     const disturbances = await this.#rank(this.#rankedSymptoms);
-    // Always yield. Otherwise the symptoms of other namespaces decide whether this pass sees the writes of its round.
+    // Yield even if nothing was ranked. Otherwise, whether this pass sees recent writes would depend on whether some
+    // other namespace has symptoms.
     await this.#ports.clock.sleep(0);
 
     const seen = observe(this.#ports, {

@@ -18,10 +18,16 @@ import { downSinceMs, STEADY_MS } from './down-since.ts';
 
 /** The requests that failed in a short outage are reported for this long after the pods are back. */
 const LATE_ALARM_MS = 90_000;
-/** These detectors have nothing to say for a while once the pods that they found are gone. */
+/** These detectors have no data for a while after the failing pods are gone. */
 const POD_DETECTORS = ['CrashLoop', 'RolloutRegression'];
-/** Beside any other problem, such as a race, a gap between pods is an ordinary restart. */
+/**
+ * Downtime is counted only for these detectors. With any other problem, such as a race, a gap between pods is an
+ * ordinary restart.
+ */
 const FAILURE_DETECTORS = [...POD_DETECTORS, UNAVAILABLE, 'ErrorRate'];
+
+/** Matches the template hash and the random suffix in the name of a Deployment's pod. */
+const POD_NAME_SUFFIX = /-[^-]+-[^-]+$/;
 
 type State = Pick<ClusterState, 'workloads' | 'podsOf' | 'releasedPods' | 'isCurrent'>;
 type Input = Pick<
@@ -60,7 +66,7 @@ const replicasOf = (
   const released = state
     .releasedPods()
     .filter(({ facts }) => facts.namespace === namespace && facts.controller === null)
-    .filter(({ facts }) => facts.name.replace(/-[^-]+-[^-]+$/, '') === workload);
+    .filter(({ facts }) => facts.name.replace(POD_NAME_SUFFIX, '') === workload);
   const pods = [...new Set([...state.podsOf(uid), ...released])].filter(
     ({ facts }) => !facts.deleting,
   );

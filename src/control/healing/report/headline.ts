@@ -4,7 +4,8 @@
  * `headlineOf`, which is at the end of this file and picks one of three situations: an action is in progress, the symptoms
  * have stopped (`withoutSymptom`), or they go on (`withSymptom`).
  *
- * `shown` is always the diagnosis in the Incident's status, with which the message must agree.
+ * `shown` is always the diagnosis in the Incident's status, with which the message must agree. A *step* is one of the
+ * actions that the policy lists, and a *rule* is a step that names its triggers, and so acts without a diagnosis.
  */
 
 import type { Refusal } from '../../../api/container-decision.ts';
@@ -99,6 +100,7 @@ const awaitingRelapse = ({ actions, changesOf, nowMs }: CaseReportInput): Headli
     : undefined;
 };
 
+/** The symptoms have stopped. The Incident is resolved, or says what it still waits for. */
 const withoutSymptom = (input: CaseReportInput): Headline => {
   const { recovery, actions } = input;
   const suspending = actions.find(isSuspending);
@@ -133,6 +135,7 @@ const withoutSymptom = (input: CaseReportInput): Headline => {
 export const keepsReason = ({ reason, foldedInto }: Partial<IncidentStatus> = {}): boolean =>
   reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined);
 
+/** Says why nothing is done about a fault whose cause is not confirmed. */
 const inDoubt = (
   { incident, disturbance }: IncidentCase,
   shown: IncidentDiagnosis | null,
@@ -244,8 +247,9 @@ const BRIEF_REFUSALS = [
 ];
 
 /**
- * Returns whether a refusal lasts for hours. That is escalated for a rule, whose trigger may measure no harm that would
- * escalate by itself. A short wait for `maxConcurrent` also has the reason BudgetExhausted, but no `until`.
+ * Returns whether a refusal lasts for hours. Such a refusal of a rule escalates, because the rule's trigger may
+ * measure no harm that would escalate by itself. A short wait for `maxConcurrent` also has the reason
+ * BudgetExhausted, but no `until`.
  */
 const isUsedUp = ({ reason, until }: Refusal): boolean =>
   reason === 'BreakerOpen' || (reason === 'BudgetExhausted' && until !== undefined);
@@ -266,6 +270,7 @@ const withStep = (input: CaseReportInput): Headline => {
   return { state: isEscalated ? 'Escalated' : 'Open', ...refused(refusal) };
 };
 
+/** The symptoms go on, and no action is in progress. Says what comes next, or why nothing does. */
 const withSymptom = (
   input: CaseReportInput,
   incidentCase: IncidentCase,
@@ -274,16 +279,20 @@ const withSymptom = (
   const { incident, actions, ladder } = input;
   if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
   if (ladder === 'step') return withStep(input);
+
+  // No step is left.
   const last = actions.at(-1);
   const { workload } = incident.spec.subject;
   if (!last && isOnlyWatched(workload) && workload.uid === workloadUidOf(incidentCase))
     return open('NoRemedy', whyOnlyWatched(workload));
   const noStep = whyNoUndo(input, shown) ?? whyNoStep(incidentCase, shown);
   if (last?.status === undefined) return noStep;
+
+  // The result of the last action may say more than that.
   const { phase, reason = phase, message = '', suspension } = last.status;
   if (suspension?.reason === 'Redeployed')
     return { state: 'Escalated', reason: suspension.reason, message: suspension.message };
-  // A stopped trial does not escalate, because that is final, and a change that can be undone may yet be found.
+  // A stopped trial leaves the Incident open. An escalation is final, and a change that can be undone may yet be found.
   if (isStoppedTrial(last)) return open(reason, message);
   if (UNSUCCESSFUL_PHASES.has(verifiedPhase(last.status)))
     return {

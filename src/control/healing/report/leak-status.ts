@@ -79,7 +79,7 @@ const resultOf = (action: HealingAction): Omit<LeakHeadline, 'state'> => {
   return { reason: 'DryRunPassed', message: message || intended };
 };
 
-/** Returns the state while a pod is being replaced, or its replacement waits for approval. */
+/** Returns the headline while a pod is being replaced, or its replacement waits for approval. */
 const inProgress = (
   { actions, firing }: LeakState,
   isRelevant = isLiveFix,
@@ -189,6 +189,10 @@ const withStopgap = (
     : { ...headline, message: `${headline.message}; ${text}` };
 };
 
+/**
+ * Chooses the headline, in this order: resolved (unless an action is in progress), escalated, in progress, or
+ * waiting.
+ */
 const headlineOf = (input: LeakInput): LeakHeadline => {
   const { leak, recovery, ending } = input;
   const [first] = leak.firing;
@@ -202,7 +206,10 @@ const headlineOf = (input: LeakInput): LeakHeadline => {
   return withStopgap(escalation(input) ?? busy ?? idle, leak);
 };
 
-/** The quorum controller transfers leadership for whichever pod waits for that. */
+/**
+ * Names the group leader whose restart waits for a leader transfer. The quorum controller reads this, and does the
+ * transfer.
+ */
 const leaderToMoveOf = ({ leak: { firing, actions }, refusalOf }: LeakInput): string | undefined =>
   [
     ...actions.filter(isAwaitingApproval).map(({ status }) => status?.approval),

@@ -119,11 +119,12 @@ const countsOf = (input: CaseReportInput, isWrittenAnyway: boolean) => {
     nowMs,
   });
   const before = incident.status?.occurrences;
+  const lastSeenLagMs =
+    Date.parse(counts.occurrences.lastSeenAt) - Date.parse(before?.lastSeenAt ?? '');
   const isDue =
     isWrittenAnyway ||
     areCountsDue(before, counts.occurrences, nowMs) ||
-    Date.parse(counts.occurrences.lastSeenAt) - Date.parse(before?.lastSeenAt ?? '') >=
-      LAST_SEEN_INTERVAL_MS;
+    lastSeenLagMs >= LAST_SEEN_INTERVAL_MS;
   return isDue ? counts : {};
 };
 
@@ -148,6 +149,10 @@ const messageOf = (
   return isUnchanged ? stored : message;
 };
 
+/**
+ * Builds the report on an Incident that is not merged into a leak's. In the result, later fields override earlier
+ * ones.
+ */
 const reportOfOwnFault = (input: CaseReportInput): IncidentReport => {
   const { incident, incidentCase, assessment } = input;
   const { reportedCause: diagnosis, stage, weighing, changes, deploy, unknownChanges } = assessment;

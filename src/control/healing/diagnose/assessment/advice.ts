@@ -199,6 +199,10 @@ const withCommand = (step: Step, verb: string | undefined, workload: WorkloadRef
   return { ...step, command: `${verb} ${workload.kind.toLowerCase()}/${workload.name}` };
 };
 
+/**
+ * Picks the most specific step for a suspect. The state of its pods goes before the general step for its kind of
+ * fault.
+ */
 const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
   const { kind, party } = suspect;
   const specificStep = kind === 'SlowQuery' ? statementStep(symptoms) : flagStep(suspect);
@@ -281,6 +285,7 @@ export const adviceFor = (
       text: `${start} with the evidence, and with the last changes to the workload`,
     };
   }
+
   const { check, fix = check, command } = stepFor(first, facts);
   const { name, workload } = first.party;
   const order = second === undefined ? name : `${name} (then ${second.party.name})`;

@@ -36,7 +36,7 @@ import { type AdviceFacts, adviceFor, adviceOnLead } from './advice.ts';
 import { clause, evidenceFor, identityOf, uniqueBy } from './evidence.ts';
 import { worstImpact } from './impact.ts';
 
-/** A probability that moves by less is not written again. */
+/** A change of the cause's probability by fewer percentage points than this is not worth a write. */
 const STEADY_PERCENT = 10;
 
 const suspectRow = (suspect: Suspect) => ({
@@ -126,7 +126,10 @@ const adviceOf = (
   });
 };
 
-/** @param namespace of the Incident; text from other namespaces is omitted */
+/**
+ * Builds `status.diagnosis` from the decision of this pass.
+ * @param namespace of the Incident; text from other namespaces is omitted
+ */
 export const describeDecision = (
   namespace: string,
   incidentCase: IncidentCase,

@@ -45,7 +45,10 @@ const provesCause: DiagnosisTest = (diagnosis) =>
   provesBadRelease(diagnosis) ||
   (blamesEdit(diagnosis) && diagnosis.doubt === undefined);
 
-/** The harm has outlasted the cause, or a verdict on the same fault has cleared a suspect. */
+/**
+ * Returns whether the held cause has expired: the harm has outlasted it, or a verdict on the same fault has cleared
+ * one of its suspects.
+ */
 const hasExpired = ({ stage, held, heldLeads, weighing }: HoldFacts): boolean => {
   if (stage === 'refuted') return true;
   const verdicts = verdictsOnLeads(heldLeads, weighing.weighed);
@@ -75,7 +78,9 @@ const isSuspectOutOfReach = ({ held, heldLeads, weighing }: HoldFacts): boolean 
   return blamesEdit(held) && suspects.some(isUnlogged);
 };
 
-/** What Kubernetes reports stays true, but may turn out to be a symptom of a change or of an unknown cause. */
+/**
+ * Returns whether the held crash or outage has turned out to be only a symptom of a change, or of an unknown cause.
+ */
 const turnsOutToBeSymptom = (
   { held, reportedCase }: HoldFacts,
   { check, cause }: IncidentDiagnosis,
@@ -85,7 +90,10 @@ const turnsOutToBeSymptom = (
   return check === 'Change' || (check === 'NotKnown' && reportedCase.symptoms.some(isOutage));
 };
 
-/** A held cause that says where the fault is, but does not prove why, can give way to a lead. */
+/**
+ * Returns whether a held cause stays although it says only where the fault is, and not why. It can give way to a
+ * lead, which is a hint from logs, probes or CPU time.
+ */
 const outweighsUnproven = (
   facts: HoldFacts,
   current: IncidentDiagnosis,

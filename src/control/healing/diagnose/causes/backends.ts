@@ -166,6 +166,7 @@ const wentDownAtOnset = (backend: Backend, fault: Fault, around: BackendFacts): 
   return isNearOnset(downSinceMs(backend, around), fault);
 };
 
+/** Blames a backend that lost its last Ready pod at about the onset, and is still down. */
 export const backendDown: Check = (fault, around) => {
   const client = unexplainedClient(fault, around);
   if (client === undefined) return undefined;
@@ -204,7 +205,10 @@ export const mustLastUntilMs = (
   return Math.max(...podFailureTimes, ...requestFailureTimes) - AFTERMATH_MS;
 };
 
-/** Only a backend with one pod counts, because replicas that are replaced one by one interrupt nothing. */
+/**
+ * Blames a backend that restarted at about the onset. Only one with a single pod counts, because replicas that are
+ * replaced one by one interrupt nothing.
+ */
 export const backendRestarted: Check = (fault, around) => {
   const client = unexplainedClient(fault, around);
   if (client === undefined) return undefined;

@@ -47,6 +47,7 @@ const frozenWorkloadClue = (leads: Leads): CpuClue | undefined => {
   return waitsForCall(leads) ? idle[0] : undefined;
 };
 
+/** Blames a workload that has used no CPU time since the failures began. */
 export const frozen: FollowLead = (leads) => {
   const clue = frozenWorkloadClue(leads);
   if (clue === undefined) return undefined;
@@ -60,7 +61,10 @@ export const frozen: FollowLead = (leads) => {
   );
 };
 
-/** Connections pile up and code fails behind statements that wait, so those errors give no other reason. */
+/**
+ * Returns whether an error points to something other than waiting statements. Too many connections and program errors
+ * do not, because waiting statements cause both.
+ */
 const givesOtherReason = (error: ErrorClue): boolean => {
   const origin = originOf(error);
   if (origin === undefined || origin === 'Call') return false;
@@ -76,8 +80,8 @@ const canceledStatement = ({ errors, client, backends }: Leads): ErrorClue | und
 };
 
 /**
- * A database that cancels a statement still runs. Its CPU use shows whether it was working on the statement or
- * waiting.
+ * Blames a database whose statements are canceled. Its CPU use shows whether it was working on them, or waiting for a
+ * lock.
  */
 export const statementsWait: FollowLead = (leads) => {
   const { around, clues, client, hangs } = leads;

@@ -56,6 +56,8 @@ const MIN_COUNT = { continuing: 2, ended: 6 } as const;
 const CALL_RANK_OFFSET = 100;
 /** An error may be this many times rarer than the most frequent one. A usual error may have risen by chance. */
 const MAX_RARITY = { usual: 2, new: 5 } as const;
+/** An error with at least this share of another's count may come from the same requests. */
+const SAME_REQUESTS_SHARE = 0.5;
 /** The most that `notKnown` leaves to a suspect whose fault is only a symptom. */
 const MAX_SYMPTOM_PROBABILITY = 0.5;
 
@@ -87,8 +89,8 @@ const isSignificant = ({ source, count, continues, perMinute, pods }: ErrorClue)
 };
 
 /**
- * Lower for an error that says more. A bug ranks last, because code that gets no result from a call often fails like
- * one.
+ * Ranks an error, the lower the more it says about the cause. A bug ranks last, because code often throws such an
+ * error merely because a call has returned nothing.
  */
 const rankOf = (error: ErrorClue): number => {
   const [errorClass = 'ProgramBug'] = error.classes;
@@ -116,7 +118,7 @@ export const mainErrorOf = (
   // Among the errors that may come from the same requests as the first, the most specific wins.
   return frequent
     .filter(({ source, continues }) => source === first.source && continues === first.continues)
-    .filter(({ count }) => 2 * count >= first.count)
+    .filter(({ count }) => count >= SAME_REQUESTS_SHARE * first.count)
     .reduce((best, each) => (rankOf(each) < rankOf(best) ? each : best), first);
 };
 
@@ -176,8 +178,8 @@ export const describeError = ({ classes: [first] }: ErrorClue): string =>
   first ? ERROR_TRAITS[first].description : 'a new error';
 
 /**
- * The kubelet kills a container some time before that is reported as an outage, so a failing liveness probe counts
- * too.
+ * Returns whether a liveness probe kills the client. The kubelet kills a container some time before that is reported
+ * as an outage, so a crash with a failing liveness probe counts too.
  */
 const isKilledByProbe = ({ fault, client, clues }: Leads): boolean => {
   if (fault.symptoms.some(({ outage }) => outage?.reason === 'KilledByProbe')) return true;
@@ -225,6 +227,7 @@ export const blameSuspect = (leads: Leads, suspect: Suspect, doubt = ONLY_LOGS):
   const crashIsOnlySymptom = suspect.podUid === null && isKilledBySoundProbe(leads);
   if (!isSure(disturbance) || crashIsOnlySymptom)
     return { ...disturbance, doubt, suspects: [{ ...suspect, signs }] };
+  // The ranking has confirmed the client, so the lead only adds its details.
   const { errorClass, podUid } = suspect;
   const kind = suspect.kind === 'Code' ? ranked.kind : suspect.kind;
   return withFirst(disturbance, { errorClass, podUid, kind, signs });

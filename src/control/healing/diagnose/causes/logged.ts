@@ -50,6 +50,7 @@ const measuredFullVolume = ({ backends, fault, own }: Leads) => {
   return undefined;
 };
 
+/** Blames the workload whose volume is full. */
 export const noSpace: FollowLead = (leads) => {
   const logged = loggedFullVolume(leads);
   const volume = logged ?? measuredFullVolume(leads);
@@ -79,7 +80,10 @@ const isCalled = ({ around, client, fault, own }: Leads, error: ErrorClue): bool
 /** How well a backend's error explains the client's failures. */
 const FIT = { none: 0, plausible: 1, sameError: 2 } as const;
 
-/** Servers also log what other clients get wrong, so the client's own error must not point elsewhere. */
+/**
+ * Returns the `FIT` of a backend's error. Servers also log what other clients get wrong, so the client's own error
+ * must not point elsewhere.
+ */
 const fitOf = (leads: Leads, error: ErrorClue): number => {
   const { own, clues } = leads;
   const origin = originOf(error);
@@ -196,7 +200,8 @@ export const backendNotReady: FollowLead = (leads) => {
 };
 
 /**
- * A program that fails on a call logs why. So a program that responds with 503 and logs no error does that on purpose.
+ * Blames the client for a maintenance mode. A program that fails on a call logs why, so one that responds with 503
+ * and logs no error probably does that on purpose.
  */
 export const maintenance: FollowLead = (leads) => {
   const { clues, client, errors, around } = leads;

@@ -32,7 +32,10 @@ interface Outlier {
   readonly errorClass: ErrorClass | undefined;
 }
 
-/** The odds against all records of an error falling into one pod by chance must be at least this. */
+/**
+ * One pod is singled out only if chance would put all occurrences of an error into one pod at most once in this many
+ * times.
+ */
 const MIN_ODDS = 50;
 
 /** Status 503 says that a server cannot do the work now. */

@@ -24,7 +24,10 @@ export const TOGETHER_MS = 180_000;
 const MIN_SHARE_IN_PLACE = 0.9;
 const PROBABILITY = { confirmed: 0.99, likely: 0.75 } as const;
 const MAX_NAMED = 3;
-/** Each failing workload, and each that also has healthy replicas elsewhere, is one piece of evidence against chance. */
+/**
+ * The score that a place needs to be blamed. Each workload that fails there counts 1, or 2 if it also has Ready pods
+ * elsewhere.
+ */
 const MIN_EVIDENCE = { likely: 3, confirmed: 4 } as const;
 
 /** A workload with its pods. */

@@ -138,6 +138,8 @@ export const withSharedSlowness = (
   const delaysOnSlowNodes = new Map(
     delays.filter((each) => slowNodesOf(each).length > 0).map((each) => [each.fault, each]),
   );
+
+  // The faults that stay as they are, or only get a doubt.
   const others = all.flatMap((fault) => {
     const delay = delaysOnSlowNodes.get(fault);
     if (delay === undefined) return fault;
@@ -145,6 +147,8 @@ export const withSharedSlowness = (
       'other namespaces on its node are slow too, so the delay may not explain the failures';
     return delay.isFailing ? { ...fault, doubt } : [];
   });
+
+  // The remaining delays are merged into one fault for each namespace.
   const members = [...delaysOnSlowNodes.values()].filter(({ isFailing }) => !isFailing);
   const places = [...Map.groupBy(members, ({ namespace }) => namespace)].map(
     ([namespace, namespaceDelays]) =>

@@ -146,6 +146,9 @@ const podFactsOf = (
   };
 };
 
+/**
+ * Returns whether a later change of the same object takes a change back. Any change by Homeostat counts as an undo.
+ */
 const undoes = (later: WorkloadChange, change: WorkloadChange): boolean => {
   if (isOwnChange(later)) return true;
   if (change.operation === 'Deleted') return later.operation !== 'Deleted' && !isEdit(later);
@@ -191,7 +194,10 @@ const undoneAtMs = (
   return Math.max(loadedMs, ...readyTimes);
 };
 
-/** Kubernetes does not record who removes a key, so a revert that only does that is known by its HealingAction. */
+/**
+ * Attributes a change to Homeostat if a HealingAction restored that ConfigMap at the same time. Kubernetes does not
+ * record who removes a key, so a revert that only removes keys has no field manager.
+ */
 const withOwnManager = (change: WorkloadChange, state: LoggedState): WorkloadChange => {
   const { kind, manager, object, atMs, earliestMs = atMs } = change;
   if (kind !== 'ConfigMap' || manager !== '' || change.operation !== 'Updated') return change;

@@ -19,7 +19,7 @@ import type { Weighing } from './weighing.ts';
 
 /** The probability of a doubtful cause that the ranking did not put first. */
 const UNRANKED_PROBABILITY = 0.5;
-/** For an older change, the evidence does not give the seconds. */
+/** The evidence says how many seconds before the fault a change came, up to this many. */
 const MAX_RECENT_SECONDS = 300;
 const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string>> = {
   OnlyTime: (objects) => `only the time and the kind of failure point to ${objects}`,

@@ -22,6 +22,7 @@ import { isNamedMigration } from '../../../../base/domain/diagnosis/migration.ts
 import { callersIn, type Observed } from './fault.ts';
 import type { SecretsToCheck } from './secrets.ts';
 
+/** Why a cause is not confirmed. `DOUBTS` in concluded.ts explains each in a sentence. */
 export type Doubt =
   | 'OnlyTime'
   | 'CalleeChanged'
@@ -89,6 +90,7 @@ const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   const blamesRelease = fault.kind === 'Rollout' || fault.release !== undefined;
   const isNamedByAnalysis = ({ change: { kind }, role }: WeighedChange): boolean =>
     kind === 'Flag' || (kind === 'Template' && role === 'cause' && blamesRelease);
+  // A suspect that the analysis has named itself needs no conclusion.
   if (first === undefined || suspects.some(isNamedByAnalysis)) return {};
 
   const blamed = blameSuspectChange(first, fault);
@@ -151,7 +153,10 @@ const mayBeUp = ({ observed: { pods, disturbance }, fault }: Input): boolean =>
   pods.every(({ facts, probes }) => facts.ready && (probes || hasError(fault, 'Timeout'))) &&
   callersIn(disturbance).length <= 1;
 
-/** Requests also skip a call once a cache is warm. */
+/**
+ * Returns whether the suspect's requests merely take other steps than before. That can be harmless, as when a cache
+ * is warm.
+ */
 const isOnlyDifferent = ({ observed, fault }: Input): boolean =>
   fault.kind === 'Code' && observed.disturbance?.suspects[0].isOnlyDifferent === true;
 

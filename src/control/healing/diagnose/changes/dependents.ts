@@ -30,10 +30,12 @@ import { addressDigest } from '../../../../kubernetes/objects/changes/adapters.t
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { needsOf } from './addresses.ts';
 
-/** A release that cannot start gets its missing setting within this time. */
+/** An edit that comes within this time after a release may supply a setting that the release needs to start. */
 const CORRECTED_MS = 3_600_000;
 /** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
 const CRASHED_MS = 30_000;
+/** An Incident that began at least this long before an edit was not caused by that edit. */
+const FAILED_BEFORE_MS = 30_000;
 /** Objects have their times in whole seconds. */
 const ROUNDING_MS = 1_000;
 /** Changing these fields of a template does not change which settings its program needs. */
@@ -126,7 +128,7 @@ const wasFixedBy = ({ atMs }: SharedEdit, consumer: Consumer, context: Dependent
   return incidents.some(
     ({ spec, status }) =>
       spec.subject.workload.uid === workload.ref.uid &&
-      Date.parse(spec.since ?? '') < atMs - CRASHED_MS &&
+      Date.parse(spec.since ?? '') < atMs - FAILED_BEFORE_MS &&
       Date.parse(status?.harm?.recoveredAt ?? '') > atMs,
   );
 };
@@ -149,6 +151,8 @@ const reasonOf = (
     if (isNewerThanEdit) return 'Deployed';
     return wasFixedBy(edit, consumer, context) ? 'Fixed' : undefined;
   }
+
+  // The object is a Service.
   if (ports.some((port) => addresses.includes(addressDigest(object.name, port)))) return 'Calls';
   // A newer version that names the Service may use a new port without naming that.
   if (ports.length === 0 || !isNewerThanEdit || context.versions === undefined) return undefined;
@@ -239,7 +243,9 @@ export const dependentsText = ([first, ...others]: readonly Dependent[] = []):
   return `${workload.kind} ${workload.name}${more} ${VERBS[reason]} ${object.kind} ${object.name}`;
 };
 
-/** The advice that replaces an undo. Its command only reads. */
+/**
+ * Advises how to fix forward, because an undo would break the dependents. The command in that advice changes nothing.
+ */
 export const forwardStep = (dependents: readonly Dependent[] = []): ManualStep | undefined => {
   const [first] = dependents;
   if (first === undefined) return undefined;

@@ -110,7 +110,10 @@ const newConfigMapsOf = ({ change, workload }: WeighedChange, weighed: readonly 
       )
     : [];
 
-/** @param unloggedRelease the cause, if it has a suspect release that the log lacks */
+/**
+ * Lists what the Incident shows first: the suspect changes, and the Secrets to check.
+ * @param unloggedRelease the cause, if it has a suspect release that the change log lacks
+ */
 const changeLeadsOf = (
   { fault, weighed, suspects }: Pick<Weighing, 'fault' | 'weighed' | 'suspects'>,
   unloggedRelease: Involved | undefined,
@@ -212,6 +215,8 @@ export const weighingOf = (
     // After a restart, a fault of a backend may show only in the new pod, which has to connect again.
     affectsOnePod: fault.affectsOnePod === true && !wasRestarted,
   });
+
+  // Choose between the two results. A change of another workload that explains the fault wins.
   const { cause, suspect } = withoutBlame.conclusion;
   if (cause && suspect?.role === 'other') return withoutBlame;
   // A restart may also have brought a Secret or an image tag that had changed.

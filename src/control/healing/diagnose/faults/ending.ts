@@ -160,7 +160,10 @@ const endingOfJob = (
   return runbook ?? { outcome: undefined, cause: '' };
 };
 
-/** Returns whether a fix must have been in the workload of an Incident or in that of its cause. */
+/**
+ * Returns whether the fault's place is known well enough that its fix must have been in the Incident's workload, or
+ * in that of its cause.
+ */
 const isLocated = (tracked: Tracked): boolean => {
   const { incident, diagnosis, listed } = tracked;
   if (isLeak(incident)) return true;
@@ -201,6 +204,7 @@ const endingByFix = (
 };
 
 /**
+ * Returns who or what ended the fault of an Incident.
  * @param histories the histories of all workloads in the Incident's namespace
  * @param clearedMs when the symptoms were last seen
  */
@@ -223,6 +227,7 @@ export const endingOf = (
   const fix = fixAmong(candidates, tracked, rootUid);
   if (fix !== undefined) return endingByFix(fix, candidates, incident, searched);
 
+  // No candidate is known to be the fix, so fall back on weaker explanations.
   const revert = endingByRevert(tracked, histories, clearedMs);
   if (LASTING_OUTAGES.includes(outage?.reason ?? '') && !revert?.outcome)
     return { outcome: 'FixedBySomeone', cause: '' };

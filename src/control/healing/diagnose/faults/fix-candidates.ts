@@ -96,6 +96,7 @@ const mayCure = (incident: Incident, history: RecoveryHistory, action: HealingAc
   if (!wasLeakRemovedByHomeostat(incident, history)) return false;
   const wasKilledLater =
     Date.parse(incident.status?.occurrences?.lastKilledAt ?? '') > actedMs(action);
+  // `run` is the restart count of the last run that leaked, and `ends` is how often the container has terminated.
   return leakedIn(incident, history).every(({ run = 0, ends }) => ends > run && !wasKilledLater);
 };
 
@@ -206,6 +207,7 @@ const changeCandidates = (
   const occurredMs = occurredAtMs(incident);
   const onsetMs = Math.min(Date.parse(diagnosis?.since ?? '') || Infinity, occurredMs);
   const rollbacks = actions.filter(hasRolledBack);
+  // The changes that came just before the fault, and so may have caused it.
   const suspects = changes.filter(
     ({ atMs, loadedMs = atMs }) => atMs <= occurredMs && loadedMs >= onsetMs - DELAY_MS,
   );

@@ -28,6 +28,9 @@ type Outages = readonly [OutageEvidence, ...OutageEvidence[]];
 /** Onsets that are further apart are those of two faults, unless more than the time links them. */
 const SAME_FAULT_MS = 600_000;
 
+/** The probability of an outage as the cause, if the objects leave a doubt about it. */
+const DOUBTFUL_PROBABILITY = 0.5;
+
 const FAULT_KIND_BY_REASON: Partial<Record<Outage['reason'], FaultKind>> = {
   OOMKilled: 'Memory',
   Crashing: 'Crash',
@@ -89,6 +92,7 @@ const belongsTo = (fault: Fault, evidence: OutageEvidence): boolean => {
   const isVictim =
     hasSymptom || disturbance?.victims.some(({ party }) => party.workload?.uid === uid) === true;
   const isRoot = isAtRoot(fault, evidence);
+  // Positive if the outage began before the fault's other symptoms.
   const outageLeadMs = Math.min(...symptoms.map(beganAtMs)) - beganAtMs(evidence);
   const beganTogether = Math.abs(outageLeadMs) <= SAME_FAULT_MS;
 
@@ -129,7 +133,14 @@ const disturbanceOfOutages = (
   return {
     onsetMs: beganAtMs(first),
     suspects: [
-      { party, podUid: null, kind, probability: doubt === null ? 1 : 0.5, signs, isFact: true },
+      {
+        party,
+        podUid: null,
+        kind,
+        probability: doubt === null ? 1 : DOUBTFUL_PROBABILITY,
+        signs,
+        isFact: true,
+      },
     ],
     doubt,
     victims: affected.filter((each) => each.party.workload?.uid !== subjectKey(first)),
@@ -165,7 +176,10 @@ const sharedKey = (evidence: OutageEvidence): string => {
   return `${namespace} ${shared ?? subjectKey(evidence)}`;
 };
 
-/** Adds outages to the fault that they belong to. They become its first symptoms, unless its cause already is. */
+/**
+ * Adds outages to the fault that they belong to. They become its first symptoms, unless the first symptom is already
+ * in the confirmed cause.
+ */
 const joinOutages = (fault: Fault, outages: Outages): Fault => {
   const { disturbance, symptoms } = fault;
   const [first] = outages;
@@ -195,6 +209,7 @@ export const withOutages = (
 ): readonly Fault[] => {
   const result = [...faults];
   for (const shared of Map.groupBy(firing.filter(isOutage), sharedKey).values()) {
+    // The workload with the fewest Ready pods comes first. A group is never empty.
     const outages = shared.toSorted(
       (a, b) => a.outage.ready - b.outage.ready,
     ) as unknown as Outages;
@@ -244,6 +259,7 @@ const awaitsVolume = (fault: Fault, evidence: OutageEvidence): boolean =>
   isAtRoot(fault, evidence) &&
   fault.disturbance?.suspects[0].release?.kind === 'NotReady';
 
+/** Returns whether an outage explains a fault better than the first suspect of the analysis does. */
 const saysMoreThanRanking = (fault: Fault, evidence: OutageEvidence): boolean => {
   const { disturbance } = fault;
   const { kind = '', isSlightDelay } = disturbance?.suspects[0] ?? {};

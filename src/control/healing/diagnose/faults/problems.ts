@@ -88,7 +88,7 @@ export const currentProblem = (
 /** Returns the uid of the workload that an Incident is about. */
 export const subjectOf = ({ spec }: Incident): string => spec.subject.workload.uid;
 
-/** Returns whether an Incident is about a leak. Only a leak has no onset. */
+/** Returns whether an Incident is about a leak. Every other Incident has an onset in `spec.since`. */
 export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
 
 /** A leak is a problem of one container, in whichever pod it shows. All other problems are of a whole workload. */

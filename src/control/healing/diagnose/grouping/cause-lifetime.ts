@@ -140,7 +140,10 @@ export const causeKey = ({ incident: { metadata, status }, diagnosis }: Tracked)
   ].join('/');
 };
 
-/** @param observedBeforeMs `observedMs` of the last pass */
+/**
+ * Works out whether the cause of an Incident is still live.
+ * @param observedBeforeMs `observedMs` of the last pass
+ */
 export const lifetimeOf = (
   tracked: Tracked,
   seen: Observations,

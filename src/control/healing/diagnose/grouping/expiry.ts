@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Decides when the cause of an Incident stops explaining a fault, whichever rule of rules.ts links the two. Either the
- * harm has gone on for too long after the cause ended (`outlasts`), or the fault is a new one (`succeeds`).
+ * harm has gone on for too long after the cause ended (`outlasts`), or the fault is a new one (`succeeds`, as in
+ * "comes after"). Each of the `SUCCESSION_TESTS` is one way to recognize a new fault. The *root* is the workload that
+ * a cause is in.
  */
 
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
@@ -36,8 +38,11 @@ import type { Observations } from './observations.ts';
 
 /** A symptom that returns within this time has only paused. */
 const PAUSE_MS = 30_000;
-/** A rollback may write under the field manager of the release, and a change is logged a little after it is made. */
-const LOGGED_MS = 2_000;
+/**
+ * A change is logged up to this long after it is made. Only this timing identifies a rollback, because that may write
+ * under the field manager of the release.
+ */
+const LOGGING_DELAY_MS = 2_000;
 /** The pods that a fix has started may be slow for this long. */
 const WARM_UP_MS = 300_000;
 
@@ -84,7 +89,10 @@ export const outlastsDiagnosis = (fault: Fault, cause: CauseLifetime, nowMs: Uni
   );
 };
 
-/** Failures are worse than slowness, and a later outage with a reason of its own is worse than failures. */
+/**
+ * Returns whether a fault does worse harm than the diagnosis describes. Failures are worse than slowness, and a later
+ * outage with a reason of its own, such as a missing image, is worse than failures.
+ */
 export const isWorseHarm = (
   { outage, disturbance, symptoms }: IncidentCase,
   diagnosis: IncidentDiagnosis,
@@ -158,7 +166,8 @@ const hasNewerChange: SuccessionTest = ({ disturbance, symptoms }, cause, seen) 
   return seen
     .changesOf(party.workload, fix.atMs)
     .some(
-      (each) => each.atMs > fix.atMs + LOGGED_MS && each.kind !== 'Replicas' && !isOwnChange(each),
+      (each) =>
+        each.atMs > fix.atMs + LOGGING_DELAY_MS && each.kind !== 'Replicas' && !isOwnChange(each),
     );
 };
 
@@ -171,12 +180,13 @@ const wasOverwritten: SuccessionTest = ({ disturbance }, { incident, fix }, seen
   const actedTimesMs = seen
     .actionsOf(incident)
     .map(({ status }) => Date.parse(status?.actedAt ?? '') || 0);
-  const fromMs = Math.max(0, ...actedTimesMs) - LOGGED_MS;
+  const fromMs = Math.max(0, ...actedTimesMs) - LOGGING_DELAY_MS;
   // Expects exactly two changes since the last action: the undo, and the deploy that reversed it.
   const [undo, redeploy, furtherChange] = seen
     .changesOf(party.workload, fromMs)
     .filter((each) => each.kind === 'Template' && each.atMs >= fromMs);
-  if (!undo || !redeploy || furtherChange || redeploy.atMs > fix.atMs + LOGGED_MS) return false;
+  if (!undo || !redeploy || furtherChange || redeploy.atMs > fix.atMs + LOGGING_DELAY_MS)
+    return false;
   return fromMs > 0 && !isOwnChange(redeploy) && isInverse(undo, redeploy);
 };
 

@@ -64,12 +64,18 @@ interface OpeningInput {
   readonly awaitsCpu: (fault: Fault) => boolean;
 }
 
-/** The first scrape of a new pod shows no rate yet, so the callers of a bad release fail visibly before it does. */
+/**
+ * Returns whether a trigger may be about to fire. That includes a release without a verdict: the first scrape of a
+ * new pod shows no rate yet, so its callers fail visibly before it does.
+ */
 const mayFireSoon = (evidence: Evidence): boolean =>
   isBeingConfirmed(evidence) ||
   (evidence.detector === 'RolloutRegression' && evidence.classification === 'unknown');
 
-/** An onset is the start of a batch, so the failures began half a batch later on average. */
+/**
+ * Returns whether requests have failed for `OVERDUE_MS`. An onset is the start of a batch of samples, so the failures
+ * began half a batch later on average.
+ */
 const isOverdue = ({ symptoms }: Fault, { nowMs }: Observations): boolean =>
   symptoms.some(
     (each) =>
@@ -193,6 +199,7 @@ export const planOpenings = (faults: readonly Fault[], input: OpeningInput) => {
     (a, b) => vaguenessOf(a) - vaguenessOf(b) || earliest(a, 'seenMs') - earliest(b, 'seenMs'),
   );
 
+  // Work out where and when the Incident of each fault is due.
   const scheduled = ordered.map((fault) => {
     const localCauses = causes.filter(
       ({ incident }) => incident.metadata.namespace === namespaceOf(fault),
@@ -209,6 +216,7 @@ export const planOpenings = (faults: readonly Fault[], input: OpeningInput) => {
     return { fault, opening, seenMs, dueMs };
   });
 
+  // Open those that are due, and remember all waits for the next pass.
   const openings: Opening[] = [];
   const waiting = new Map<string, Wait>();
   const busyNamespaces = new Set<string>();

@@ -67,6 +67,7 @@ export const beganAround = ({ incident, diagnosis }: Tracked, atMs: UnixMs): boo
     (time = '') => Math.abs(Date.parse(time) - atMs) <= SAME_TIME_MS,
   );
 
+/** Returns whether the workload reports a symptom itself, as opposed to its callers or Kubernetes. */
 const isOwnTelemetry = (symptom: Evidence): boolean =>
   !isReportedByCallers(symptom) && !isOutage(symptom);
 
@@ -100,7 +101,10 @@ export const listsAnySymptom = (pair: Pair): boolean =>
 export const namesCause = ({ diagnosis, fault: { disturbance } }: Pair): boolean =>
   disturbance !== null && diagnosis?.cause?.name === disturbance.suspects[0].party.name;
 
-/** A fault is unrelated if it has another cause, shows in another workload's own telemetry, and began at another time. */
+/**
+ * Returns whether a fault may have to do with the Incident. It does not if it has another cause, shows in another
+ * workload's own telemetry, and began at another time. A folded Incident is related to no fault.
+ */
 export const isRelated = (pair: Pair): boolean => {
   if (isFolded(pair)) return false;
   const [first] = pair.fault.symptoms;
@@ -164,7 +168,10 @@ export const soleSuspectOf = (tracked: Tracked | undefined) => {
   return first && !second && CUT_OFF_CHANGE_TYPES.includes(first.type) ? first : undefined;
 };
 
-/** Each criterion outweighs all later ones together. */
+/**
+ * Scores how well an Incident can stand for a cause that several share. Each criterion outweighs all later ones
+ * together.
+ */
 const suitabilityOf = (tracked: Tracked): number => {
   const { spec } = tracked.incident;
   const hasActions = tracked.actions !== undefined;

@@ -5,7 +5,8 @@
  * explain anything, so no rule has to.
  *
  * Each rule looks at a `Pair`. "The Incident" below is the one in that pair, and `own` is the Incident that the fault's
- * workload may have already.
+ * workload may have already. An Incident that is *folded* into another is shown as a part of that one. The functions
+ * named `yields…` say whether `own` gives its fault up, and is folded into the Incident.
  */
 
 import type { Incident } from '../../../../api/incident.ts';
@@ -94,7 +95,7 @@ const mayRollBack = ({ fault, seen }: Pair): boolean => {
   );
 };
 
-/** A doubtful first suspect changes within seconds, which must not undo a merge. */
+/** Keeps a folded Incident folded. A doubtful first suspect changes within seconds, which must not undo a merge. */
 const staysMerged = (own: Tracked, { fault }: Pair): boolean =>
   isFolded(own) && !hasOwnReason(fault);
 
@@ -134,6 +135,7 @@ const isUntreatedCrashLoop = ({ incident, diagnosis, outage, actions }: Tracked)
 const namesSharedCause = (pair: Pair): boolean =>
   isShared(kindOf(pair.fault)) && namesCause(pair) && !isFolded(pair);
 
+/** Of two Incidents that name the same node, zone or DNS, the more suitable one keeps the fault. */
 const yieldsSharedCause = (own: Tracked, pair: Pair): boolean => {
   const namesSameCause = namesCause({ ...pair, diagnosis: own.diagnosis });
   return isFolded(own) || !namesSameCause || bySuitability(pair, own) < 0;
@@ -151,6 +153,10 @@ const suspectsSameChange = (pair: Pair): boolean => {
   );
 };
 
+/**
+ * Of two Incidents that suspect the same change, the more suitable one keeps the fault, unless `own` has or needs a
+ * fix.
+ */
 const yieldsSameChange = (own: Tracked, pair: Pair): boolean => {
   const { fault } = pair;
   if (own.actions || hasOwnReason(fault)) return false;
@@ -176,7 +182,10 @@ const showedAtCallerFirst = (pair: Pair): boolean => {
   return includesCaller && !hasActedOnOtherCause && isRelated(pair) && isSameFault(pair);
 };
 
-/** The Incident is undoing the deploy of the fault's workload, or is about to, with ConfigMaps that a rollback would miss. */
+/**
+ * The Incident has an open action that undoes the deploy of the fault's workload. That action has either acted
+ * already, or also restores ConfigMaps, which a separate rollback of the workload would miss.
+ */
 const undoesSameDeploy = (pair: Pair): boolean => {
   const { fault, incident, seen } = pair;
   if (!isRelated(pair) || !listsAnySymptom(pair)) return false;
@@ -201,6 +210,7 @@ const reportsSameLostNode = (pair: Pair): boolean => {
   return isNodeLoss(first) && beganWithLoss(pair, subjectKey(first), beganAtMs(first));
 };
 
+/** Returns whether anything suggests that the fault has another cause than the Incident's. */
 const hasShownOwnCause = (pair: Pair): boolean => {
   const { fault, endedMs } = pair;
   if (needsOwnIncident(fault)) return true;
@@ -260,6 +270,7 @@ const isAftermath = (pair: Pair): boolean => {
   );
 };
 
+/** Returns whether the fault began at about the same time as the Incident or, for a leak, as its last OOM kill. */
 const beganWithCause = (pair: Pair): boolean => {
   const { incident, fault, endedMs } = pair;
   const onsetMs = onsetOf(fault);

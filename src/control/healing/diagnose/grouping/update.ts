@@ -2,7 +2,13 @@
 /**
  * Works out the state of one unresolved Incident in this pass: which fault keeps it open, which problems it lists, and
  * whether it has recovered or a later fault has taken over. reconcile.ts calls `update`, and the stages `diagnose` and
- * `report` start from the result.
+ * `report` start from the result. Start reading at `update`, near the end of this file.
+ *
+ * - A *problem* is what one detector finds in one workload. The Incident's *own* problems are those of the workload
+ *   whose symptom opened it, and its *first* problem is that symptom.
+ * - A *case* is a fault of this pass, together with the Incident that explains it.
+ * - `cause` is the Incident as the last pass left it, with its fix and the time at which its cause ended.
+ * - `seen` is everything that this pass has observed.
  */
 
 import type { Incident } from '../../../../api/incident.ts';
@@ -84,8 +90,8 @@ const isOwnProblem = (incident: Incident, { workloadUid }: IncidentProblem): boo
 const readProblem = (incident: Incident, key: string, seen: Observations): Reading =>
   readingOf(incident, evidenceFor(incident, key, seen), seen.nowMs);
 
-/** Returns whether a fault is still that of its Incident, and not just a victim that is recovering. */
-const continues = ({ incident, diagnosis }: Tracked, fault: Fault): boolean => {
+/** Returns whether a fault is still the one that the Incident is about, and not just that of a recovering victim. */
+const isFaultOfIncident = ({ incident, diagnosis }: Tracked, fault: Fault): boolean => {
   const { disturbance, symptoms } = fault;
   if (namespaceOf(fault) !== incident.metadata.namespace) return false;
   if (symptoms.some((each) => subjectKey(each) === symptomUidOf(incident) || isNodeLoss(each)))
@@ -95,7 +101,10 @@ const continues = ({ incident, diagnosis }: Tracked, fault: Fault): boolean => {
   return isRootOf(disturbance, subjectOf(incident)) || hasSameCause;
 };
 
-/** Finds a node that was lost as an Incident began, while the trigger `unavailable` has yet to report it. */
+/**
+ * Returns the name of a node that was lost as the Incident began, while the trigger `unavailable` has yet to fire for
+ * it.
+ */
 const lostNodeOf = (cause: CauseLifetime, seen: Observations): string | null | undefined => {
   const lostPodsOf = (uid: string) =>
     seen
@@ -113,7 +122,10 @@ const lostNodeOf = (cause: CauseLifetime, seen: Observations): string | null | u
   return lostPod?.facts.nodeName;
 };
 
-/** Finds failures that have begun where requests were slow, and are too new for an Incident. */
+/**
+ * Finds new failures in the workloads of an Incident about slowness. Requests that fail at once are fast, so such
+ * failures can look like a recovery.
+ */
 const maskingFailureOf = (cause: CauseLifetime, seen: Observations): Evidence | undefined => {
   const hasJustRecovered = seen.nowMs - recoveredAtMs(cause) < RECOVERY_LAG_MS;
   if (!isOnlySlow(cause) || !hasJustRecovered) return undefined;
@@ -135,6 +147,8 @@ const recoveryOf = (
   const replicas = seen.replicasOf(incident);
   if (replicas === undefined) return { state: 'Gone', message: seen.whyUnwatched(incident) };
   const lasting = problems.filter((each) => each.state !== 'Clear' && !hasEnded(each, seen.nowMs));
+
+  // Without replicas, the workload's own telemetry can show no recovery.
   if (replicas === 0) {
     if (lasting.length === 0) return { state: 'Gone', message: 'the workload was scaled to zero' };
     return {
@@ -143,11 +157,13 @@ const recoveryOf = (
     };
   }
 
+  // The first problem must be clear, and then the other problems of the same workload.
   const firstReading = readProblem(incident, firstKeyOf(incident), seen);
   if (firstReading.state !== 'Clear') return firstReading;
   const otherProblem = lasting.find((each) => isOwnProblem(incident, each));
   if (otherProblem !== undefined) return readProblem(incident, problemKey(otherProblem), seen);
 
+  // All problems are clear, but that may be misleading.
   const failure = maskingFailureOf(cause, seen);
   if (failure !== undefined)
     return {
@@ -163,7 +179,10 @@ const recoveryOf = (
   return firstReading;
 };
 
-/** An Incident does not end while one of its symptoms does harm. That harm either stops, or gets an Incident of its own. */
+/**
+ * Turns a `Clear` recovery back into `Firing` while any of the symptoms still does harm. The Incident stays open
+ * until that harm stops, or gets an Incident of its own.
+ */
 const unlessActive = (recovery: Recovery, symptoms: readonly Evidence[]): Recovery => {
   const active = symptoms.find((each) => !isFading([each]));
   if (active === undefined || recovery.state !== 'Clear') return recovery;
@@ -216,7 +235,8 @@ const superseded = (
 ): Update => {
   const { incident, fix } = before;
   const clearedMs = recoveredAtMs({ incident, listed: problems });
-  const isFixed = clearedMs < Infinity && fix !== undefined;
+  const hadRecovered = clearedMs < Infinity;
+  const isFixed = hadRecovered && fix !== undefined;
   const message = `what has failed since is Incident ${supersededBy}`;
   return {
     incident,
@@ -298,6 +318,10 @@ const lookupFor = (
   return { caseOf, isInLaterFault: (key) => laterFaults.some((each) => each === caseOf(key)) };
 };
 
+/**
+ * Returns the state of a listed problem in this pass. The symptoms of a later fault do not count against this
+ * Incident.
+ */
 const nextStateOf = (
   problem: IncidentProblem,
   { incident, fix }: CauseLifetime,
@@ -316,23 +340,26 @@ const nextStateOf = (
   return staysClear ? 'Clear' : readProblem(incident, key, seen).state;
 };
 
-/** Drops the listed problems that have moved to another Incident. */
+/** Returns the listed problems, without those that have moved to another Incident. */
 const problemsThatStay = (
   { incident, listed }: CauseLifetime,
-  leaving: readonly Evidence[],
+  unassigned: readonly Evidence[],
   lookup: ProblemLookup,
 ): readonly IncidentProblem[] => {
-  const leavingKeys = leaving.map(problemKey);
+  const unassignedKeys = unassigned.map(problemKey);
   return listed.filter((problem) => {
     const key = problemKey(problem);
-    if (leavingKeys.includes(key)) return true;
+    if (unassignedKeys.includes(key)) return true;
     if (isOwnProblem(incident, problem) && lookup.isInLaterFault(key)) return true;
     const firesIn = lookup.caseOf(key);
     return firesIn === undefined || firesIn.incident === incident;
   });
 };
 
-/** @param members the cases that the Incident explains */
+/**
+ * Returns the state of an unresolved Incident in this pass.
+ * @param members the cases that the Incident explains
+ */
 export const update = (
   cause: CauseLifetime,
   members: readonly IncidentCase[],
@@ -351,7 +378,7 @@ export const update = (
   // Bring the list of problems up to date.
   const laterFaults = laterFaultsAt(cause, index, seen);
   const lookup = lookupFor(incident, laterFaults, index, seen);
-  const leaving = awaitingIncident(cause, index).filter(
+  const unassigned = awaitingIncident(cause, index).filter(
     (each) => !lookup.isInLaterFault(problemKey(each)),
   );
   const read = (problem: IncidentProblem) => ({
@@ -359,7 +386,7 @@ export const update = (
     evidence: evidenceFor(incident, problemKey(problem), seen),
   });
   const problems = nextProblems(
-    problemsThatStay(cause, leaving, lookup),
+    problemsThatStay(cause, unassigned, lookup),
     symptoms,
     read,
     seen.nowMs,
@@ -381,15 +408,18 @@ export const update = (
       seen,
     );
 
-  // Pick the fault to report. Failing that, the problem that opened the Incident may fire in the case of another one.
+  // Pick the fault to report. If the Incident has none, use the case of another Incident in which its first problem fires.
   const [mainCase] = members
-    .filter((each) => continues(cause, each))
+    .filter((each) => isFaultOfIncident(cause, each))
     .sort((a, b) => weightIn(incident, b) - weightIn(incident, a));
   const firstKey = firstKeyOf(incident);
   const caseOfFirstProblem = lookup.isInLaterFault(firstKey) ? undefined : lookup.caseOf(firstKey);
 
   const localCases = members.filter((each) => namespaceOf(each) === namespace);
-  const transitionsMs = ownProblems.map((each) => Date.parse(each.lastTransitionTime));
+  const lastTransitionMs = Math.max(
+    0,
+    ...ownProblems.map((each) => Date.parse(each.lastTransitionTime)),
+  );
   return {
     incident,
     before: cause,
@@ -397,13 +427,13 @@ export const update = (
     isCauseOutdated:
       mainCase !== undefined &&
       localCases.some((each) => outlastsDiagnosis(each, cause, seen.nowMs)),
-    coinciding: localCases.filter((each) => !continues(cause, each) && isUnexplained(each)),
+    coinciding: localCases.filter((each) => !isFaultOfIncident(cause, each) && isUnexplained(each)),
     problems,
     availability: problems.flatMap((each) =>
       evidenceFor(incident, problemKey({ ...each, detector: UNAVAILABLE }), seen),
     ),
-    clearedMs: Math.max(0, ...transitionsMs) || seen.nowMs,
-    recovery: unlessActive(recoveryOf(cause, problems, seen), [...symptoms, ...leaving]),
+    clearedMs: lastTransitionMs || seen.nowMs,
+    recovery: unlessActive(recoveryOf(cause, problems, seen), [...symptoms, ...unassigned]),
   };
 };
 

@@ -48,9 +48,9 @@ export const warningMs = ({
   limitBytes = 0,
   slopeBytesPerSecond = 0,
 }: Evidence['measures']): number => {
-  const ms =
+  const timeToFillMs =
     slopeBytesPerSecond > 0 ? (1_000 * WARNING.shareOfLimit * limitBytes) / slopeBytesPerSecond : 0;
-  return Math.min(WARNING.mostMs, Math.max(WARNING.leastMs, ms));
+  return Math.min(WARNING.mostMs, Math.max(WARNING.leastMs, timeToFillMs));
 };
 
 const isOpenFix = (action: HealingAction): boolean => isLiveFix(action) && isOpen(action);
@@ -93,6 +93,7 @@ const delayOf = (
   return { message, until, forMs: ageOf(request) };
 };
 
+/** Returns the expected kill of a run, if that kill is near and the replacement of its pod is held up. */
 const killOfFiringRun = (
   run: FiringRun,
   leak: LeakState,
@@ -140,7 +141,10 @@ const hasLeveledOff = (
   return isRecent && (evidence.measures['floorBytes'] ?? Infinity) < leastExpectedBytes;
 };
 
-/** When samples are lost, as after a restart of the operator, no trigger fires. The Incident still has the last forecast. */
+/**
+ * Predicts the kill from the last forecast that the Incident has stored. That is needed when samples are lost, as
+ * after a restart of the operator, because no trigger fires then.
+ */
 const killByLastForecast = ({ status, runs, nowMs }: LeakState): ExpectedKill => {
   const [row] = status.evidence ?? [];
   const forecast = measuresOf(row?.measures ?? {});
@@ -155,6 +159,7 @@ const killByLastForecast = ({ status, runs, nowMs }: LeakState): ExpectedKill =>
   const isDue = passedMs > Math.max(searchMs, soonestMs - warningMs(forecast));
   if (!isDue && !status.expectedKill) return undefined;
 
+  // Find a run that has leaked, and to which the forecast still applies.
   const run = runs.find(({ pod, container, evidence }) => {
     if (hasLeveledOff(evidence, forecast, passedMs, nowMs)) return false;
     const hasPlateau = evidence?.measures['plateauBytes'] !== undefined;

@@ -25,6 +25,9 @@ const VISIBLE_SHARE = 0.15;
 /** A leak that recurs at longer intervals keeps its Incident open only for this long. */
 const MAX_PERIOD_MS = 12 * 3_600_000;
 
+/** The share of the recorded growth rate from which a run counts as leaking, with and without the detector's verdict. */
+const MIN_SLOPE_SHARE = { classifiedAsLeak: 1 / 8, otherwise: 1 / 2 } as const;
+
 const slopeOf = (recorded: RecordedLeak): number =>
   Number(recorded?.measures['slopeBytesPerSecond']);
 
@@ -47,7 +50,9 @@ const isLeakClass = (evidence: Evidence | null): boolean =>
 /** Returns whether a run surely grows about as fast as the recorded leak, or leaks at a comparable rate. */
 export const growsLike = (recorded: RecordedLeak, now: Evidence | null): boolean => {
   if (now === null) return false;
-  const shareOfRecordedSlope = isLeakClass(now) ? 1 / 8 : 1 / 2;
+  const shareOfRecordedSlope = isLeakClass(now)
+    ? MIN_SLOPE_SHARE.classifiedAsLeak
+    : MIN_SLOPE_SHARE.otherwise;
   return (now.measures['slopeLowBytesPerSecond'] ?? 0) >= shareOfRecordedSlope * slopeOf(recorded);
 };
 
@@ -71,11 +76,13 @@ const isFlat = (
   const { trendAgeMs = Infinity, floorBytes: highestFloorBytes = 0, lowestFloorBytes = 0 } = then;
   const recordedMs = Date.parse(recorded.observedAt);
 
-  // Samples that beat with the garbage collector can hide a trend for minutes, but not the level that it has reached.
+  // Samples that are in step with garbage collection can hide a trend for minutes. So also compare the level that the
+  // memory has reached with the level that the leak would have reached.
   const shareOfExpectedGrowth =
     (1_000 * (floorBytes - lowestFloorBytes)) / (slopeOf(recorded) * (nowMs - startedMs));
   const isNewRun = startedMs > recordedMs;
-  if (isNewRun && shareOfExpectedGrowth > 0.5 && shareOfExpectedGrowth < 1.5) return false;
+  const hasGrownAsExpected = shareOfExpectedGrowth > 0.5 && shareOfExpectedGrowth < 1.5;
+  if (isNewRun && hasGrownAsExpected) return false;
 
   const growsSlowly = slopeHighBytesPerSecond < slopeOf(recorded) / 2;
   const isRecordedRun =

@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Decides whether a leak is over. A detector that falls silent proves nothing, because an OOM kill or a restart frees the
- * memory while the bug stays. So a *witness* must prove it: a container run that has leaked, or else the run that replaced
- * it. grouping/update.ts calls `leakOf` to sort the facts, and then `recoveryOfLeak`.
+ * memory while the bug stays. grouping/update.ts calls `leakOf` to sort the facts, and then `recoveryOfLeak`.
+ *
+ * - A *run* lasts from a container's start to its end. Within a pod, the restart count identifies it.
+ * - A *witness* is a run whose memory must prove the end of the leak: the current run of each pod that has leaked or,
+ *   once those pods are gone, the run of a pod that came after them.
+ * - The *recorded* leak is the last evidence that fired, as the Incident stores it.
+ * - The *floor* is the memory baseline, without the peaks that garbage collection frees.
+ * - The *probation* is how long the same program must run before the leak counts as not having returned.
  */
 
 import { LEAK_CLASSES } from '../../../../analysis/leaks/assess.ts';
@@ -72,6 +78,7 @@ export const isLiveFix = (action: HealingAction): boolean =>
 /** The creation time of a pod is rounded down to seconds. */
 const TIMESTAMP_SLACK_MS = 1_000;
 
+/** Returns a cautious estimate of the time until the run is OOM-killed. */
 const timeLeftMs = ({ evidence }: FiringRun): number =>
   evidence.measures['lower80TimeToOomMs'] ?? Number.MAX_VALUE;
 
@@ -99,13 +106,16 @@ const hasReturned = (
   { replacements, containers = [] }: Occurrences,
   openedMs: UnixMs,
 ): boolean => {
-  // Growth that may still level off is tested in the first replacements.
+  // `untested` marks growth that may still level off, as that of a cache does. The first replacement of each replica
+  // serves to find that out, so growth in it does not count yet.
   const mayLevelOff = runs.some(({ evidence }) => evidence?.measures['untested'] !== undefined);
   if (mayLevelOff && replacements <= desiredReplicas) return false;
 
   const replacementUids = new Set(actions.map(({ status }) => status?.replacement?.uid));
-  if (actions.some((each) => isOpen(each) && replacementUids.has(each.spec.target.uid)))
-    return true;
+  const isReplacingAgain = actions.some(
+    (each) => isOpen(each) && replacementUids.has(each.spec.target.uid),
+  );
+  if (isReplacingAgain) return true;
 
   const hasLeaked = ({ pod }: Run): boolean =>
     containers.some(({ podUid, run }) => podUid === pod.uid && run !== undefined);
@@ -113,6 +123,9 @@ const hasReturned = (
   return replacements > 0 && newRuns.some(hasLeaked);
 };
 
+/**
+ * Brings the counts of a leak's Incident up to date, and sorts its runs and actions for the decisions of this pass.
+ */
 export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): LeakState => {
   const { detector, subject } = incident.spec;
   const { desiredReplicas } = facts;
@@ -123,6 +136,7 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
     .filter((run): run is FiringRun => run.evidence?.firing === true)
     .sort((a, b) => timeLeftMs(a) - timeLeftMs(b));
 
+  // Count the leaking runs, kills and replacements since the Incident was opened.
   const finishedEarlier = ({ status }: HealingAction): boolean =>
     Date.parse(status?.finishedAt ?? '') < openedMs;
   const workloadActions = facts.actions.filter((each) => !finishedEarlier(each));
@@ -137,6 +151,7 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
     actions: workloadActions,
   });
 
+  // A leak that returns needs a fix in the code, unless its growth has leveled off after all.
   const needsCodeFix = hasReturned(
     { runs, actions, desiredReplicas },
     counts.occurrences,
@@ -159,20 +174,24 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
   return { firing, desiredReplicas, nowMs, runs, status, actions, cure };
 };
 
-/** Without telemetry, containers that last this long and twice the probation end the Incident, but prove nothing. */
+/**
+ * Without telemetry, an Incident ends as `NoData` once its containers have run for this long, or for twice the
+ * probation if that is longer.
+ */
 const SILENCE_MS = 3_600_000;
 
 const ageMs = ({ container }: Run, nowMs: UnixMs): number =>
   nowMs - (container.startedAtMs ?? nowMs);
 
-const isSilent = ({ evidence }: Run): boolean =>
+const hasNoVerdict = ({ evidence }: Run): boolean =>
   evidence === null || evidence.classification === 'unknown';
 
-/** Returns the restart count of the last run in which a pod leaked. */
-const leakedRunOf = ({ pod }: Run, { status }: LeakState): number | undefined =>
+/** Returns the restart count of the last run in which a pod leaked, or `undefined` if the pod never has. */
+const restartCountAtLeak = ({ pod }: Run, { status }: LeakState): number | undefined =>
   status.occurrences.containers?.find(({ podUid }) => podUid === pod.uid)?.run;
 
-const isOldProgram = ({ pod }: Run, { status }: LeakState): boolean =>
+/** Returns whether a pod has the template with which the leak occurred. */
+const hasLeakingTemplate = ({ pod }: Run, { status }: LeakState): boolean =>
   pod.templateHash === status.occurrences.template;
 
 /** A smaller change of the memory baseline, as a share of the limit, may be noise. */
@@ -191,20 +210,28 @@ interface RecordedLeak {
  * show, so an operator that has just started finds none. Its verdict counts once it has watched the container for as long
  * as the recorded trend was, or when the memory contradicts that trend.
  */
-const isLeakUnseen = (row: RecordedLeak | undefined, now: Evidence | null): boolean => {
-  if (row === undefined || now === null || now.firing) return false;
-  const then = measuresOf(row.measures);
-  const { trendAgeMs = 0, floorBytes = 0, limitBytes = 0, slopeBytesPerSecond = 0 } = then;
-  const { ageMs = Infinity, floorBytes: nowBytes, restartCount } = now.measures;
-  if (restartCount !== then['restartCount']) return false;
-  const sinceMs = now.newestSampleMs - Date.parse(row.observedAt);
+const isTooEarlyToClear = (recorded: RecordedLeak | undefined, now: Evidence | null): boolean => {
+  if (recorded === undefined || now === null || now.firing) return false;
+  const recordedMeasures = measuresOf(recorded.measures);
+  const {
+    trendAgeMs = 0,
+    floorBytes = 0,
+    limitBytes = 0,
+    slopeBytesPerSecond = 0,
+  } = recordedMeasures;
+  const { ageMs: watchedMs = Infinity, floorBytes: nowBytes, restartCount } = now.measures;
+  if (restartCount !== recordedMeasures['restartCount']) return false;
+
+  const sinceMs = now.newestSampleMs - Date.parse(recorded.observedAt);
   // The detector has missed the recorded trend and sees the growth go on, but is not sure of it yet.
   const isRelearning =
-    ageMs < sinceMs + (1 - MIN_TREND_SHARE) * trendAgeMs &&
+    watchedMs < sinceMs + (1 - MIN_TREND_SHARE) * trendAgeMs &&
     (LEAK_CLASSES as ReadonlySet<string>).has(now.classification);
-  if (ageMs >= MIN_TREND_SHARE * trendAgeMs && !isRelearning) return false;
+  const isWatchedLongEnough = watchedMs >= MIN_TREND_SHARE * trendAgeMs;
+  if (isWatchedLongEnough && !isRelearning) return false;
   if (nowBytes === undefined || now.classification === 'unknown') return true;
 
+  // Even a short watch counts if the memory has grown much less than the recorded trend predicts.
   const grownBytes = nowBytes - floorBytes;
   const expectedBytes = (slopeBytesPerSecond * sinceMs) / 1_000;
   const contradictsTrend =
@@ -212,28 +239,30 @@ const isLeakUnseen = (row: RecordedLeak | undefined, now: Evidence | null): bool
   return !contradictsTrend;
 };
 
+/** Returns whether a witness shows that the leak is over. */
 const provesRecovery = (run: Run, leak: LeakState): boolean => {
   const { status, nowMs } = leak;
-  const [row] = status.evidence ?? [];
+  const [recorded] = status.evidence ?? [];
   const { startedAtMs, restartCount } = run.container;
-  const leaked = leakedRunOf(run, leak);
+  const leakedAtRestart = restartCountAtLeak(run, leak);
   if (startedAtMs === null) return false;
-  if (status.current?.pod.uid === run.pod.uid && isLeakUnseen(row, run.evidence)) return false;
+  if (status.current?.pod.uid === run.pod.uid && isTooEarlyToClear(recorded, run.evidence))
+    return false;
   // A leak that has recurred, or was ended by a kill, may begin at any time in the next run.
   const hasRecurred =
     status.occurrences.count > status.occurrences.pods || status.needsCodeFixSince !== undefined;
-  const isNextRunOfProgram = leaked !== restartCount && isOldProgram(run, leak);
-  const isExpectedBack = isNextRunOfProgram && (leaked !== undefined || hasRecurred);
+  const isNextRunOfProgram = leakedAtRestart !== restartCount && hasLeakingTemplate(run, leak);
+  const isExpectedBack = isNextRunOfProgram && (leakedAtRestart !== undefined || hasRecurred);
   if (isExpectedBack && ageMs(run, nowMs) < probationMs(status)) return false;
-  return isFreeOf(row, run.evidence, { startedMs: startedAtMs, nowMs });
+  return isFreeOf(recorded, run.evidence, { startedMs: startedAtMs, nowMs });
 };
 
 /** A run that is too young for a verdict may have the leak, unless it is the replacement that was verified. */
 const mayLeak = (run: Run, { status, cure, nowMs }: LeakState): boolean => {
-  const [row] = status.evidence ?? [];
-  if (mayGrowLike(row, run.evidence)) return true;
+  const [recorded] = status.evidence ?? [];
+  if (mayGrowLike(recorded, run.evidence)) return true;
   const isTooYoung =
-    run.evidence?.classification === 'unknown' && ageMs(run, nowMs) < fillingMs(row);
+    run.evidence?.classification === 'unknown' && ageMs(run, nowMs) < fillingMs(recorded);
   return isTooYoung && run.pod.uid !== cure?.status?.replacement?.uid;
 };
 
@@ -245,15 +274,16 @@ const unconfirmed = (waiting: Run | undefined, leak: LeakState): Recovery => {
   }
   const { pod, container, evidence } = waiting;
   const name = `container ${container.name} of pod ${pod.name}`;
-  const leaked = leakedRunOf(waiting, leak);
-  const hasEnded =
-    leaked !== undefined && (leaked < container.restartCount || container.startedAtMs === null);
-  if (isSilent(waiting) && leaked !== undefined && !hasEnded) {
+  const leakedAtRestart = restartCountAtLeak(waiting, leak);
+  const hasLeaked = leakedAtRestart !== undefined;
+  const hasLeakingRunEnded =
+    hasLeaked && (leakedAtRestart < container.restartCount || container.startedAtMs === null);
+  if (hasNoVerdict(waiting) && hasLeaked && !hasLeakingRunEnded) {
     const message = `cannot determine whether ${name} still leaks: ${evidence?.summary ?? 'no telemetry yet'}`;
     return { state: 'Unknown', message };
   }
   const end = container.lastTermination?.reason === 'OOMKilled' ? 'was OOM-killed' : 'has crashed';
-  const message = hasEnded
+  const message = hasLeakingRunEnded
     ? `${name} ${end}, which freed its memory but does not fix the leak`
     : `the memory of ${name} does not show yet that the leak has stopped`;
   return { state: 'Firing', message };
@@ -264,14 +294,14 @@ const provenBy = (witness: Run | undefined, leak: LeakState): Recovery => {
   const { status, runs, desiredReplicas, nowMs } = leak;
   if (witness === undefined) {
     if (runs.length < desiredReplicas) return unconfirmed(undefined, leak);
-    const isUnseen = runs.every(isSilent) && status.occurrences.removedBy !== 'Homeostat';
+    const isUnseen = runs.every(hasNoVerdict) && status.occurrences.removedBy !== 'Homeostat';
     return {
       state: isUnseen ? 'Gone' : 'Clear',
       message: 'the leaking pod is gone, and no other pod leaks',
     };
   }
   const message =
-    leakedRunOf(witness, leak) === witness.container.restartCount
+    restartCountAtLeak(witness, leak) === witness.container.restartCount
       ? `the memory of pod ${witness.pod.name} has stopped growing`
       : `pod ${witness.pod.name} has run for ${humanDuration(ageMs(witness, nowMs))} without the leak`;
   return { state: 'Clear', message };
@@ -282,11 +312,11 @@ const successorOf = (leak: LeakState): Run | undefined => {
   const { status, runs, nowMs } = leak;
   const { template, lastOccurredAt = status.openedAt } = status.occurrences;
   const others = runs
-    .filter((run) => leakedRunOf(run, leak) === undefined)
+    .filter((run) => restartCountAtLeak(run, leak) === undefined)
     .sort((a, b) => ageMs(b, nowMs) - ageMs(a, nowMs));
   return (
     others.find(({ pod }) => pod.createdAtMs >= Date.parse(lastOccurredAt) - TIMESTAMP_SLACK_MS) ??
-    others.find((run) => template && run.pod.templateHash && !isOldProgram(run, leak))
+    others.find((run) => template && run.pod.templateHash && !hasLeakingTemplate(run, leak))
   );
 };
 
@@ -296,9 +326,9 @@ export const recoveryOfLeak = (leak: LeakState): Recovery => {
   if (firing[0] !== undefined) return { state: 'Firing', message: firing[0].evidence.summary };
   const plateau = plateauIn(runs);
   if (plateau) return { state: 'Clear', message: plateau.summary };
-  const [row] = status.evidence ?? [];
-  const leaked = runs.filter((run) => leakedRunOf(run, leak) !== undefined);
-  const growing = runs.filter(({ evidence }) => growsLike(row, evidence));
+  const [recorded] = status.evidence ?? [];
+  const leaked = runs.filter((run) => restartCountAtLeak(run, leak) !== undefined);
+  const growing = runs.filter(({ evidence }) => growsLike(recorded, evidence));
   const suspected = runs.filter((run) => !leaked.includes(run) && mayLeak(run, leak));
 
   // The first verified restart ends the Incident at once, unless another run is in doubt. During a rollout the
@@ -309,20 +339,22 @@ export const recoveryOfLeak = (leak: LeakState): Recovery => {
   if (isFirstCure && leaked.length === 0 && !isInDoubt)
     return { state: 'Clear', message: cure.status?.message ?? '' };
 
-  const next = successorOf(leak);
-  const witnesses = leaked.length > 0 || next === undefined ? leaked : [next];
+  // Otherwise each witness must prove the recovery, and no other run may look like the leak.
+  const successor = successorOf(leak);
+  const witnesses = leaked.length > 0 || successor === undefined ? leaked : [successor];
   const waiting = [
     ...witnesses.filter((run) => !provesRecovery(run, leak)),
     ...growing,
-    ...suspected.filter((run) => isOldProgram(run, leak) && run !== next),
+    ...suspected.filter((run) => hasLeakingTemplate(run, leak) && run !== successor),
   ];
   if (waiting.length === 0) return provenBy(witnesses[0], leak);
 
+  // Keep waiting for that proof, unless telemetry has been missing for so long that none will come.
   const silenceMs = Math.max(SILENCE_MS, 2 * probationMs(status));
   const lacksTelemetry =
     nowMs - Date.parse(status.occurrences.lastSeenAt) >= silenceMs &&
     waiting.every(
-      (run) => isSilent(run) && run.evidence !== null && ageMs(run, nowMs) >= silenceMs,
+      (run) => hasNoVerdict(run) && run.evidence !== null && ageMs(run, nowMs) >= silenceMs,
     );
   if (!lacksTelemetry) return unconfirmed(waiting[0], leak);
   const message = `no container was killed for ${humanDuration(silenceMs)}, but whether the leak has stopped is unknown: ${waiting[0]?.evidence?.summary}`;

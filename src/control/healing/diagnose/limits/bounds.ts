@@ -50,7 +50,7 @@ const podTotal = (facts: LimitFacts, amounts: 'limits' | 'requests'): number =>
     0,
   );
 
-/** A scope that is not known here is taken to match. */
+/** Returns whether a scope of a ResourceQuota covers a pod. A scope that is not known here is taken to match. */
 const matchesScope = (expression: unknown, pod: unknown): boolean => {
   const scope = textAt(expression, 'scopeName');
   if (scope !== 'PriorityClass') return scope !== 'Terminating' && scope !== 'BestEffort';
@@ -68,6 +68,7 @@ const isInScope = (quota: unknown, pod: unknown): boolean =>
     ...listAt(quota, 'spec', 'scopeSelector', 'matchExpressions'),
   ].every((expression) => matchesScope(expression, pod));
 
+/** What a ResourceQuota has left is shared among all pods whose limit would be raised. */
 const quotaBounds = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
   const resource = resourceOf(facts);
   const requestKeys = raisesRequest(facts) ? [`requests.${resource}`, resource] : [];

@@ -46,6 +46,7 @@ import {
 import { CORE, dependencies, reads } from './target.ts';
 import { volumeLimit } from './volume.ts';
 
+/** How long the reached limits of an Incident are cached. */
 const REREAD_MS = 60_000;
 /** The longest usual interval of metrics-server. */
 const SAMPLE_MS = 60_000;
@@ -84,7 +85,9 @@ interface CachedLimits {
   readonly untilMs: number;
 }
 
-/** By this time after the onset, the trial of a restart has been proposed, if one fits. */
+/**
+ * An unlikely lack of memory is not suspected until this long after the onset, so that a restart is proposed first.
+ */
 const RESTART_DUE_MS = 90_000;
 
 export class LimitFinder {
@@ -109,7 +112,7 @@ export class LimitFinder {
     for (const uid of this.#cache.keys()) if (!open.has(uid)) this.#cache.delete(uid);
   }
 
-  /** The analysis knows CPU only from telemetry. Without that, metrics.k8s.io explains why a workload is slow. */
+  /** Describes a lack of CPU that metrics.k8s.io shows. The analysis misses it unless the workload exports CPU metrics. */
   throttlingOf(workload: WorkloadRef, sinceMs: number): string | undefined {
     return this.#cpuShortage(workload, sinceMs, [])?.observed;
   }
@@ -188,6 +191,7 @@ export class LimitFinder {
     const shortage = await this.#shortage(ref, symptoms, kind === 'Cpu' || kind === 'Surge');
     const awaitsCpu = shortage === undefined && this.#awaitsCpu(ref, symptoms);
 
+    // Working out the edits takes reads from the API server, so the result is cached.
     const reasons = symptoms.map(({ detector, outage }) => outage?.reason ?? detector);
     const key = [kind, shortage?.container, shortage?.limit, reasons, fullClaim].join();
     const nowMs = this.#ports.clock.monoMs();
@@ -221,6 +225,7 @@ export class LimitFinder {
     return isCausedByChange(kind) ? undefined : this.#resourceLimit(ref, shortage);
   }
 
+  /** Finds an evident lack of memory or, failing that, of CPU. */
   async #shortage(ref: WorkloadRef, symptoms: readonly Evidence[], blamesLoad: boolean) {
     const { state, analysis, clock } = this.#ports;
     const pods = state.podsOf(ref.uid);
@@ -257,6 +262,7 @@ export class LimitFinder {
       );
   }
 
+  /** Reads the objects that bound a higher memory or CPU limit, and words the edit that raises it. */
   async #resourceLimit(ref: WorkloadRef, { resource, container, pod: target, observed }: Shortage) {
     const { state, clock } = this.#ports;
     const { namespace, name } = target;

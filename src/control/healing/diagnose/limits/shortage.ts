@@ -48,6 +48,8 @@ export interface Limits extends Shortages {
 
 /** A symptom is dated by telemetry, which shows the end of a container this much later. */
 const ONSET_LAG_MS = 60_000;
+/** A CPU reading is the mean of up to this time. */
+const CPU_WINDOW_MS = 60_000;
 /** The kernel enforces a limit in periods of 100 ms, so a container whose mean is this close is often throttled. */
 const CPU_SHARE_AT_LIMIT = 0.8;
 /** With a mean of this share, each request may still use up the quota, and wait for the next period. */
@@ -63,6 +65,9 @@ const DEFAULT_GRACE_PERIOD_MS = 30_000;
 const READINESS_SLACK_MS = 2_000;
 /** Samples miss the peak at which a worker is killed, but a limit this far above them is unlikely to be reached. */
 const MAX_LIMIT_TO_PEAK = 5;
+
+/** A pod has outgrown its limit if it served this many times longer before its first kill than before its last. */
+const OUTGROWN_RATIO = 3;
 
 const wasOomKilled = (container: Container, sinceMs: UnixMs): boolean =>
   container.lastTermination?.reason === 'OOMKilled' &&
@@ -95,7 +100,7 @@ const limitedByName = (pods: readonly ObservedPod[], resource: Resource) =>
   Map.groupBy(limitedContainers(pods, resource), ({ container }) => container.name);
 
 const hasOutgrownLimit = ({ servedMs }: ObservedPod): boolean =>
-  servedMs !== undefined && servedMs.first > Math.max(AT_ONCE_MS, 3 * servedMs.last);
+  servedMs !== undefined && servedMs.first > Math.max(AT_ONCE_MS, OUTGROWN_RATIO * servedMs.last);
 
 /** Finds a container that was OOM-killed more than once. One kill may be an accident, which the kubelet has repaired. */
 export const memoryShortage = (
@@ -125,7 +130,10 @@ export const memoryShortage = (
   return undefined;
 };
 
-/** containerd can miss an OOM kill, and then reports only its exit code (containerd#8893). The caller rules out the probes. */
+/**
+ * Finds a container that keeps being killed without a reported reason. containerd can miss an OOM kill, and then
+ * reports only its exit code (containerd#8893). The caller has checked that no Event blames a probe.
+ */
 export const unexplainedKills = (
   pods: readonly ObservedPod[],
   sinceMs: UnixMs,
@@ -233,4 +241,4 @@ export const isCpuDue = (
   sinceMs: UnixMs,
   nowMs: UnixMs,
 ): boolean =>
-  nowMs - sinceMs < STALE_MS && readings.some(({ timeMs }) => timeMs < sinceMs + ONSET_LAG_MS);
+  nowMs - sinceMs < STALE_MS && readings.some(({ timeMs }) => timeMs < sinceMs + CPU_WINDOW_MS);

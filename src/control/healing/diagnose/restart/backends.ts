@@ -31,6 +31,7 @@ import {
 import { inOrder } from './pods.ts';
 import type { TrialProposal, TrialSubject } from './trial-context.ts';
 
+/** The outages of a client that a stuck backend can cause. */
 const FAILING_POD_REASONS = ['NotReady', 'KilledByProbe', 'Crashing'];
 /** With more possible backends than this, a restart would be a guess, and none is tried. */
 const MAX_CANDIDATES = { withoutData: 2, stores: 1 } as const;
@@ -88,8 +89,8 @@ const namedBackend = (input: RestartFacts, client: TrialSubject): TrialSubject |
 };
 
 /**
- * Returns the backends that a setting or an error names, the nearest first. A shared Secret or release shows no call,
- * so such a link counts only if it leaves no choice.
+ * Returns the backends that a setting or an error names, the nearest first, or none if there are more than `max`. A
+ * shared Secret or release does not prove a call, so a backend with only such a link counts only if it is the sole one.
  */
 const likeliest = (backends: readonly Backend[], max: number): readonly WorkloadRef[] => {
   const addressed = backends.filter(({ sources }) =>
@@ -149,9 +150,9 @@ const symptomToMeasure = ({ workload, pods, symptoms }: TrialSubject): Evidence 
     FAILING_POD_REASONS.includes(each.outage?.reason ?? ''),
   );
   const errors = ownSymptoms.find(({ detector }) => detector === 'ErrorRate');
-  const stop = ownSymptoms.find((each) => each.outage?.reason === RESPONSES_STOPPED);
+  const stoppedResponses = ownSymptoms.find((each) => each.outage?.reason === RESPONSES_STOPPED);
   if (errors && pods.some(({ ready }) => ready)) return errors;
-  return outage ?? errors ?? stop;
+  return outage ?? errors ?? stoppedResponses;
 };
 
 const oldestStartMs = ({ pods }: TrialSubject): number => Math.min(...pods.map(startedMsOf));
@@ -183,6 +184,8 @@ const mayHelp = (
     input.state.podsOf(server.workload.ref.uid).every(({ probes }) => probes);
   if (callsGoAstray) return false;
 
+  // A backend without data is cheap to restart. Otherwise the error must be one that a restart ends, and without a
+  // known error the client must be failing completely or hanging.
   if (!holdsData(input, server) && (isNamed || !errorClass)) return true;
   if (errorClass) return errorHas(errorClass, 'endsWithStoreProcess');
   return failsAll(client) || hangs(input, client);
@@ -198,6 +201,7 @@ export interface Turn {
   readonly isNamed: boolean;
 }
 
+/** Builds the trial of a backend. Returns `undefined` if there is no symptom to measure, or no pod to replace. */
 const turnOf = (
   input: RestartFacts,
   client: TrialSubject,
@@ -288,7 +292,7 @@ export const backendTurn = (
     history.some(
       (each) => each.workloadUid === workload.ref.uid && (each.actedAtMs ?? 0) >= onsetMs,
     );
-  // A restart has already failed to help, whether it was a trial or not.
+  // A backend is ruled out if its trial did not help, or if all its pods have started well after the onset anyway.
   const isRuledOut = (backend: TrialSubject): boolean =>
     hadTrial(backend)
       ? hadUselessTrial(input, backend.workload.ref.uid)

@@ -5,6 +5,7 @@
  * observed. One that is only likely delays the trial, until it has had the time to show or to be fixed.
  *
  * `RESTART_CHECKS` in base/domain/diagnosis/cause.ts has the verdict of each check, and describes it in a sentence.
+ * Start at `CHECKS`, near the end of this file. A *lead* is a hint from logs, probes or CPU time.
  */
 
 import type { Incident } from '../../../../api/incident.ts';
@@ -61,7 +62,7 @@ const REPAIR_MS = 600_000;
 const MAX_SAMPLE_WAIT_MS = 3 * SETTLE_MS;
 
 /** Below this probability, the first suspect is only where the fault shows most. */
-const UNLIKELY = 0.4;
+const MIN_LIKELY_PROBABILITY = 0.4;
 
 /** Shares of failed requests. */
 const FEW_ERRORS = 0.1;
@@ -72,6 +73,7 @@ const KINDS_THAT_FAIL_CALLERS = ['Crash', 'Database', 'Unavailable', 'Upstream']
 const isConfirmed = ({ disturbance }: RestartFacts): boolean =>
   disturbance !== null && isSure(disturbance);
 
+/** Returns whether the first suspect does not respond to its callers. */
 const isSilent = ({ disturbance }: RestartFacts): boolean =>
   disturbance?.suspects[0].kind === 'Silent';
 
@@ -115,6 +117,7 @@ type Test = (input: RestartFacts, candidate: RestartCandidate) => boolean;
 
 const everyTrial: Test = () => true;
 const isMeasuredByRequests: Test = (_, { proposal }) => isByRequests(proposal);
+/** The only reason for the trial is that connections to a server fail. */
 const suspectsUnreachedServer: Test = (_, { unreached }) => unreached !== undefined;
 /** The trial suspects the workload's own process, and no error points to a password, an address or a connection. */
 const suspectsOwnProcess: Test = (_, { proposal }) =>
@@ -132,19 +135,25 @@ const isOutsideOfPods: Test = (input) => {
   if (!errorClass || !errorHas(errorClass, 'isOutsideOfPods')) return false;
   const causeUid = party?.workload?.uid;
   const survivesRestart = decision?.leads?.own?.survivesRestart === true;
-  // A new pod of the client gets new local files, so only a full volume stays.
+
+  // The cause is in the client. Its new pod gets new local files, so only a full volume stays.
   if (causeUid === decision?.leads?.client.uid)
     return decision?.check === 'NoSpace' && survivesRestart;
-  // A restart resets what was set in a proxy at run time.
+
+  // The cause is in a backend. One without data, such as a proxy, loses its run-time settings in a restart.
   const backend = input.subjectOf(causeUid);
   if (backend && !holdsData(input, backend) && errorClass !== 'NoSpace') return false;
   if (survivesRestart) return true;
-  // `BackendRejects` rests on the client's log alone. With several members, a new pod may reach another.
+  // `BackendRejects` rests on the client's log alone. If the backend has several pods, a new client may reach a good one.
   const isOnlyMember = state.podsOf(causeUid ?? '').length === 1;
   return decision?.check !== 'BackendRejects' && isOnlyMember;
 };
 
-/** Pods without a readiness probe fail requests while they start, and the kubelet's own restart may have been the fix. */
+/**
+ * Returns whether a pod or a container has started so recently that the failures are not known to have outlasted its
+ * start. Pods without a readiness probe fail requests while they start, and the kubelet's own restart may have been
+ * the fix.
+ */
 const isStarting: Test = (_, { subject, proposal: { evidence } }) => {
   if (!evidence.symptom?.failingMs) return false;
   const creationTimes = subject.pods.map(({ createdAtMs }) => createdAtMs);
@@ -155,6 +164,7 @@ const isStarting: Test = (_, { subject, proposal: { evidence } }) => {
   return [...creationTimes, ...restartTimes].some((ms) => ms > outlastedMs([evidence]));
 };
 
+/** Returns whether another Incident has a cause that would also make the callers of its workload fail. */
 const mayFailCallers = ({ status }: Incident): boolean => {
   const { check, doubt, cause } = status?.diagnosis ?? {};
   if (cause === undefined || (restsOnLead(check) && doubt)) return false;
@@ -185,7 +195,7 @@ const lacksLead: Test = (input, candidate) => {
   const { disturbance, symptoms, pods } = input;
   const { probability = 1, kind, podUid } = disturbance?.suspects[0] ?? {};
   const mayNotBeReached = disturbance === null && symptoms.every(isRefusedToCallers);
-  if (mayNotBeReached || probability < UNLIKELY) return true;
+  if (mayNotBeReached || probability < MIN_LIKELY_PROBABILITY) return true;
   if (isConfirmed(input)) return false;
 
   // A new pod gets the same volume, and may not even start if that is full.
@@ -220,7 +230,8 @@ const isInvestigating: Test = (input, candidate) => {
 };
 
 /**
- * A restart of the store would begin its recovery again, and a new pod of its client has no other member to turn to.
+ * Returns whether a store reports that it cannot serve yet. A restart of the store would begin its recovery again,
+ * and if it has only one pod, a new pod of its client has nowhere else to turn.
  */
 const isStoreRecovering: Test = (input, candidate) => {
   const leads = input.decision?.leads;
@@ -250,7 +261,7 @@ const mayStopWorkingPod: Test = (input, candidate) => {
   return isNotCountedByPod && failsLessThan(FAILS_ALL, candidate) && !podLogsError;
 };
 
-/** A fault of a callee or of the network takes a while to show, and would explain these trials away. */
+/** Returns whether the real cause may be a callee or the network, whose faults take a while to show. */
 const mayYetShowOtherCause: Test = (input, candidate) => {
   if (suspectsUnreachedServer(input, candidate) || restartsBackend(input, candidate)) return true;
   if (!suspectsOwnProcess(input, candidate)) return false;

@@ -6,6 +6,9 @@
  * A restart is proposed as a *trial*: one pod is replaced, and the result is measured. Each proposal has a
  * *suspicion*, which says what state the old pod may be stuck in. The functions named `for…` below propose trials, the
  * checks in explanations.ts may object to them, and `restartFor` picks among the rest.
+ *
+ * `input` has the facts of the whole fault. A *subject* is one workload that might be restarted. `input` can be passed
+ * as a subject too, and then stands for the root cause or, if the policy cannot heal that, for its nearest victim.
  */
 
 import { isOnlyUnready, type PodFacts } from '../../../../base/domain/actions/healing.ts';
@@ -89,6 +92,10 @@ const namedReplica = (
 ): string | undefined =>
   pods.length > 1 || workload.desiredReplicas > 1 ? namedPodUid(decision, workload.ref) : undefined;
 
+/**
+ * Picks the replica that the cause names, or the first candidate if it names none. A named replica must be a
+ * candidate.
+ */
 const namedOrFirst = (
   input: RestartFacts,
   subject: TrialSubject,
@@ -190,6 +197,7 @@ const proposeTrial = (
     symptoms.find(({ detector, measures }) => detector === 'Latency' && 'boundMs' in measures);
   if (evidence === undefined) return [];
 
+  // If the requests or the cause single out one pod, only that pod may be replaced.
   const namedUid = namedReplica(input, subject);
   const failingUid = evidence.subject.pod.uid;
   const failsAlone =
@@ -200,7 +208,8 @@ const proposeTrial = (
   const pod = podToRestart(input, subject, evidence, onlyPodUid);
   if (pod === undefined) return [];
 
-  // A login or a connection that traces show failing in one pod may fail in the others later.
+  // A specific suspicion from traces, such as a refused login, does not become `OneReplica`, because the other pods
+  // may fail in the same way later.
   const mayBeConfinedToPod = suspicion === 'Failing' || restsOnLead(input.decision?.check);
   const isOneReplica = onlyPodUid && !failsAlone && mayBeConfinedToPod;
   return [
@@ -249,7 +258,7 @@ const clientsOf = ({ disturbance, affected }: RestartFacts): readonly TrialSubje
 /** Proposes to delete the broken pod that keeps a StatefulSet from rolling out its corrected template. */
 const forStuckUpdate = ({ workload, pods, symptoms, history }: RestartFacts): Proposals => {
   const pod = podBeforeCorrection(workload, pods);
-  // Going back to a limit at which pods were killed is no correction.
+  // If the template changed because a raised limit was undone, it is no correction: pods were killed at that limit.
   const wasLimitSetBack = history.some(
     ({ workloadUid, phase, trial, finishedAtMs }) =>
       workloadUid === workload.ref.uid &&
@@ -265,8 +274,8 @@ const forStuckUpdate = ({ workload, pods, symptoms, history }: RestartFacts): Pr
 };
 
 /**
- * Returns whether the calls that a workload makes may not arrive. If it is `Silent`, the errors are those of its
- * callers.
+ * Returns whether the calls that a workload makes may not arrive. If the workload is itself the suspect and `Silent`,
+ * the connection errors are those of its callers, and do not count.
  */
 const mayBeCutOff = (input: RestartFacts, { workload }: TrialSubject): boolean => {
   const { kind = 'Code', party } = input.disturbance?.suspects[0] ?? {};
@@ -368,6 +377,7 @@ export interface Restart extends RestartVerdict {
 const withoutObjection = (proposals: Proposals): Proposals =>
   proposals.filter(({ objection }) => !objection);
 
+/** Builds the verdict of a check that rules a restart out, for now or for good. */
 const verdictAgainst = (check: RestartCheck, proposals: Proposals = []): Restart => ({
   verdict: RESTART_CHECKS[check].verdict,
   check,
@@ -388,7 +398,7 @@ const proposalsBySource = (input: RestartFacts): readonly Proposals[] => {
   ];
 };
 
-/** The first source with a proposal that no check objects to decides. */
+/** Gives the verdict. It uses the first source of proposals that has one to which no check objects. */
 const restartFor = (input: RestartFacts): Restart => {
   if (isCausedByEnvironment(input.disturbance?.suspects[0].kind))
     return verdictAgainst('NoSuspicion');
@@ -403,6 +413,7 @@ const restartFor = (input: RestartFacts): Restart => {
   if (untried) return { verdict: 'MayHelp', check: untried.suspicion, proposals };
   if (proposals.length > 0) return verdictAgainst('Tried', proposals);
 
+  // No proposal is left, so say why.
   const firstObjection = bySource.flat()[0]?.objection;
   if (firstObjection) return verdictAgainst(firstObjection);
   return verdictAgainst(hasNewProcessFailed(input, input) ? 'NewProcessFails' : 'NoSuspicion');

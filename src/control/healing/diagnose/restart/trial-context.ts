@@ -69,14 +69,15 @@ export interface TrialContext extends TrialSubject, Shortages {
 }
 
 /**
- * A Service that was created again does not count: there is nothing to undo, and its clients may keep the old address.
+ * Returns whether a suspect change is more than just possible. A Service that was created again does not count: there
+ * is nothing to undo, and its clients may keep the old address.
  */
 const isStrongSuspect = ({ verdict, change }: WeighedChange): boolean => {
   const isRecreatedService = change.object.kind === 'Service' && !isEdit(change);
   return verdict !== 'Possible' && !isRecreatedService;
 };
 
-const isOpenEdit = ({ verdict, change, isUnrelated }: WeighedChange): boolean =>
+const isUnclearedEdit = ({ verdict, change, isUnrelated }: WeighedChange): boolean =>
   verdict !== 'Cleared' && !isUnrelated && isEdit(change) && change.kind !== 'Replicas';
 
 /** Neither a trace nor a setting suggests that the failing workload calls the changed one. */
@@ -87,7 +88,7 @@ const followsEdit = ({ assessment }: AssessedCase, { symptoms }: TrialSubject): 
   if (suspectRows(assessment).length > 0) return true;
   const failsAll = symptoms.some(({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL);
   const onsetMs = Math.min(...symptoms.map(beganAtMs));
-  return (assessment.weighing?.weighed ?? []).filter(isOpenEdit).some((edit) => {
+  return (assessment.weighing?.weighed ?? []).filter(isUnclearedEdit).some((edit) => {
     const isRestartAfterOnset = isRestartOnly(edit.change) && edit.change.atMs > onsetMs;
     if (isRestartAfterOnset) return false;
     // While nearly every request fails, waiting for a coincidence to be ruled out costs more than a trial.
@@ -95,7 +96,7 @@ const followsEdit = ({ assessment }: AssessedCase, { symptoms }: TrialSubject): 
   });
 };
 
-/** For this long, a release before a restart may still be the cause. */
+/** A release that came within this time before a restart may still be the cause. */
 const RELEASE_MS = 1_800_000;
 
 /**
