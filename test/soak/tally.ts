@@ -256,10 +256,10 @@ const oracleLines = (oracle: OracleTally): string[] => {
 
 export type Tally = ReturnType<typeof tallyOf>;
 
-/** One line for each oracle whose clear cases are below its goal. */
+/** One line for each oracle that passes although its clear cases are below its goal. */
 export const missedGoals = ({ oracles }: Tally): string[] =>
   oracles
-    .filter(({ meetsGoal }) => !meetsGoal)
+    .filter(({ isMet, meetsGoal }) => isMet && !meetsGoal)
     .map(({ name, share, rates }) => {
       const { passed, cases } = rates.find(({ rate }) => rate === CLEAR)!;
       return `${name}: ${passed} of ${cases} clear cases, goal ${Math.round(100 * share)} %`;
