@@ -38,6 +38,7 @@ interface Traits {
   readonly ruleWords?: Partial<Traits['words']>;
 }
 
+// The descriptions of steps that several actions share.
 const release =
   'take the pod out of its ReplicaSet, so that a replacement starts while it still serves';
 const evict = 'evict the old pod';
@@ -130,7 +131,7 @@ export type ActionId = keyof typeof TRAITS;
 
 const BY_ID = new Map<string, Traits>(Object.entries(TRAITS));
 
-/** Has a fallback for unknown names: the steps of other controllers, and actions recorded by a later version. */
+/** Returns the traits of an action. An unknown name gets defaults, as do the steps of other controllers, and actions recorded by a later version. */
 export const traitsOf = (action: string): Traits =>
   BY_ID.get(action) ?? {
     writes: 'Pod',

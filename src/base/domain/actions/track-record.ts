@@ -41,6 +41,7 @@ export type IncidentCounter = keyof typeof INCIDENT_COUNTERS;
 /** A counter that is missing is zero. */
 export type Counts<K extends string> = { readonly [Name in K]?: number | undefined };
 
+/** Adds up each counter over all rows. Counters that are zero are left out. */
 export const sumOf = <K extends string>(
   rows: readonly { readonly counts: Counts<K> }[],
 ): Counts<K> => {

@@ -26,9 +26,12 @@ export const FAILS_ALONE = 'failsAlone';
 /** The name of a measure in evidence: the requests are counted for all pods together, as by an ingress. */
 export const NOT_BY_POD = 'notByPod';
 
-/** Returns whether more requests fail than one pod gets. Load is uneven, so the threshold is the share of 1.5 pods. */
+/** Load is uneven, so one pod may get up to this many times the average share of requests. */
+const MAX_LOAD_OF_ONE_POD = 1.5;
+
+/** Returns whether more requests fail than one pod receives. */
 export const failsMoreThanOnePod = (errorShare: number, pods: number): boolean =>
-  errorShare * pods >= 1.5;
+  errorShare * pods >= MAX_LOAD_OF_ONE_POD;
 
 /** From this share of failed requests on, an approver may stop the faulty pod although it is Ready. */
 export const WORTH_A_RESTART = 0.25;
@@ -75,7 +78,7 @@ export interface Outcomes {
   readonly bad: number;
 }
 
-/** The requests of a workload that ended in a few seconds. */
+/** The requests of a workload that ended in one interval of a few seconds, for the trial's pod and for the others. */
 export interface ComparedStep {
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
@@ -86,7 +89,7 @@ export interface ComparedStep {
 }
 
 export interface ComparedRequests {
-  /** Oldest first, as far as every pod has reported. */
+  /** Oldest first, up to the last interval that every pod has reported. */
   readonly steps: readonly ComparedStep[];
   /** The longest time over which a source sums its requests. */
   readonly resolutionMs: number;

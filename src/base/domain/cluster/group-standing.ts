@@ -40,7 +40,7 @@ export interface CalledPod {
   readonly ips: readonly string[];
 }
 
-/** The outcome of the last calls from one member to another, if they all ended alike. */
+/** The outcome of the last calls from one member to another, if they all had the same outcome. */
 export interface PeerCall {
   readonly from: string;
   readonly to: string;

@@ -99,9 +99,13 @@ export const isMarked = (marks: Marks, name: string): boolean => {
   return value !== undefined && value !== 'false';
 };
 
+const MAX_FREEZE_TEXT = 200;
+
 /** Returns the value of {@link FREEZE} in quotes, for a message, or `null` if nothing is frozen. */
 export const freezeWords = (annotations: Marks): string | null =>
-  isMarked(annotations, FREEZE) ? JSON.stringify(annotations[FREEZE]?.slice(0, 200)) : null;
+  isMarked(annotations, FREEZE)
+    ? JSON.stringify(annotations[FREEZE]?.slice(0, MAX_FREEZE_TEXT))
+    : null;
 
 /** Returns whether {@link HEAL} is present with any value but `enabled`. */
 export const isHealingDisabled = (annotations: Marks): boolean =>

@@ -40,7 +40,9 @@ export const refusalText = (status: number, message: string): string => {
     : message;
 };
 
+/** `pods "web-1" is forbidden: User "x" cannot ...` */
 const RBAC_DENIAL = /^\S+( "[^"]*")? is forbidden: User "[^"]*" cannot /;
+/** `admission webhook "x" denied the request`, `Deployment.apps "web" is invalid` */
 const REFUSAL_START =
   /^(admission webhook "[^"]*" denied the request|\S+( "[^"]*")? is (invalid|forbidden))/;
 

@@ -7,10 +7,10 @@
 /** Label of a namespace: the shard that should own it. On the operator's own objects: the shard they belong to. */
 export const SHARD_LABEL = 'homeostat.dev/shard';
 
-/** Namespaces that one shard claims at most. Each costs about 15 watches. */
+/** The maximum number of namespaces that one shard claims. Each costs about 15 watches. */
 export const MAX_SHARD_NAMESPACES = 256;
 
-/** Shards of one installation at most. Each has an entry in the status of every ClusterHealingPolicy. */
+/** The maximum number of shards in one installation. Each has an entry in the status of every ClusterHealingPolicy. */
 export const MAX_SHARDS = 32;
 
 /** One shard of an installation. */

@@ -83,6 +83,7 @@ export interface WorkloadChange extends ObservedChange {
   readonly loadedMs?: UnixMs;
 }
 
+/** Returns whether Homeostat itself has made the change. */
 export const isOwnChange = ({ manager }: ObservedChange): boolean => manager === FIELD_MANAGER;
 
 /** Returns whether someone other than Homeostat has changed what runs, or how it is reached. */
@@ -132,6 +133,7 @@ export const imagesIn = (
     .filter(({ path }) => path.endsWith('].image'))
     .flatMap((field) => field[side] || []);
 
+/** For example: `containers[web].image from web:1 to web:2`. */
 export const fieldText = ({ path, how, from, to }: ChangedField): string => {
   const name = path.replace(/^spec\.template\.(spec\.)?/, '');
   if (how === 'removed') return `${name} removed`;

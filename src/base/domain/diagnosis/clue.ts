@@ -11,7 +11,7 @@ import type { LogPlace } from '../telemetry/log-text.ts';
 import type { WorkloadChange } from './change.ts';
 import type { ErrorClass } from './fault.ts';
 
-/** The most that one read of a log returns. */
+/** The limits of one read of a log. */
 export const LOG_PART = { lines: 500, bytes: 262_144 } as const;
 
 export interface LogRequest extends LogPlace {

@@ -16,6 +16,7 @@ import {
 /** How long one `helm upgrade` or `kubectl apply` takes to write its objects. `slow` allows for hooks and sync waves. */
 export const DEPLOY_MS = { usual: 10_000, slow: 60_000 } as const;
 
+/** Who has written an object: its field manager, and the release or Application that its labels name. */
 export type Deployer = Pick<ObservedChange, 'manager' | 'origin'>;
 export type Write = Deployer & Pick<ObservedChange, 'atMs'>;
 
@@ -30,7 +31,7 @@ export interface Deploy extends DeploySpan {
 }
 
 export interface ServingHistory {
-  /** Returns whether, before `untilMs`, an object was healthy with a change for as long as detectors need to fire. */
+  /** Returns whether the changed object stayed healthy, before `untilMs`, for long enough that a fault would have shown. */
   hasServed(change: ObservedChange, untilMs: UnixMs): boolean;
 }
 
@@ -116,9 +117,10 @@ export const deploysIn = (
 ): readonly Deploy[] => {
   const sorted = changes.toSorted((a, b) => a.atMs - b.atMs);
   const writes = sorted.filter((change) => isDeployTool(change.manager) && !isOwnChange(change));
+  // A wave is a run of writes with hardly a pause between them.
   const waves = joinParts(writes.map(alone), () => DEPLOY_MS.usual);
 
-  // A deploy is over once all its edits have served well.
+  // Waves that follow each other slowly may still be one deploy, unless all its edits had already proved healthy.
   const hasEndedBefore = (earlier: Deploy, { fromMs }: Deploy): boolean =>
     earlier.changes.some(isEdit) &&
     earlier.changes.filter(isEdit).every((edit) => history?.hasServed(edit, fromMs));

@@ -36,7 +36,8 @@ export const outageLevel = (
   if (outage.desired === 0 && outage.service === undefined) return 'Degraded';
   if (outage.reason === RESPONSES_STOPPED) return 'Outage';
   const isCertain = outage.doubt === undefined;
-  if (isTotal(outage)) return outage.ready > 0 && !isCertain ? 'Unknown' : 'Outage';
+  const mayStillServe = outage.ready > 0 && !isCertain;
+  if (isTotal(outage)) return mayStillServe ? 'Unknown' : 'Outage';
   if (outage.reason === 'RouteBackend') return isCertain ? 'Failing' : 'Unknown';
   // With all replicas Ready, only a rollout is blocked.
   return outage.ready < outage.desired ? 'Degraded' : 'AtRisk';

@@ -7,7 +7,7 @@ import type { PodFacts } from '../actions/healing.ts';
 
 export interface ExternalWait {
   readonly for: 'Node' | 'ReadinessGate';
-  /** Follows "pod NAME ". */
+  /** Completes the sentence "pod NAME ...", as in `is waiting for a node`. */
   readonly text: string;
 }
 
@@ -25,11 +25,15 @@ export const externalWaitOf = ({
   return { for: 'ReadinessGate', text: `has Ready containers and is waiting for ${gates}` };
 };
 
+/** A container with this many restarts keeps crashing. */
+const CRASH_LOOP_RESTARTS = 2;
+
 /** Returns the wait of the first unready pod, if all unready pods have an external wait and none keeps crashing. */
 export const sharedWaitOf = (pods: readonly PodFacts[]): ExternalWait | null => {
   const unready = pods.filter(({ ready, deleting }) => !ready && !deleting);
   const isWaiting = (pod: PodFacts): boolean =>
-    externalWaitOf(pod) !== null && pod.containers.every(({ restartCount }) => restartCount < 2);
+    externalWaitOf(pod) !== null &&
+    pod.containers.every(({ restartCount }) => restartCount < CRASH_LOOP_RESTARTS);
   const [first] = unready;
   if (first === undefined || !unready.every(isWaiting)) return null;
   const wait = externalWaitOf(first);

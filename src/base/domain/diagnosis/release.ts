@@ -29,7 +29,7 @@ export interface ReleaseId {
   readonly revision?: number | undefined;
 }
 
-/** Returns whether two identify the same release. */
+/** Returns whether two ids refer to the same release. */
 export const isSameRelease = (a: ReleaseId, b: ReleaseId): boolean =>
   a.template === b.template && a.revision === b.revision;
 
@@ -47,7 +47,7 @@ export interface ReleaseResult {
   readonly verdict: Verdict;
   readonly reason: ReleaseReason;
   readonly message: string;
-  /** The template that it is compared with. */
+  /** The template with which the release is compared. */
   readonly baseline?: string | undefined;
   readonly before?: RequestSummary | undefined;
   readonly after?: RequestSummary | undefined;
@@ -86,10 +86,10 @@ export const suspicionOf = (
   const { workload } = party;
   if (workload === null || release === undefined) return undefined;
   const symptoms = firing
-    .filter((each) => each.symptom !== undefined && subjectKey(each) === workload.uid)
-    .filter((each) => each.outage === undefined && !isReportedByCallers(each))
+    .filter((evidence) => evidence.symptom !== undefined && subjectKey(evidence) === workload.uid)
+    .filter((evidence) => evidence.outage === undefined && !isReportedByCallers(evidence))
     .sort((a, b) => beganAtMs(a) - beganAtMs(b));
-  const symptom = symptoms.find((each) => !isWarmingUp(each)) ?? symptoms[0];
+  const symptom = symptoms.find((evidence) => !isWarmingUp(evidence)) ?? symptoms[0];
   if (symptom === undefined)
     return { workload, release, sinceMs: disturbance.onsetMs, measures: {} };
   const { measures, subject } = symptom;

@@ -8,7 +8,7 @@ export const ALERT = 'Alert';
  * sends them again, which happens every minute.
  */
 export const QUIET_MS = 90_000;
-/** A list of this length may be incomplete. */
+/** The most alerts that evidence lists. A list of this length may have been cut off. */
 export const MAX_LISTED_ALERTS = 64;
 
 /** Why an alert is active although its condition is not known to be true. `Other`: Grafana gives another reason. */

@@ -42,7 +42,7 @@ export interface Symptom {
   /** The alerts that count for the workload, the one in the summary first. */
   readonly alerts?: readonly SeenAlert[];
   readonly ignoredAlerts?: readonly IgnoredAlert[];
-  /** The detector finds nothing itself, but has not seen a fault end that an earlier process found. */
+  /** An earlier operator process found the fault. The detector finds nothing now, but has not seen the fault end. */
   readonly isRecalled?: true;
   /** The symptom rests on a source of requests that needs `actOnAllRequestSources`. That is not set, so every fix needs approval. */
   readonly isAdvisory?: true;
@@ -94,27 +94,27 @@ export interface Evidence {
   readonly measures: Readonly<Record<string, number>>;
 }
 
-/** The detector for a given text in logs. Clients can write into logs, so every fix for it alone needs approval. */
+/** The detector that searches logs for a given text. Clients can write into logs, so a fix that rests on it alone needs approval. */
 export const LOG_TEXT = 'LogText';
 
 export const ADVISORY_TEXT =
   'its requests are known only from a proxy or a Prometheus client library, and the chart value actOnAllRequestSources is not set';
 
-/** Returns whether the finding is over. No confirmation may be left, because one quiet evaluation is not enough. */
+/** Returns whether the finding is over. One quiet evaluation is not enough: the count of confirmations must be 0 too. */
 export const hasCleared = ({ firing, classification, measures }: Evidence): boolean =>
   !firing && classification !== 'unknown' && (measures['confirmations'] ?? 0) === 0;
 
 /** The class of a symptom that only the callers of a workload report. */
 export const UNANSWERED = 'unanswered';
 
-/** Such evidence never leads to an action: the fault may as well be in the callers, or in the network. */
+/** Evidence from callers alone never leads to an action, because the fault may be in the callers or in the network. */
 export const isReportedByCallers = ({ classification }: Evidence): boolean =>
   classification === UNANSWERED;
 
 /** The measure that an {@link UNANSWERED} symptom has if the calls fail at once instead of hanging. */
 export const REFUSED = { refused: 1 } as const;
 
-/** A caller with a wrong address or port reports the same about a workload that is fine. */
+/** Returns whether callers report refused calls. The workload may be fine, if the callers use a wrong address or port. */
 export const isRefusedToCallers = (evidence: Evidence): boolean =>
   isReportedByCallers(evidence) && evidence.measures['refused'] === 1;
 

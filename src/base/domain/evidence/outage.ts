@@ -69,7 +69,7 @@ export interface Outage {
   readonly status?: number;
   /** For `ResponsesStopped`: no change came before the responses stopped. */
   readonly isUnexplained?: true;
-  /** Why the workload may be available all the same. */
+  /** Why the workload may still be available. */
   readonly doubt?: string;
 }
 

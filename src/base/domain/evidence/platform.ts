@@ -32,11 +32,14 @@ export type PlatformReason = keyof typeof PLATFORM_TITLES;
 export const objectText = ({ kind, namespace, name }: ObjectName): string =>
   namespace === '' ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 
+const SHOWN_NAMES = 3;
+
 /** For example `a, b, c and 4 more`. */
 export const someOf = (names: readonly string[], total = names.length): string => {
-  const shown = names.slice(0, 3);
+  const shown = names.slice(0, SHOWN_NAMES);
   return shown.join(', ') + (total > shown.length ? ` and ${total - shown.length} more` : '');
 };
 
+/** The warning that goes with advice to delete a Node. */
 export const NODE_DELETION =
   'Delete the Node only once the machine is off: its pods are replaced then, and two writers can corrupt a volume';

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The warm-up allowance: a new pod has cold caches and compilers, and replacing it only starts that over. */
+/** The warm-up allowance: a new pod is slow until its caches fill and its code is compiled, so replacing it does not help. */
 import type { UnixMs } from '../runtime/clock.ts';
 import { type Evidence, outlastedMs } from './evidence.ts';
 
 /** For `ms` after its first request, a pod may be `timesSlower` times slower than usual. */
 export const WARM_UP = { ms: 120_000, timesSlower: 5 } as const;
 
-/** The measure by which a detector says that the allowance covers what it has found. */
+/** A detector adds this to the measures of its evidence if the slowness is within the allowance. */
 export const WARMING_UP = { warmingUp: 1 } as const;
 
 /** Returns whether the evidence shows nothing worse than new pods that warm up. */

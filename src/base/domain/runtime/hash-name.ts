@@ -6,6 +6,7 @@ import { createHmac, hash, randomBytes } from 'node:crypto';
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz234567';
 /** Characters of the hash in a name: 20 x 5 = 100 bits. */
 const HASH_LENGTH = 20;
+/** What a DNS label of 63 characters has left beside the hash and a hyphen. */
 const MAX_PREFIX = 42;
 
 const base32 = (bytes: Uint8Array, length: number): string => {

@@ -5,6 +5,7 @@ import type { UnixMs } from './clock.ts';
 /** Large enough for every IANA name and alias, so that no valid name evicts another. Each entry takes about 40 kB. */
 const formats = new BoundedCache<Intl.DateTimeFormat>(640);
 
+/** `GMT+02:00`, or with seconds for historical dates. */
 const OFFSET = /GMT([-+])([0-9]{2}):([0-9]{2})(?::([0-9]{2}))?$/;
 
 /**

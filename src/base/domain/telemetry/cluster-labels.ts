@@ -76,9 +76,7 @@ export const otherClusterText = ({ source, label, own }: OtherCluster): string =
   const ignored = source === 'prometheus' ? 'series in Prometheus' : 'alerts';
   if (label === ADDRESS || label === REPORTER || label === 'pod')
     return `${ignored} name pods that this cluster does not have, by \`${label}\`, and are ignored: if the API serves several clusters, ${setting} a label that only this one has`;
-  const value =
-    own !== undefined && /^[\w./:-]{0,100}$/.test(own)
-      ? `\`${label}=${own}\``
-      : `this cluster's \`${label}\``;
+  const isSafeToQuote = own !== undefined && /^[\w./:-]{0,100}$/.test(own);
+  const value = isSafeToQuote ? `\`${label}=${own}\`` : `this cluster's \`${label}\``;
   return `${ignored} have several values of the label \`${label}\`, so those that may be from another cluster are ignored: ${setting} ${value}`;
 };

@@ -91,7 +91,8 @@ export const PROXY_ALERTS_NAMESPACE = '';
 
 /** Returns the name that Traefik, Envoy or HAProxy gives to the backend of a series. */
 export const backendLabelOf = (labels: Alert['labels']): string | undefined =>
-  [labels['exported_service'], labels['service']].find((each) => each?.includes('@')) ??
+  // Traefik appends its provider to the name, as in `shop-web-80@kubernetes`.
+  [labels['exported_service'], labels['service']].find((name) => name?.includes('@')) ??
   labels['envoy_cluster_name'] ??
   labels['proxy'];
 

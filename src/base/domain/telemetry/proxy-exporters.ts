@@ -12,11 +12,12 @@ const REFUSED: Readonly<Record<string, readonly number[]>> = {
   haproxy: [502, 503],
 };
 
+/** Returns those statuses for a proxy. An unknown proxy may use either 502 or 503. */
 export const refusalsOf = (program: string): readonly number[] =>
   REFUSED[program.toLowerCase()] ?? [502, 503];
 
 interface ProxyExporter {
-  /** The proxy. Its name is also that of the exporter that counts its `calls`. */
+  /** The name of the proxy, such as `Traefik`. The exporter that counts its `calls` has the same name. */
   readonly program: string;
   /**
    * - `calls`: the requests that were passed to a backend.

@@ -27,7 +27,7 @@ export const mib = (bytes: number, decimals: number): string =>
 
 export const wholeMib = (bytes: number): string => `${Math.round(bytes / MIB)} MiB`;
 
-/** The duration of a call, such as `4.2 ms` or `1.3 s`. */
+/** The duration of a call, such as `4.2 ms` or `1.3 s`. From 995 ms on, two digits would round to `1000 ms`. */
 export const latencyText = (ms: number): string =>
   ms < 995 ? `${significant(ms, 2)} ms` : `${significant(ms / 1_000, 2)} s`;
 

@@ -22,6 +22,7 @@ const INVISIBLE: RedactionRule = {
 const RULES = [INVISIBLE, ...ARGUMENTS, ...CREDENTIALS, ...MISREAD_VALUES];
 /** Returns a bit set in which bit `i` says that the text has a hint of rule `i`, so that the rule may match. */
 const hintsIn = hintSearch(RULES.map(({ hints }) => hints));
+/** The index in `RULES` after `INVISIBLE` and the rules for arguments. */
 const FIRST_CREDENTIAL_RULE = 1 + ARGUMENTS.length;
 
 /** Applies the rules in order. It skips each rule without a hint in the text, and stops when no later rule has one. */
@@ -49,13 +50,14 @@ export const redact = (text: string, secrets: readonly string[] = []): string =>
 export const hasCredential = (text: string): boolean =>
   applyRules(text, FIRST_CREDENTIAL_RULE) !== text;
 
+/** How many characters at the end of a truncated text are searched for its last word. */
 const MAX_WORD = 128;
 
 /** Drops the last word of a truncated text. It may be the start of a credential that can no longer be recognized. */
 export const withoutCutWord = (start: string): string =>
   start.slice(0, -MAX_WORD) + start.slice(-MAX_WORD).replace(/(?<![^\s"])[^\s"]+$/, '');
 
-/** Far more than is ever shown. */
+/** How many characters of a text are kept for masking. No message shows nearly as many. */
 const MAX_QUOTED = 4_096;
 
 /** Bounds the work for a text of which only the beginning is shown. */

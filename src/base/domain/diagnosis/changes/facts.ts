@@ -36,7 +36,7 @@ export interface FaultFacts {
   readonly affectsOnePod?: boolean;
   /** A pod of the cause is on a node that is not Ready. */
   readonly hasLostPod?: boolean;
-  /** The only thing wrong with the cause's pods is that they wait for this. */
+  /** Set if the cause's pods only wait for a node or a readiness gate, and have no other problem. */
   readonly waitsFor?: ExternalWait['for'] | undefined;
   /** Every pod of the cause was OOM-killed, so none is left to compare with. */
   readonly isOutOfMemory?: boolean;

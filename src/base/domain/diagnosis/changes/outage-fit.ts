@@ -31,6 +31,7 @@ const node =
   ({ kind, fields }) =>
     kind === 'Node' && fields.some(({ path, how }) => how !== 'removed' && paths.test(path));
 
+/** A ResourceQuota explains an exceeded quota, and a LimitRange explains the other refusals to create pods. */
 const quota: Explains = ({ kind, operation, object }, { outage }) => {
   if (kind !== 'Quota' || operation === 'Deleted') return false;
   if (object.kind === 'LimitRange') return outage?.reason !== 'QuotaExceeded';
@@ -58,6 +59,7 @@ const namedObject: Explains = (change, { outage }) =>
   change.object.kind === outage?.object?.kind &&
   change.object.name === outage.object.name;
 
+/** The pod template changed in a field that affects scheduling. */
 const placement = template(
   /nodeSelector|nodeName|affinity|tolerations|topology|scheduler|resources|ports|volumes/,
 );

@@ -50,14 +50,14 @@ const isConfigMapEdit = ({ change }: Candidate): boolean =>
 export const isSuspectedRelease = (input: ChangeCheckInput): boolean =>
   isOwnTemplate(input) && (isKind(input.fault, 'Rollout') || input.fault.release !== undefined);
 
-/** Returns the cause's template changes from `ms` before the onset on. */
+/** Returns the cause's template changes that were made at most `ms` before the onset, or later. */
 const templatesWithin = (ms: number, { all, fault }: ChangeCheckInput) =>
   all
     .filter(isOwnTemplate)
     .map(({ change }) => change)
     .filter(({ atMs }) => atMs >= fault.onsetMs - ms);
 
-/** Someone has restarted the pods to fix the fault, so the restart is no release of its own. */
+/** Someone has restarted the pods to fix the fault, so the restart does not count as another release. */
 const isRestartAttempt = (
   restart: ObservedChange,
   { change, fault }: ChangeCheckInput,
@@ -77,7 +77,7 @@ const isPipelineRestart = (restart: ObservedChange, { change, fault }: ChangeChe
   restart.atMs - change.atMs < AFTER_MS.reported &&
   fault.onsetMs - change.atMs <= AFTER_MS.counted;
 
-/** The change is the cause's only recent release. If there were another, this one might be the fix for it. */
+/** The change is the cause's only recent release. If there were an earlier release, this change might be its fix. */
 export const isOnlyRelease = (input: ChangeCheckInput): boolean =>
   isOwnTemplate(input) &&
   input.change.operation === 'Updated' &&
@@ -298,6 +298,7 @@ export const holdsOwnFlag = (input: ChangeCheckInput): boolean =>
   isFlagFile(input) &&
   input.recent.some(({ change, role }) => change.kind === 'Flag' && role === 'cause');
 
+/** A ConfigMap or a flag may explain the fault, although no evidence ties it to the fault. */
 export const mayBeBadSetting = (input: ChangeCheckInput): boolean => {
   const { role, fault, recent } = input;
   const isNamedFlag = ({ change }: Candidate): boolean =>

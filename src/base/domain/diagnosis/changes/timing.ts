@@ -5,9 +5,9 @@ import type { UnixMs } from '../../runtime/clock.ts';
 import { isEdit, type WorkloadChange } from '../change.ts';
 import type { Candidate, FaultFacts } from './facts.ts';
 
-/** How long before the onset a change still counts. */
+/** How long before the onset a change can still be the cause. */
 export const BEFORE_MS = {
-  /** If a comparison of pods has dated the onset. */
+  /** Applies if the onset is known exactly, from a comparison of pods. */
   exact: 90_000,
   usual: 180_000,
   /** For a Service or a NetworkPolicy, because open connections outlive both. */
@@ -22,9 +22,9 @@ export const AFTER_MS = {
   clocks: 5_000,
   /** Pods and requests are counted in steps. */
   steps: 15_000,
-  /** An onset in metrics is the start of an export. */
+  /** Metrics date an onset to the start of their export interval. */
   reported: 60_000,
-  /** An onset in a rate is the start of its window, which may span two scrapes of a minute each. */
+  /** A rate dates an onset to the start of its window, which may span two scrapes of a minute each. */
   counted: 150_000,
 } as const;
 

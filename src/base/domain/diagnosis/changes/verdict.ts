@@ -4,6 +4,9 @@
  * Each change goes through `CHECKS` from top to bottom, and the first check that applies gives its verdict. The tests
  * behind the checks are in the other files of this folder.
  *
+ * "The cause" is the workload that the diagnosis blames, and the `role` of a change says how the changed workload relates
+ * to it. The "onset" is when the fault began. facts.ts describes these inputs.
+ *
  * The analysis, the diagnosis of an Incident, the rollback and `scan` each gather their facts and call `verdictsOn`.
  * The verdicts are documented in docs/reference/changes.md.
  */
@@ -169,7 +172,8 @@ const CHECKS = [
     verdict: 'Unproven',
     applies: (input) => isSuspectedRelease(input) && isRestartOnly(input.change),
   },
-  // What Kubernetes says of a pod comes before a guess. More replicas may only show what another change has broken.
+  // The next checks rest on the reason that Kubernetes gives for an outage, so they precede the guesses below them.
+  // Scaling up is only `Likely`, because the new pods may just reveal what another change has broken.
   {
     name: 'MoreReplicas',
     verdict: 'Likely',

@@ -11,7 +11,10 @@ import { NAME_UNKNOWN, NOT_RESOLVED, RESOLVER_FAILED } from './lookup-errors.ts'
 const sqlState = (...codes: readonly string[]): RegExp =>
   new RegExp(String.raw`\b(?:SQL ?STATE|code)\W{1,4}(?:${codes.join('|')})\b`);
 
-/** A class that states a cause comes before one that only says how a call ended. Letter case is ignored. */
+/**
+ * The phrases of each class, in any letter case. The order is the ranking: a class that states a cause, such as `NoSpace`,
+ * comes before a class that only says how a call ended, such as `Timeout`.
+ */
 const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly RegExp[]>> = {
   NoSpace: [
     /no space left|not enough (?:free |disk )?space|(?:out of|insufficient|no free) (?:disk|storage)|disk quota exceeded/,
@@ -99,7 +102,7 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
     /marked as crashed|(?:checksum|crc) (?:mismatch|error|(?:verification )?failed)|(?:bad|invalid) (?:magic|checksum|file format)/,
     /structure needs cleaning|locate a valid checkpoint|holding the wrong kind of value/,
     /incorrect (?:information in|key) file|tablespace is missing|could not read block|missing chunk number|unexpected (?:zero page|data beyond EOF)/,
-    // What a parser makes of the zeros that a lost write leaves.
+    // A lost write leaves zero bytes in a file, and a parser reports them like this.
     /(?:unexpected|invalid|illegal|unacceptable) (?:character|byte|token) \W{0,3}(?:0x|x|u|U\+)0{2,4}\b|contain null bytes/,
     /\b(?:SQLITE_CORRUPT|SQLITE_NOTADB|CorruptIndexException|UnpicklingError|BadZipFile|ORA-01578)\b/,
     sqlState('XX001', 'XX002'),
@@ -166,7 +169,7 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
   ],
 };
 
-/** Drivers wrap a refused login in these words too, so they count only if nothing else does. */
+/** A vague phrase such as `failed to connect to`. Drivers use it for a refused login too, so it counts only if no class matches. */
 const NOT_CONNECTED =
   /(?<!bouncer |pooler )(?:can't|cannot|could not|couldn't|unable to|failed to|error) (?:connect(?:ing)? to|establish(?:ing)? (?:\w+ ){0,2}connection)/i;
 

@@ -9,7 +9,7 @@ const WITH_PORT = String.raw`(?:${NAME}|${IPV6}):\d{1,5}`;
 const END = String.raw`(?![\w.@/-]|:\S)`;
 const compile = (source: string): RegExp => new RegExp(source, 'i');
 
-/** How runtimes and drivers name the server of a failed connection. The first group is the address. */
+/** How runtimes and drivers name the server of a failed connection. Group 1 is the address, as in `dial tcp db:5432`. */
 const DIALED = [
   String.raw`\blookup (${NAME})${END}`,
   String.raw`\bE(?:NOTFOUND|AI_AGAIN) (${NAME})${END}`,

@@ -25,6 +25,7 @@ const unescaped = (text: string): string =>
 /** A string, which is a key if a colon follows, a brace, or a number. `JSON.parse` would reject a line that is cut off. */
 const JSON_TOKEN = /"((?:[^"\\]|\\.)*)(?:"(\s*:)?|\\?$)|[{}]|\d+/g;
 const MAX_DEPTH = 6;
+const MAX_KEY_LENGTH = 64;
 
 const jsonFields = (line: string): readonly Field[] => {
   const fields: Field[] = [];
@@ -33,17 +34,19 @@ const jsonFields = (line: string): readonly Field[] => {
   for (const [token, text, colon] of line.matchAll(JSON_TOKEN)) {
     if (token === '{') keys.push('');
     else if (token === '}') keys.pop();
-    else if (colon !== undefined) keys.splice(-1, 1, (text ?? '').slice(0, 64));
+    else if (colon !== undefined) keys.splice(-1, 1, (text ?? '').slice(0, MAX_KEY_LENGTH));
     else if (keys.length <= MAX_DEPTH) fields.push([keys.join('.'), text ?? token]);
   }
   return fields;
 };
 
+/** A field of logfmt: `level=error`, `msg="two words"`. */
 const PAIR = /(?<!\S)([\w.@-]+)=(?:"((?:[^"\\]|\\.)*)"?|(\S*))/g;
 
 const logfmtFields = (line: string): readonly Field[] =>
   [...line.matchAll(PAIR)].map(([, key = '', quoted, bare = '']) => [key, quoted ?? bare]);
 
+/** `LEVEL`, `MESSAGE`, `ERROR` and `STATUS` match the keys that common loggers use, such as `lvl`, `msg` or `err.stack`. */
 const LEVEL = /^@?(?:(?:log[._]?)?level(?:_?name)?|lvl|(?:error_)?severity(?:_?text)?|[ls])$/i;
 const MESSAGE =
   /^@?(?:fields\.|message\.)?(?:msg|(?:short_|rendered)?message|event|log|body|mt?)$/i;
@@ -53,6 +56,7 @@ const STATUS =
   /^(?:(?:http|res(?:ponse)?|downstream)[._]?){0,2}(?:status(?:_?code)?|response_code)$/i;
 /** Fields with what a client has sent, which must not be taken for the program's error. */
 const CLIENT_INPUT_FIELD = /(?:^|\.)(?:req|request|headers?|query|params|body|args|command)\./i;
+/** Values of an error field that report nothing to read: `nil`, `null`, `-`, or a bare number. */
 const NO_ERROR = /^(?:|<?nil>?|null|none|false|-|\d{1,4})$/i;
 /** On a line of level info or debug, these fields explain normal behavior and are no error. */
 const REASON = /^(?:reason|cause|details?)$/i;
@@ -66,6 +70,7 @@ const isErrorField = ([key, value]: Field): boolean => {
 
 const summaryOf = (fields: readonly Field[]): LogFields => {
   const level = fields.findLast(([key]) => LEVEL.test(key))?.[1];
+  // Info and debug, by their initial or by the numbers of pino (10 is trace).
   const isInfo = /^(?:i|d|[123]0$)/i.test(level ?? 'info');
   const errors = fields
     .filter(isErrorField)

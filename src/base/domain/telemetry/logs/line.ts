@@ -25,24 +25,29 @@ export const levelNamed = (name = ''): Level | undefined =>
 const LEVEL_WORD =
   /^([DIWEF])(?:\d{4} [^\]]{0,80}\]|, \[[^\]]*\] +\w+ -- \w*:)|[[<](?:\w+:)?([a-z]+|[A-Z][a-z]*) *[\]>]|(?<![^\s[|.:])([A-Z]{3,9})(?![^\s\]|:[])|(?<![a-z] |\S)([a-z]{4,8})(?::|\t| {2})/g;
 const MAX_HEADER = 120;
+/** The timestamp at the start of a line, also with the `1:M ` of Redis before it or a `[pid]` after it. */
 const TIME =
   /^(?:\d+:[MSCX] )?\[?(?:[A-Z][a-z]{2} |[\d/-]+[ T]|\d+[/-][A-Z][a-z]{2}[/-]\d+ ){0,4}\d\d:\d\d:\d\d[\d.,]*(?:Z| ?[+-]\d\d:?\d\d| UTC)?\]?(?: \[\d+\])?/;
 /** Separators, and nginx's numbers of the process and the connection. */
 const AFTER_HEADER = /^[\s\]:|#-]*(?:\d+#\d+: (?:\*\d+ )?)?/;
 
 const METHOD = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|PROPFIND)';
+/** `GET /orders?id=7` */
 const REQUEST = new RegExp(String.raw`\b${METHOD}[\s|]{1,8}"?(?:/|\* |https?:)\S*`);
+/** An HTTP status that stands alone: `200`, `status=503`. */
 const STATUS = /(?<![^\s|=(])[1-5]\d\d(?![^\s|),:])/;
 /** The common log format, which may have anything in place of a request. */
 const COMMON_FORMAT = /^(?:\S+ ){3,4}\[[^\]]{20,32}\] "| HTTP\/[\d.]+" \d/;
-/** nginx and Apache add these to an error. */
+/** The details of the request that nginx and Apache append to an error: `, client: 10.0.0.7, server: ...`. */
 const REQUEST_SUFFIX = /, (?:client: \S+, server|referr?er): .*/;
+/** A field with what a client has sent: ` user_agent="curl"`, `"query": "..."`. */
 const REQUEST_FIELD =
   /["\s](?:[\w.]{0,24}[._])?(?:user[_-]?agent|ua|referr?er|uri|query|sql|statement|params|body)(?:=|": ?)(?:"(?:[^"\\]|\\.)*"?|\S*)/gi;
+/** An SQL statement that a driver appends to its error: `[SQL: SELECT ...`, `statement: SELECT ...`. */
 const STATEMENT =
   /(?:\[SQL: | for query (?=[A-Z]{3})|\((?:Connection: \w+, )?SQL: |\b(?:statement|execute \S+|Parameters): (?=[A-Z]{4}|\{|select|insert|update|delete)).*/;
 
-/** Keeps only the upstream's address from such a suffix, because it names the backend. */
+/** Keeps only the upstream's address from a `REQUEST_SUFFIX`, because it names the backend. */
 const upstreamIn = (suffix: string): string =>
   /, upstream: "\w+:\/\/[^/"]+/.exec(suffix)?.[0].concat('"') ?? '';
 

@@ -15,17 +15,21 @@ const APPLIED_STEP: Readonly<Record<string, RegExp>> = {
   golangMigrate: /\b\d+\/u \w+/,
   ecto: /== (running|migrated) \d{6}/i,
   gitea: /migration\[\d+\]/i,
-  oneByName: /\b(applying|applied|executing|executed|running|ran) migration\b(?! (check|lock))/i,
-  oneThatEnded: /\bmigration \S+ (has been |was )?(applied|executed)/i,
+  namedStep: /\b(applying|applied|executing|executed|running|ran) migration\b(?! (check|lock))/i,
+  finishedStep: /\bmigration \S+ (has been |was )?(applied|executed)/i,
   counted:
     /\b(applied|applying|ran|run:|running|executed) [1-9]\d* (\w+ )?migrations?\b|\b[1-9]\d* migrations? (applied|executed|ran)/i,
   statement: /\b(alter table|drop table|rename column|drop column)\b/i,
 };
 
-/** Many programs announce migrations at each start, so this counts only if no line says that there was nothing to do. */
+/**
+ * A general announcement, such as `running migrations` or `upgrading the database`. Many programs log one at each start,
+ * so it counts only if no line says that there was nothing to do.
+ */
 const ANNOUNCED =
   /\b(run(ning)?|ran|appl(y|ying|ied)|start(ing|ed)|perform(ing|ed)|execut(ing|ed)|finished|completed) (\w+ ){0,3}migrations?\b|\bmigrations? (\w+ ){0,2}(complete|done|finished|succe|applied|started|ran)|\bmigrat(ing|ed)\b|\b(upgrad|updat|convert)(ing|ed|e) (the )?(database|db|schema)\b|\b(database|db|schema) (\w+ )?upgraded?\b/i;
 
+/** `no pending migrations`, `nothing to migrate`, `schema is up to date` */
 const NOTHING_TO_DO =
   /\b(no|0) (\w+ ){0,2}migrations?\b|nothing to (migrate|apply)|\b(schema|database|db|migrations?|already)\b.{0,60}\bup[ -]to[ -]date|skipp(ing|ed) (\w+ )?migrations?|migrat.{0,60}(no change|performed=0)/i;
 

@@ -32,16 +32,17 @@ export interface ParsedError {
   readonly classes: readonly ErrorClass[];
 }
 
-/** A line that names an exception or one of its causes. */
+/** A line that names an exception or one of its causes: `TypeError: x is null`, `Caused by: ...`. */
 const EXCEPTION =
   /^\s*(?:(?:Caused by:|\[cause\]:|--->|Uncaught|Unhandled exception\.|Exception in thread "[^"]*"|\|) ?)?(?:[\w$.:\\]{0,160}(?:Error|Exception)\b(?: \[\w+\])?(?::| \(|$))|^\s*(?:Caused by: \S|\*\* \()/;
-/** A frame of a stack trace. */
+/** A frame of a stack trace, such as `  at main (app.js:3)`, `  File "app.py"` or `goroutine 1`. */
 const FRAME =
   /^\s+(?:at |File "|from |raise |throw |\/|\.\.\. \d|[~^]+$)|^goroutine \d|^created by |^#\d+ |^[\w./*()-]{1,256}\((?:[^)]{0,512})\)$|^\S+:\d+:in [`'][^']*'$/;
 const TRACEBACK = /^Traceback \(most recent/;
 /** The start of a line that continues the previous record. */
 const CONTINUATION =
   /^(?:\s|[}\]]|Caused by:|During handling of|The above exception|Stack trace:|Emitted '\w+' event |\[(?:SQL|parameters|signal)|\(Background on|LINE \d+:|\*\* \()/;
+/** The lines that Python writes between the tracebacks of chained exceptions. */
 const CHAINED = /^(?:During handling of|The above exception)/;
 /** The extra lines of a PostgreSQL error. Each repeats the log prefix, so it looks like a new record. */
 const ADDITION = /(?:^|\s)(DETAIL|HINT|CONTEXT|STATEMENT|QUERY): {2}/;
@@ -54,6 +55,7 @@ const FATAL = /^(?:PHP )?(?:fatal|panic)\b|\b(?:panicked at|out of memory|segmen
 const FAILURE =
   /(?<![\w/.=-]|\b(?:0|no|without) )(?:errors?|err=|exception|fail(?:ed|ure|ing|s)|cannot|can't|could not|couldn't|unable|denied|refused|invalid|not found|no such|missing|timed out|exceeded|panic|fatal|5\d\d:)(?![\w/-]|[=:] ?(?:0|<?nil|null|none|false)\b)/i;
 const ERROR_TYPE = /(?<![\w/])[A-Z]\w{1,64}(?:Error|Exception)\b/;
+/** How many lines of one record are kept as possible reasons. */
 const MAX_PARTS = 12;
 
 export const isFrame = (line: string): boolean => FRAME.test(line);
@@ -89,6 +91,7 @@ const addPart = (record: LogRecord, line: number, text: string, role: Part['role
 /** Returns whether a line belongs to the previous record. */
 const continues = ({ state, level }: LogRecord, text: string): boolean => {
   if (CONTINUATION.test(text) || isFrame(text) || ADDITION.test(text)) return true;
+  // A Python traceback ends with its exception, such as `app.errors.Conflict: ...`.
   if (state === 'traceback') return TRACEBACK.test(text) || /^[a-z_][\w.]*(?::|$)/i.test(text);
   const mayGetException = state === 'message' && level !== undefined && level !== 'info';
   return mayGetException && (TRACEBACK.test(text) || EXCEPTION.test(text));
@@ -226,6 +229,7 @@ const MAX_STRUCTURED = 32_768;
 
 /** Some loggers repeat their header before each line of a traceback, such as oslo.log and mod_wsgi. */
 const HEADER = /^([^\s{][^"]{7,200}?\S) (?=Traceback \(most recent| {2}File "|\tat [\w$.]+\()/;
+/** The fraction of a second in a timestamp: `123` in `10:15:30.123`. */
 const FRACTION = /(?<=:\d\d[.,])\d+/;
 
 /** Strips such repeated headers. The fraction of a second may differ from line to line. */

@@ -39,6 +39,7 @@ const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d
 // biome-ignore lint/suspicious/noControlCharactersInRegex: a terminal's colors
 const INVISIBLE = /\x1b\[[\d;]*[a-zA-Z]|[\r\ufeff]/g;
 const MAX_QUOTE = 240;
+/** How many characters a shortened text keeps after the phrase that shows its class. */
 const AFTER_PHRASE = 60;
 const MAX_KEY_WORDS = 24;
 
@@ -56,8 +57,9 @@ const shortened = (text: string): string => {
   return `${head}…${tail}${end < text.length ? '…' : ''}`;
 };
 
-/** A quoted sentence is the message of a driver; a single quoted word is a value. */
+/** Values in a message: `"mara"`, `[7, 8]`, `=42`. Quoted text with spaces is left, because it is the message of a driver. */
 const VALUES = /"[^"\s]*"|'[^'\s]*'|\[[^\]]{0,80}\]|=[^\s"]+/g;
+/** Words that differ between repeats of one error: numbers, addresses, paths, hexadecimal ids and HTTP methods. */
 const VARIES = /[\d@/]|^[a-f-]{8,}$|^(?:GET|HEAD|POST|PUT|PATCH|DELETE)$/;
 
 /** Returns the words that stay the same when an error repeats with other values. */

@@ -15,7 +15,7 @@ const command = (start: string, end: string): RegExp =>
 const QUOTE = String.raw`\\{0,7}"`;
 
 export const ARGUMENTS: readonly RedactionRule[] = [
-  // As the kubelet, runc and crun quote the command of a probe, a hook or a container.
+  // As the kubelet, runc and crun quote the command of a probe, a hook or a container: `command "check -p x" timed out`.
   rule(
     ['command ', 'hook (', 'exec: ', '": stat ', 'file `'],
     command(
@@ -31,13 +31,13 @@ export const ARGUMENTS: readonly RedactionRule[] = [
     command('": stat ', ': (?:no such|not a|permission|file name)'),
     command('executable file `', '` not found'),
   ),
-  // The query of a URL.
+  // The query of a URL: everything after the `?` in `/login?code=abc`.
   rule(
     ['?'],
     /("https?:\/\/[^\s"?]*\?)(?:\\[^"]|[^"\\\n]){1,16384}/g,
     /([\w/]\?)[\w%][^\s"]*?(?=\\?"|\s|$)/g,
   ),
-  // As the runtime, validation and webhooks quote variables and arguments.
+  // As the runtime, validation and webhooks quote variables and arguments: `env[0].value: Invalid value: "x"`.
   rule(
     ['variable', 'value', 'args', 'command'],
     /(environment variable:? \\?"[\w.-]*=)(?:\\.|[^"\\\n]){1,16384}/g,

@@ -11,12 +11,14 @@ const NEXT_ARGUMENT = String.raw`(?: {1,8}|\\?["'], ?)`;
 const option = (programs: string, flag: string): RegExp =>
   new RegExp(String.raw`(\b(?:${programs})\b.{0,300}?[ "']${flag})${VALUE}`, 'g');
 
+/** Up to four options between the arguments of a command, such as `--insecure` or `--api S3v4`. */
 const FLAGS = String.raw`(?:--(?:api|path) \S{1,8} |--?[a-z]\S{0,64} ){0,4}`;
 
 /** Matches a command up to its password, which comes after `before` other arguments. */
 const positional = (command: string, before: number): string =>
   String.raw`(?:${command}) ${FLAGS}(?:[^\s-]\S{0,256} ${FLAGS}){${before}}`;
 
+/** Commands that take a password as a plain argument, such as `mc alias set NAME URL USER PASSWORD`. */
 const POSITIONAL = [
   positional('alias set|config host add', 3),
   positional('admin user add', 2),
@@ -37,6 +39,7 @@ const unlessProse = (hints: RedactionRule['hints'], regex: RegExp): RedactionRul
     ),
 });
 
+/** The length from which a word may be a random token. */
 const MIN_RANDOM = 24;
 
 /**
@@ -68,12 +71,13 @@ const maskRandomWords = (text: string): string => {
 };
 
 export const CREDENTIALS: readonly RedactionRule[] = [
+  // A private key in PEM format. The empty first group means that nothing of the match is kept.
   rule(['-----begin'], /()-----BEGIN [A-Z ]{0,32}PRIVATE KEY.*?(?:-----END [A-Z ]{0,64}-----|$)/gs),
-  // The user and password in a URL.
+  // The user and password in a URL: `postgres://app:hunter2@db`.
   rule(
     ['@'],
     /(:\\?\/\\?\/)(?!git@)(?:[^\s/:"]{0,256}:(?:(?!:\/\/|",)\S){0,4096}|[^\s/"]{1,4096})(?=@(?!sha256:))/g,
-    // Without a scheme, as in Go's MySQL driver.
+    // Without a scheme, as in Go's MySQL driver: `app:hunter2@tcp(db:3306)`.
     /(^|[\s"'=([])(?!mailto:)[\w.-]{1,64}:(?!\\?\/)(?:[^\s"]{1,128}(?=@(?:tcp|unix)?\()|[^\s"]{1,128}(?=@(?!sha\d)[\w.-]{0,128}(?::\d|\/)))/g,
     // Oracle's user/password@host, unlike an image with a digest, a package with a version or a Git revision.
     /((?:^|[\s"'=]|oracle:\w{1,8}:)\w{1,64}\/)(?:"[^"]{0,128}"|[^\s/@]{1,128})(?=@(?!sha\d+:|v\d|latest\b|\d{1,9}(?:\.\d{1,9}){0,2}(?![\d.])))/g,
@@ -84,23 +88,24 @@ export const CREDENTIALS: readonly RedactionRule[] = [
     /((?<!docker|oci):\/\/)[\w.%-]{0,64}:(?![\d$<{]|port\b)[^\s/@"]{1,256}$/gim,
     /(%3A%2F%2F)[\w.-]{0,64}%3A\S{1,256}(?=%40)/gi,
   ),
+  // Go's flag parser: `invalid value "hunter2" for flag -password`.
   rule(
     [' for flag '],
     pattern`(invalid value )\\?"[^"]{0,256}"(?= for flag -[\w.-]{0,64}${NAME}\b)`,
   ),
   // Go quotes a password as a port if it has a character that needs escaping.
   rule(['invalid port'], /(invalid port \\?":)[^"\\]+/g),
-  // XML elements that are named as a credential.
+  // XML elements that are named as a credential: `<password>hunter2</password>`.
   rule(
     ['<'],
     pattern`(<[\w:.-]{0,40}${NAME}(?: [^<>]{0,100})?>|<\w{1,16} (?:name|key)="[\w.-]{0,64}${NAME}">|${NAME}</(?:name|key)>\s{0,64}<(?:value|string)>)(?!\s{0,64}<[^!]| [a-z])(?:<!\[CDATA\[.*?(?:\]\]>|(?!.))|\s{0,64}[^<\n]+)`,
   ),
-  // A variable in JSON whose value comes before its name.
+  // A variable in JSON whose value comes before its name: `"value": "hunter2", "name": "DB_PASSWORD"`.
   rule(
     ['"value'],
     pattern`("value${Q}: ?)\\?"(?:\\.|[^"\\]){0,512}\\?"(?=, ?${Q}name${Q}: ?${Q}[\w.-]{0,63}${NAME}\\?")`,
   ),
-  // Password options of database clients and other tools.
+  // Password options of database clients and other tools: `mysql -phunter2`, `curl -u app:hunter2`.
   rule(
     [' -', '"-', "'-"],
     option(String.raw`mysql\w{0,16}|mariadb`, '-p'),
@@ -113,6 +118,7 @@ export const CREDENTIALS: readonly RedactionRule[] = [
       `(?:-[a-zA-Z]{0,5}?u${NEXT_ARGUMENT}?|--(?:proxy-)?user(?:=|${NEXT_ARGUMENT}))`,
     ),
   ),
+  // Redis Sentinel's `auth-pass main hunter2`, SQL's `IDENTIFIED BY 'hunter2'`, and PDO's arguments in a PHP stack trace.
   rule(
     ['auth-pass', 'identified ', 'pdo-', ':5432:'],
     pattern`(auth-pass \S{1,64} |identified (?:with \w{1,64} )?by (?:password )?(?!\?))${VALUE}`,
@@ -134,7 +140,7 @@ export const CREDENTIALS: readonly RedactionRule[] = [
     ],
     new RegExp(String.raw`(\b(?:${POSITIONAL}))(${VALUE})`, 'g'),
   ),
-  // Redis, with or without a user.
+  // Redis, with or without a user: `AUTH hunter2`, `AUTH app hunter2`.
   unlessProse(
     ['auth ', 'auth"', "auth'", 'auth`', 'auth\\'],
     new RegExp(
@@ -143,6 +149,7 @@ export const CREDENTIALS: readonly RedactionRule[] = [
     ),
   ),
   NAMED_VALUES,
+  // The value of an authorization header without the header's name: `Bearer abc123xyz`.
   unlessProse(
     ['bearer ', 'basic '],
     /(\b(?:[Bb]earer |Basic (?![A-Za-z][a-z]{1,32}\b)))(?!realm=|error=)([\w.~+/=-]{6}[^\s"',;)\]}\\]*)/g,
@@ -154,10 +161,11 @@ export const CREDENTIALS: readonly RedactionRule[] = [
     /(hooks\.slack\.com\/|discord\.com\/api\/webhooks\/)[^\s"]+/g,
     /()\$(?:2[aby]|apr1|argon2id?|[56])\$[\w$./+=,]{16,}/g,
   ),
-  // Tokens with the prefix of their provider.
+  // Tokens with the prefix of their provider, such as `AKIA` of AWS or `ghp_` of GitHub.
   rule(
     'akia asia aiza ghp_ gho_ ghu_ ghs_ ghr_ _pat_ glpat- xox sk_ rk_ sk- hvs.'.split(' '),
     /()\b(?:A[KS]IA|AIza|gh[pousr]_|github_pat_|glpat-|xox[a-z]-|[sr]k_(?:live|test)_|sk-|hvs\.)[\w-]{16,}/g,
   ),
+  // Last, any long word that looks random.
   { hints: [...'0123456789+'], apply: maskRandomWords },
 ];

@@ -2,15 +2,15 @@
 /** Masks the secrets of Homeostat's own request. Gateways and proxies quote them in errors, often encoded or cut off. */
 import { MASK } from './rule.ts';
 
-/** A part of a secret counts from this length on. Shorter ones occur in ordinary words. */
+/** A fragment of a secret is masked if it has this many characters. Shorter fragments occur in ordinary words. */
 const MIN_PART = 8;
-/** A shorter secret, such as the tenant `1`, counts only as a whole word. */
+/** A secret with fewer characters than this, such as the tenant `1`, is masked only as a whole word. */
 const MIN_INSIDE_WORD = 4;
 /** Bounds the search for secrets: the rest of a text is dropped. No message quotes that much. */
 const MAX_CHARACTERS = 4_096;
 
 /** Lowers only ASCII letters, so that no position shifts, as it could with `toLowerCase`. Escapes come in either case. */
-const folded = (text: string): string => text.replace(/[A-Z]+/g, (each) => each.toLowerCase());
+const lowerAscii = (text: string): string => text.replace(/[A-Z]+/g, (each) => each.toLowerCase());
 
 /** The base64 digits that depend on the secret alone, at each of its three possible offsets in a longer text. */
 const base64Forms = (secret: string): readonly string[] => {
@@ -42,17 +42,17 @@ const escapedForms = (text: string): readonly string[] => {
 /** Returns every encoding in which a server may repeat a secret. */
 const formsOf = (secret: string): readonly string[] => {
   const encoded = base64Forms(secret).filter(({ length }) => length >= MIN_INSIDE_WORD);
-  return [...new Set([...new Set([secret, ...encoded])].flatMap(escapedForms))].map(folded);
+  return [...new Set([...new Set([secret, ...encoded])].flatMap(escapedForms))].map(lowerAscii);
 };
 
 /** Marks each position of the text that belongs to a part of one of the forms. */
 const positionsOf = (text: string, forms: readonly string[]): Uint8Array => {
   const hidden = new Uint8Array(text.length);
   for (const [length, group] of Map.groupBy(forms, (form) => Math.min(MIN_PART, form.length))) {
-    const all = group.join('\0');
+    const joinedForms = group.join('\0');
     const isInsideWord = (at: number) => /\w/.test(text.charAt(at - 1) + text.charAt(at + length));
     for (let at = 0; at + length <= text.length; at += 1) {
-      if (!all.includes(text.slice(at, at + length))) continue;
+      if (!joinedForms.includes(text.slice(at, at + length))) continue;
       if (length >= MIN_INSIDE_WORD || !isInsideWord(at)) hidden.fill(1, at, at + length);
     }
   }
@@ -62,7 +62,7 @@ const positionsOf = (text: string, forms: readonly string[]): Uint8Array => {
 /** Replaces these secrets, whole or in part and in any common encoding. */
 export const withoutKnown = (whole: string, secrets: readonly string[]): string => {
   const text = whole.slice(0, MAX_CHARACTERS);
-  const hidden = positionsOf(folded(text), secrets.filter(Boolean).flatMap(formsOf));
+  const hidden = positionsOf(lowerAscii(text), secrets.filter(Boolean).flatMap(formsOf));
   let result = '';
   for (let at = 0; at < text.length; at += 1) {
     if (hidden[at] === 0) result += text.charAt(at);

@@ -25,6 +25,7 @@ const CONVERSIONS = [
   String.raw`missing \\?"=\\?" after `,
 ].join('|');
 
+/** Group 1 is the phrase and group 2 the value: `strconv.Atoi: parsing "x"`, `invalid port: x`, `tcp/x: unknown port`. */
 const REJECTED = [
   pattern`(${CONVERSIONS})(${QUOTED})`,
   pattern`((?:invalid|nonnumeric|bad) port(?: number)?: )(${VALUE})`,

@@ -12,6 +12,7 @@ import { BARE, MASK, MASKED, Q, QUOTED, type RedactionRule } from './rule.ts';
 const PASSWORD = 'pass(?:w(?:or)?d|wort|[ _-]?phrase|code)|pwd|psw(?:rd|d)?';
 const KEY =
   '(?:api|app|access|account|private|secret|license|signing|encryption|master|auth|client|shared|subscription|hmac|ssh|jwt|session|admin)[ ._-]?key(?:-data)?';
+/** The end of a name that suggests a credential: `password`, `apiKey`, `token`, but not `bypass` or `foreign_key`. */
 export const NAME = `(?:${PASSWORD}|${KEY}|pass(?<!(?:by|com|sur|proxy_)pass)|(?:master|primary|basic)auth|(?<![a-z])(?:pin|psk|sig|auth|jwt)|pw|secret|token|cred(?:entials?|s)|signature|sess(?:ion)?_?id|authorization|cookie|_key(?<!(?:foreign|primary)_key))`;
 
 /** `PASSWORD_OLD` is a password, and `PASSWORD_FILE` is not. */
@@ -33,51 +34,65 @@ const endOf = (pattern: RegExp, text: string, at: number): number => {
 
 const GAP = String.raw`(?:[ \t]|\\t){0,64}`;
 const NEWLINE = String.raw`(?:\r?\n|\\n)`;
+/** The optional ` for user app` in `password for user app is x`. */
 const OWNER = String.raw`(?: (?:for|of) (?:user |role )?[^\s:=]{1,64})?`;
 
 /** What can come between a name and its value. The first that matches counts, and its kind selects the test in `IS_VALUE`. */
 const SEPARATORS = [
-  // Erlang's tuples, and errors of validation.
+  // Erlang's `{password, <<"x">>}`, and a validation error such as `password: invalid value "x"`.
   {
     kind: 'pair',
     pattern: sticky`(?<=\{\w{1,64}), ?(?=<<|\\?")|${Q}(?:: (?:rejected|invalid))? value:? (?=\[|\\?["'])`,
   },
+  // `"name": "PASSWORD", "value": "x"`
   { kind: 'pair', pattern: sticky`${Q},?(?:\s|\\n){0,64}${Q}value${Q}${GAP}[:=]${GAP}` },
+  // `('password', 'x')`
   { kind: 'pair', pattern: sticky`(?<=[(\[,] ?b?\\?["'][\w.-]{1,64})\\?["'], ?(?=b?\\?["'](?!-))` },
+  // YAML with the value on the next line, as after `password: |`.
   {
     kind: 'pair',
     pattern: sticky`:${GAP}(?:[|>][+-]?)?${NEWLINE} {1,64}(?:- )?(?![\s-]|[\w.-]{1,64}:\s|at )`,
   },
+  // `Key (token)=(x)`, `password("x")`, `password[x]`
   { kind: 'pair', pattern: sticky`(?:\)=(?=\()|(?=\(\\?["']|\[[^\]\d]))` },
+  // `password=x`, `'password' => 'x'`, `password%3Dx`
   {
     kind: 'equals',
     pattern: sticky`${Q}(?:\]|>>)?(?:[ \t]{1,64}={1,3}(?!>)${GAP}|${GAP}(?:=>|:=|->)${GAP}|=(?: (?![\w.-]{1,64}=))?|%3[AD]|\\u003d)`,
   },
+  // `password: x`, `"password":"x"`
   { kind: 'colon', pattern: sticky`${Q}\]?${GAP}[:\uff1a](?!:)${GAP}` },
+  // `password is x`, `password was changed to x`
   {
     kind: 'space',
     pattern: sticky`${OWNER}(?: (?:is|was|used|provided|given|(?:is |was )?(?:set|changed|reset) to):?|:) (?![a-z]{1,9}: |too short: )`,
   },
+  // `password is incorrect: x`
   {
     kind: 'colon',
     pattern: sticky` (?:is |was )?(?:incorrect|invalid|wrong|rejected|mismatch|too short): (?:got )?`,
   },
+  // `password x`, and `password | x` in a table.
   { kind: 'space', pattern: sticky`(?: \|)?[ \t]{1,64}(?:- )?` },
 ] as const;
 
 /** Lookbehinds for what precedes the name. They are tried at the end of the name. */
 const BEFORE = {
+  /** `--token`, or a directive such as `requirepass`. */
   option: sticky`(?<=(?:^|[\s"'\[])--?[\w.-]{1,64}|requirepass|(?:master|primary)auth|(?:root|bind)pw)`,
+  /** `API_TOKEN`, `db_pass` */
   variable: /(?<=[A-Z]_[A-Z]{2,12}|[a-z]_(?:password|pass|token|secret)|api_key)/y,
   /** A path, an image, a ServiceAccount or a host. */
   object: sticky`(?<=(?:(?<!\\)/|serviceaccount:|arn:[\w:-]{1,80}:|\b(?:image|volume|container|lookup|deployment|service|pod|secret|configmap) \\?"?|taint \{)[a-z\d.-]{1,63})`,
+  /** Phrases of Kubernetes that are followed by the name of a key or by an error. */
   kubelet: sticky`(?<=non-existent secret key|require authorization)`,
-  /** Go joins the parts of an error with colons. */
+  /** An operation that has failed, as in `fetching token: ...`. Go joins the parts of an error with colons. */
   failure: sticky`(?<=\b(?:get|fetch|read|load|creat|refresh|obtain|retriev|sync|find|request|generat|acquir)(?:e|t?ing)? (?:(?!with|using)[\w-]{1,24} ){0,3}[\w-]{1,24})`,
-  /** A word that announces a value. */
+  /** A word that announces a value: `invalid token`, `using secret`. */
   cue: sticky`(?<=\b(?:with|using|and|invalid|bad|wrong|incorrect|expired|revoked|rejected|unknown|got|client|shared|access|auth|api|bearer|refresh|session|user \S{1,64}) (?:\w{1,12} (?=key))?\w{1,16}|api ?key)`,
   /** A parser's token, a key of a Secret, or a route. */
   other: sticky`(?<=(?:unexpected|unrecognized|near|find key|pull) [\w.-]{1,64}|/[\w.-]{1,63})`,
+  /** `reset-password`, `auth.token` */
   hyphenated: sticky`(?<=[.-][a-z]{1,16})`,
   /** The name is one item in a list of names, and not the first half of a pair. */
   inList: sticky`(?<=(?:["'], ?|(?<![\[,] ?)\[)b?\\?["']\w[\w.]{0,64})\\?["'],|\\?["'], ?\\?["'][\w.]{0,64}_(?:key|password|token|secret|user|host|url)\\?["']`,
@@ -85,16 +100,26 @@ const BEFORE = {
 
 /** Patterns that are tried at the start of the value. */
 const AHEAD = {
+  /** No value, or a placeholder: `***`, `""`, `<nil>`, `${PASSWORD}`. */
   nothing: sticky`\s|$|${MASKED}|(?:\?|\$\d{1,3}|%s|\*{1,64}|""|''|<(?:nil|none)>|\$\{\w{1,64}\}|\(\?\)|[-=<>!&|{\[]{1,2}(?!\])|\[\]|\{\}|\\?["'][,:]?(?=\s|$)|[,;.)}](?=\s|$))(?![^\s,;)}\]])`,
+  /** `8080`, `v1.2.3`, `latest` */
   portOrTag: sticky`(?:\d{1,5}|v?\d{1,4}(?:\.\d{1,4}){1,3}(?:-[\w.]{1,32})?|v\d{1,4}|latest)(?![^\s"'\\,:;/)\]@])`,
+  /** The start of an error message: `401 Unauthorized`, `secret "db" not found`, a URL or a file path. */
   error: sticky`[1-5]\d\d [a-z]|[\w.]{1,64} \\?"[^"]{1,253}" (?:not found|is forbidden|already)|(?:https?://|net/http|i/o |/(?:var|etc|run|tmp|home|app|mnt|opt|usr)/)`,
+  /** Two words of a sentence: `request failed`. */
   phrase: /[A-Za-z][a-z\d/-]{0,32}(?:: | (?!\w{1,32}[:=]))[\w"'/]/y,
+  /** The last word of its line. */
   lastWord: /\S{1,256}$/my,
+  /** A word or an identifier without digits: `login`, `refreshToken`. */
   word: /[A-Za-z][a-z]{0,19}(?:[_.-]?[A-Za-z][a-z]{1,19}){0,5}[.,:;)]?(?:\s|$)/y,
+  /** `db-login`, `shop/db` */
   objectName: /\\?["'`]?[a-z\d]{1,63}[./-][a-z\d./-]{1,253}(?![^\s"'`\\:,])/y,
+  /** A value that the sentence then rejects: `abc123 is invalid`. */
   verdict: sticky`\S{1,256} (?:(?:is |was |has )?(?:invalid|expired|rejected|revoked|not valid)|for user)\b`,
+  /** An option, a remark in parentheses, another field, a small number or punctuation: `--verbose`, `ttl=5`. */
   remark: sticky`--?[a-z]|\([\w-]{1,32}(?:[ :=]|\):)|[\w.]{1,32}=[^\s=]|\d{1,3}(?![^\s,.:/])|[^\w\s]{1,3}(?:\s|$)`,
 };
+/** Captures a word without the punctuation around it: `expired` in `(expired),`. */
 const WORD =
   /[([]?([a-z][\w']{0,63}?)(?=(?:\(\d{1,4}\))?[.,:;!?)}\]"'`\\]{0,4}(?:\s|$)|\\?[",]{2}|\\n)/iy;
 
@@ -133,6 +158,7 @@ const isObjectName = (candidate: Candidate): boolean => {
 
 /** The text after the colon continues an error message, as in `token: request failed`. */
 const continuesSentence = (candidate: Candidate): boolean => {
+  // `password`, `pwd`, `pin` and the like, but not `private key` or `primaryauth`.
   const isPassword = /^p(?!r)/i.test(candidate.name);
   // A word such as "unlimited" looks like a participle, but alone after a colon it is more likely the password.
   if (isPassword && !begins(candidate, 'phrase'))
@@ -145,6 +171,7 @@ const continuesSentence = (candidate: Candidate): boolean => {
 const isValueAfterColon = (candidate: Candidate): boolean => {
   const { name, nameEnd, start } = candidate;
   if (isObjectName(candidate) || follows(candidate, 'kubelet')) return false;
+  // In `Authorization: Token abc`, the first word is the scheme, and not the start of a sentence.
   if (/^(?:token|key|jwt|oauth|signature)$/i.test(wordAt(candidate)) && IS_HEADER.test(name))
     return true;
   const hasSpace = start > nameEnd + 1;
@@ -168,7 +195,7 @@ const isValueAfterSpace = (candidate: Candidate): boolean => {
     follows(candidate, 'cue') ||
     begins(candidate, 'verdict') ||
     / is:? $|^ for user /.test(candidate.text.slice(candidate.nameEnd, candidate.start));
-  // These usually precede the name of a Secret or of one of its keys.
+  // The words "secret" and "secret key" usually precede the name of a Secret or of one of its keys.
   if (/^secret(?: key)?$/i.test(name))
     return name !== 'Secret' && isAnnounced && !begins(candidate, 'objectName');
   return isAnnounced || begins(candidate, 'lastWord') || !begins(candidate, 'word');
@@ -181,11 +208,13 @@ const IS_VALUE: Record<(typeof SEPARATORS)[number]['kind'], (candidate: Candidat
   space: isValueAfterSpace,
 };
 
+/** Builds the pattern for text in brackets. The closing bracket is missing if the text was cut off. */
 const within = (open: string, close: string): string =>
   `\\${open}(?:${QUOTED}|[^\\${close}\\n]){0,4096}\\${close}?`;
 /** A value in quotes or brackets, also as languages print it: `b'…'`, `Some("…")`, `[]string{"…"}`, `string(9) "…"`. */
 const ENCLOSED = sticky`(?:[bur]|\s{0,64}string\(\d{1,5}\) |\(string\) \(len=\d{1,5}\) )?(?:${QUOTED})(?:\w${BARE})?|(?:(?:Some|Secret\w{0,8}|String|Optional)?${within('(', ')')}|(?:\[\]\w{1,8})?${within('{', '}')}|${within('[', ']')}|${within('<', '>')})${BARE}`;
 const UNQUOTED = sticky`(?:(?:bearer|basic) )?\S${BARE}`;
+/** The value of a header. It runs to the end of the line, or of the string that encloses it. */
 const REST_OF_LINE = /.*?(?=(?<![=\\])["'](?:[}\]]|,"|\s|$)|$)/my;
 /** The rest of a password with spaces, up to the next field. */
 const MORE_WORDS = /(?: [a-z\d]{1,32}){1,8}?(?=[;,}"\r\n]|$| [\w.-]{1,32}[:=])/iy;

@@ -31,10 +31,11 @@ const WORDS = new Set(
   http https grpc rpc tls x509 json jwt oauth oauth2 oidc sql pq ldap bcrypt md5`.split(/\s+/),
 );
 
-/** Participles and abstract nouns, and the names of errors. */
+/** Words that are ordinary by their form: `revoked`, `validation`, `TypeError`, `ENOENT`, `invalid_grant`. */
 const BY_FORM =
   /^(?:[A-Za-z][a-z]{3,}(?:ed|[ts]ions?)|[A-Z]{4,}(?:ED|TION)|[A-Z]\w+(?:Error|Exception)|E(?:NOENT|ACCES|CONNRESET|NOTFOUND|TIMEDOUT)|(?:invalid|access|insufficient|unauthorized)_[a-z]+)$/;
 
+/** Returns whether the word, or its singular, is in `WORDS`. */
 export const isListed = (word: string): boolean => {
   const lower = word.toLowerCase();
   return WORDS.has(lower) || WORDS.has(lower.replace(/(?<=ch|sh)es$|s$/, ''));

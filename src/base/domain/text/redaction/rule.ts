@@ -21,13 +21,17 @@ export const rule = (
   apply: (text) => patterns.reduce((rest, regex) => rest.replace(regex, `$1${MASK}`), text),
 });
 
+/** A template tag that builds a global, case-insensitive regular expression. Backslashes need no escaping. */
 export const pattern = (...parts: Parameters<typeof String.raw>): RegExp =>
   new RegExp(String.raw(...parts), 'gi');
 
 /** An optional quote around a name in JSON. It is escaped if the JSON is itself inside a string. */
 export const Q = String.raw`(?:\\{0,7}["']|&quot;|%22)?`;
 
-/** A quoted string. The closing quote is missing if the text was cut off. */
+/**
+ * A quoted string: in escaped double quotes, double quotes, single quotes, backticks or typographic quotes. The closing
+ * quote is missing if the text was cut off.
+ */
 export const QUOTED = [
   String.raw`\\{1,7}"(?:(?!(?<!\\)\\"|\\{3}"[,}\]]).){0,16384}(?:\\{1,3}")?`,
   String.raw`"(?:\\.|""|[^"\\\n]){0,16384}"?`,
@@ -42,4 +46,5 @@ export const BARE = String.raw`\S*?(?=[,;:)}\]]?(?:\s|$)|\\?["'](?:[,:;)}\]]{0,4
 /** A value that is already masked. Text is often masked twice, and the second pass must not remove more. */
 export const MASKED = String.raw`${MASK}(?![^\s,;:.)}\]"'\\<>@])`;
 
+/** Any value: `REDACTED`, `"two words"` or `hunter2`. */
 export const VALUE = String.raw`(?:${MASKED}|${QUOTED}|\S${BARE})`;

@@ -18,7 +18,7 @@ export interface Context {
   readonly isAboutFile: boolean;
 }
 
-/** Nouns of code, schema and configuration, and the phrases with which drivers name such a thing. */
+/** Nouns of code, schema and configuration, and the phrases with which drivers name such a thing: `table `, `module `. */
 const NAMES_CODE = new RegExp(
   String.raw`(?:\b(?:${[
     'relation|table|column|constraint|index|schema|database|db|sequence|view|function|procedure|trigger|extension|type',
@@ -31,7 +31,7 @@ const NAMES_CODE = new RegExp(
   ].join('|')})s?[:=]? ?\(?|[a-z]::|import name \S+ from )$`,
   'i',
 );
-/** Phrases after a token that mark it as a name in code. */
+/** Phrases after a token that mark it as a name in code: ` is not defined`, `: command not found`. */
 const SAID_OF_CODE =
   /^ (?:object |is not (?:defined|set|a function|iterable|callable)|is (?:undefined|required|missing)|must be set|not set|env|from [\w'"]|in '(?:field|where|on|order)|does not have a default)|^: (?:command not found|unbound variable|parameter not set|executable file|not found)/i;
 
@@ -39,12 +39,14 @@ const SAID_OF_CODE =
 export const namesCode = ({ before, after }: Context): boolean =>
   NAMES_CODE.test(before) || SAID_OF_CODE.test(after);
 
+/** `password authentication failed for user `, `Access denied for user ` */
 const DATABASE_LOGIN =
   /(?:authentication failed for|denied (?:for|to)|Login failed for|for host "[^"]*",) user $/;
 
 /** The token is the account with which a program logs in to its database. */
 export const namesDatabaseUser = ({ before }: Context): boolean => DATABASE_LOGIN.test(before);
 
+/** `customer `, `email: `, `account number is `, `verification code ` */
 const PERSONAL =
   /(?:\b|_)(?:user|username|login|customer|account|member|patient|employee|recipient|sender|owner|(?:first|last|full|sur|nick)_?name|e?mail|phone|mobile|street|city|zip|postcode|born|dob|ssn|iban|card|cv[vc]2?|exp|pin|t?otp|passcode|sess|session|sid|cookie|nonce|token|(?:verification|confirmation|security|reset|login|sms|mfa|2fa|invite|one-time|postal|zip|promo|invalid|wrong|expired)[ _]code|ending(?: in| with)?|(?:log|sign)[ -]?in (?:failed|attempt)(?: for)?)(?:[ _]?(?:id|no|number|name))?(?: is| was)?:? #?$|(?:^|[,;(] ?)name: $/i;
 
@@ -53,8 +55,10 @@ export const followsPersonalWord = ({ before }: Context): boolean => PERSONAL.te
 
 /** `key=`, `key => ` or `key:` without a space, as in a key of Redis. */
 const ASSIGNMENT = /([\w.-]*)["'`\])]?(?: ?=>? ?|(?<![:\d]):)$/;
+/** Keys whose values describe the system, and not a user: `host`, `statusCode`, `db.table`. */
 const TECHNICAL_KEY =
   /(?:^|[._-]|(?<=[a-z])(?=[A-Z]))(?:[Hh]ost(?:name)?|[Pp]ort|addr|server|upstream|url|[Cc]ode|[Ss]tatus|[Ss]tate|errno|SQLSTATE|level|lvl|severity|[Tt]ype|kind|class|method|op|syscall|file|path|dir|line|caller|logger|source|module|component|service|db|database|dbname|table|column|constraint|index|topic|queue|driver|version|signal|pid|[Tt]imeout|duration|elapsed|attempts?|retries|limit|total|active|idle|waiting|time|ts|node|java|jdbc|tcp|unix)$/;
+/** Keys whose values are sentences: `msg`, `error.message`. */
 const MESSAGE_KEY = /(?:^|[._-])(?:msg|message|err|error|exception|reason|cause|desc)$/i;
 
 /** If the token is the value of a `key=value` pair, returns the kind of that key. */

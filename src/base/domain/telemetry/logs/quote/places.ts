@@ -7,16 +7,19 @@ import { MASK } from '../../../text/redaction/rule.ts';
 import { type Context, DROPPED, namesCode } from './context.ts';
 import { hasOnlyKnownWords, isIdentifier, isProgramFile } from './words.ts';
 
-const OWN_ADDRESS = /^(?:127\.|0\.0\.0\.0$|::1?$)/;
+const LOCAL_ADDRESS = /^(?:127\.|0\.0\.0\.0$|::1?$)/;
 const PRIVATE_ADDRESS = /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|f[cd][\da-f]{2}:)/i;
+/** Text before the address of a client: `client: `, `from `, `remote_addr=`. */
 const CLIENT_BEFORE = /(?:client|(?<!reading )from|remote|peer|forwarded|\bip)[\w-]{0,8}\W{1,4}$/i;
+/** Text before the address of a server: `dial tcp `, `ECONNREFUSED `, `connecting to `. */
 const DIALED_BEFORE = /(?:\bdial \w+|\bE[A-Z]{7,11}|\bconnect\w* to|:\/\/)\W{0,2}$/;
+/** Captures the port after an address: `:5432`, `, port 5432`. */
 const PORT_AFTER = /^(?:\]?:|\W{1,4}port[ =])(\d{1,5})/;
 /** Higher ports are ephemeral, so they belong to clients. */
 const MAX_SERVER_PORT = 32_767;
 
 export const isBackendAddress = (ip: string, { before, after, server }: Context): boolean => {
-  if (OWN_ADDRESS.test(ip) || DIALED_BEFORE.test(before)) return true;
+  if (LOCAL_ADDRESS.test(ip) || DIALED_BEFORE.test(before)) return true;
   if (CLIENT_BEFORE.test(before)) return false;
   const port = Number(PORT_AFTER.exec(after)?.[1] ?? 0);
   if (port > MAX_SERVER_PORT) return false;
@@ -37,7 +40,7 @@ const requestPath = (path: string): string =>
 const USERS_DIRECTORY =
   /^(?:uploads?|customers?|users|accounts|avatars|attachments|documents|invoices|exports|profiles|sessions|tenants)$/i;
 const DOCUMENT = /\.(?:pdf|docx?|xlsx?|odt|jpe?g|png|gif|heic|webp|mp[34]|eml|vcf)$/i;
-/** `@scope`, and `pq@v1.10.9` */
+/** The `@` of a package scope, and the version in `pq@v1.10.9`. */
 const PACKAGE_MARKS = /^@|@v?\d+\.\d+\.\d+$/g;
 
 /** Keeps the segments of a file path that look like code or configuration, and drops those that may name a user. */
@@ -59,11 +62,13 @@ const filePath = (path: string): string => {
   return segments.map(shownSegment).join('/');
 };
 
+/** The start of a file path, as opposed to the path of a request: `./`, `~/`, `/etc/`. */
 const FILE_SYSTEM =
   /^(?:\.{1,2}|~|\/(?:app|bin|bitnami|code|config|data|dev|etc|go|home|lib|mnt|opt|proc|root|run|sbin|src|srv|sys|tmp|usr|var|workspace))(?:\/|$)/;
+/** Text before the path of a request: `GET `, `url=`. */
 const REQUEST_BEFORE =
   /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|ur[il]|route|link|request|Exception on|Server Error|Not Found)\W{1,4}$/;
-/** `HTTP/1.1`, `i/o`, `application/json`, `and/or` */
+/** Words with a slash that are not paths: `HTTP/1.1`, `i/o`, `n/a`, `1/3`. */
 const WORDS_WITH_SLASH = /^(?:HTTP\/\d(?:\.\d)?|[iI]\/[oO]|[nN]\/[aA]|\d{1,2}\/\d)$/;
 
 export const pathWithoutData = (path: string, context: Context): string => {

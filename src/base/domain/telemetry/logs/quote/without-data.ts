@@ -31,6 +31,7 @@ import {
   isProgramFile,
 } from './words.ts';
 
+/** The facts that hold for a whole line. */
 type Line = Pick<Context, 'server' | 'isAboutFile'>;
 
 /** A quoted string. The closing quote is missing if the line was cut off. A `'` before a letter is an apostrophe. */
@@ -79,16 +80,19 @@ const endOfGroup = (text: string, start: number): number => {
   return text.length;
 };
 
+/** Text before a bracket that announces values: `VALUES `, `params: `, `IN `, `=`. */
 const VALUES_BEFORE =
   /(?:\b(?:values?|parameters|params|args|arguments|bindings|binds|row|record|input|data|body|payload|entry|map) ?:? ?|\bIN ?|=>? ?|\), ?)$/i;
 /** `${DB_URL}`, `{}` */
 const PLACEHOLDER = /^(?:[A-Z][A-Z_]*|[a-z]+(?:[._-][a-z]+)+)?\}/;
 
+/** The start of a row with at least three values: `42, Mara,`. */
 const TUPLE = /^[^\s(),="']+, ?[^(),="']+,/;
 
 /** A body, a row or a list of values is dropped whole, since its parts can be anything. */
 const holdsValues = (bracket: string, { before, after }: Context): boolean => {
   if (bracket === '{') return !PLACEHOLDER.test(after);
+  // XML such as `<?xml` or `<name>Mara`, or an object as Ruby prints it: `#<User ...>`.
   if (bracket === '<') return /^(?:[?!]|[\w:]+>[^\s:])/.test(after) || before.endsWith('#');
   return VALUES_BEFORE.test(before) || (bracket === '(' && TUPLE.test(after));
 };
@@ -109,7 +113,7 @@ const withoutEcho = (text: string): string =>
 const LITERAL_BEFORE =
   /(?:\b(?:value|entry|string|input|literal|parsing|like|got|received)|\b(?:syntax for|value for|literal for) [^:]{1,32}):? ?$/i;
 const MISSING_KEY = /(?:KeyError|key not found|array key|Undefined index):? $/i;
-/** `"public"."orders"` */
+/** Matches before the second part of a qualified name, such as `"public"."orders"`. */
 const QUALIFIER_BEFORE = /["`]\.$/;
 /** A driver's message in quotes can have quotes of its own, but nothing deeper is read. */
 const MAX_DEPTH = 2;
@@ -126,10 +130,12 @@ const isQuotedName = (content: string, context: Context): boolean => {
     isProgramFile(content) ||
     hasOnlyKnownWords(content) ||
     QUALIFIER_BEFORE.test(context.before) ||
+    // The name is compared or assigned, or qualifies another name: `"id" = `, `"public"."orders"`.
     /^(?: ?=|\.["`])/.test(context.after)
   );
 };
 
+/** Text before a quoted error message: `(1045, `, `error: `, `main.go:42] `. */
 const ERROR_BEFORE = /(?:\(\d{4}, |(?:error|exception)[:( ] ?|:\d+\] )$/i;
 
 const readsLikeError = (sentence: string, { before }: Context): boolean =>
@@ -223,7 +229,10 @@ const flattened = (line: string): string => {
   return [...level, ...distinct].join(': ').replace(/\p{C}/gu, ' ');
 };
 
-/** @param masked one line that has already passed `redact` */
+/**
+ * Returns the line with `*` in place of everything that may be user data.
+ * @param masked one line that has already passed `redact`
+ */
 export const withoutData = (masked: string): string => {
   const text = flattened(masked);
   const [errorClass, phrase = ''] = errorPhrases(text)[0] ?? [];

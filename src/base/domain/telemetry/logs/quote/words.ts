@@ -10,6 +10,7 @@ import { isKnownWord, isListedWord } from './vocabulary.ts';
 const MAX_WORD = 24;
 /** Random letters change their case about every second letter. */
 const MIN_LETTERS_PER_HUMP = 3;
+/** Seven consonants in a row, or a long hexadecimal string without digits. */
 const UNPRONOUNCEABLE = /[b-df-hj-np-tv-xz]{7}|^[a-f]{10,}$/;
 
 /** Splits camel case into its "humps": `getHTTPStatus` has `get`, `HTTP` and `Status`. */
@@ -23,11 +24,12 @@ const isReadable = (letters: string): boolean => {
   if (humps.some((hump) => hump.length > MAX_WORD || UNPRONOUNCEABLE.test(hump))) return false;
   if (humps.length <= 2 || humps.every(isKnownWord)) return true;
   const words = humps.filter((hump) => /^\p{Lu}?\p{Ll}{2,}$/u.test(hump) && /[aeiouy]/i.test(hump));
-  return (
-    letters.length / humps.length >= MIN_LETTERS_PER_HUMP &&
-    2 * words.join('').length > letters.length
-  );
+  const hasLongHumps = letters.length / humps.length >= MIN_LETTERS_PER_HUMP;
+  const isMostlyWords = 2 * words.join('').length > letters.length;
+  return hasLongHumps && isMostlyWords;
 };
+
+const MAX_IDENTIFIER_DIGITS = 5;
 
 const partsOf = (name: string): readonly string[] => name.split(/[._$\\:'-]+/).filter(Boolean);
 
@@ -37,7 +39,7 @@ export const isIdentifier = (name: string): boolean => {
   const digits = name.replace(/\D/g, '').length;
   return (
     /^[\w.$\\:-]+$/.test(name) &&
-    digits <= 5 &&
+    digits <= MAX_IDENTIFIER_DIGITS &&
     parts.every((part) => {
       const letters = /^([a-z]*)\d{0,3}([a-z]*)$/i.exec(part)?.slice(1);
       return isKnownWord(part) || letters?.every(isReadable) === true;
@@ -55,11 +57,13 @@ export const hasOnlyKnownWords = (name: string): boolean =>
 /** `ORA-00942`, `E11000`, `42P01`, `HY000`, `P2002` */
 const ERROR_CODE =
   /^(?:(?:ORA|PLS|TNS|MY|SQL)-\d{4,6}|E1\d{4}|[EFIW][01]\d{3}|AH\d{5}|\d\d[A-Z]\d\d|(?:HY|XX)\d{3}|P\d{4})$/;
+/** `250ms`, `512Mi`, `80%`, `1m30.5s` */
 const AMOUNT =
   /^\d{1,12}(?:\.\d{1,9})?(?:[nuµm]?s|[mhd]|[KMGT]i?B?|[kmg]b|B|%)$|^(?:\d{1,3}[hm]){1,2}[\d.]{1,12}s$/;
 const VERSION = /^v?\d{1,2}(?:\.\d{1,3}){1,2}$/;
 const UNIT_AFTER =
   /^ ?(?:ms|milliseconds?|seconds?|secs?|minutes?|bytes?|[KMG]i?B|rows|connections|attempts|retries|times)\b/i;
+/** Text before a number that makes it a code, a port or a position: `status=`, `port `, `main.go:`. */
 const CODE_BEFORE =
   /(?:\b(?:port|code|status|statuscode|errno|errcode|error|err|sqlstate|state|line|column|signal|exit|pid|process|http|limit|size|version|position|block|returned|with)\W{0,3}|[\w\]]:)$/i;
 const MAX_CODE_DIGITS = 5;
@@ -74,15 +78,17 @@ const isHarmlessNumber = (digits: string, context: Context): boolean => {
   const isErrorNumber =
     (/[([]$/.test(before) && /^(?:[)\]:]|, ["'])/.test(after)) ||
     (/(?:^|: )$/.test(before) && /^ (?:[A-Z(])/.test(after));
-  return isErrorNumber || /^(?:\d\d?|[1-5]\d\d)$/.test(digits);
+  const isSmallOrHttpStatus = /^(?:\d\d?|[1-5]\d\d)$/.test(digits);
+  return isErrorNumber || isSmallOrHttpStatus;
 };
 
 const SENTENCE_START = /(?:^|[.:!?|\]>-] +|[[("'])$/;
+/** A verb that makes the word before it the subject of a sentence, as in `Mara has no account`. */
 const SAID_OF_SUBJECT = /^ (?:has|had|is|was|does|did)\b/;
 const NEXT_CAPITALIZED = /^,? (\p{Lu}[\p{L}'-]*)/u;
 const PREVIOUS_CAPITALIZED = /(?<![\p{L}.:])(\p{Lu}[\p{Ll}'-]+|\p{Lu}+) $/u;
 
-/** An unknown word with a capital letter may be a person's name, above all beside another one. */
+/** An unknown word with a capital letter may be a person's name, especially next to another such word. */
 const mayBeName = (word: string, { before, after }: Context): boolean => {
   const neighbors = [NEXT_CAPITALIZED.exec(after)?.[1], PREVIOUS_CAPITALIZED.exec(before)?.[1]];
   const isUpperCase = (text: string): boolean => text === text.toUpperCase();
@@ -106,10 +112,13 @@ export const isProgramFile = (name: string): boolean => FILE_OR_DOMAIN.test(name
 const isCompoundOfCode = (word: string, { after }: Context): boolean =>
   isProgramFile(word) ||
   isConstant(word) ||
+  // `save_order(`, `order_service:42`, `order_service::save`
   /^(?:\(|:\d|::)/.test(after) ||
+  // `--dry-run`, `worker-1`, `App\Order`, `Outer$Inner`
   /^-{1,2}[a-z]|^[a-z][a-z-]*-\d$|\\|\$/.test(word) ||
   partsOf(word).some((part) => isListedWord(part) || /[a-z]{2}[A-Z]/.test(part));
 
+/** Judges a word that is neither a number nor in the vocabulary. It must read like prose or like code. */
 const isHarmlessName = (word: string, context: Context): boolean => {
   if (/^\p{Ll}+(?:'\p{Ll}+)?$/u.test(word)) return isReadable(word.replace("'", ''));
   if (!isIdentifier(word.replaceAll("'", ''))) return false;
