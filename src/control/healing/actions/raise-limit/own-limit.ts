@@ -99,8 +99,8 @@ const whyNodeMayBeCause = (facts: RaiseLimitFacts, kills: readonly OomKill[]): s
     return 'the Events of its node, in the namespace default, could not be read';
   if (!nodeHasRoom(facts))
     return `node ${facts.target.nodeName} is not known to have that much free`;
-  // That is not enough: the Event can be lost, and a node has room again right after a kill. But a node is unlikely
-  // to be full at every start of the container, and so are several nodes.
+  // The checks above do not clear the node: its Event can be lost, and it has free memory again right after a kill.
+  // But it is unlikely that a node is full at every start of the container, or that several nodes are full.
   const isKilledAtStart = kills.every(({ ranMs = Infinity }) => ranMs < SHORT_RUN_MS);
   const isOnSeveralNodes = new Set(kills.map(({ nodeName }) => nodeName)).size > 1;
   return isKilledAtStart || isOnSeveralNodes

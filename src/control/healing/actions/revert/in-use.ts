@@ -16,7 +16,7 @@ import { isDeleted, type ObjectEdit } from './edits.ts';
 import { pathsIn } from './fields.ts';
 import { editsOf, hasStartedSince, type RevertInput, templatesOf, undoOf } from './pods.ts';
 
-/** Without a readiness probe, a program that exits on its settings is Ready until then. */
+/** An exit within this time is a failed start, even if the pod was Ready, as it is without a readiness probe. */
 export const AT_START_MS = 10_000;
 /** A container that has run for longer has started, and may have worked without being Ready. */
 const MAX_STARTUP_MS = 60_000;
@@ -89,6 +89,7 @@ const newPodsFailedEveryRequest = (facts: RevertInput): boolean =>
   hadOneRollout(facts) &&
   podsWithChange(facts).every(({ templateHash }) => templateHash === facts.release?.template);
 
+/** If any of these holds, no pod can have done work that depends on the changed settings. */
 const TAKES_BACK_NOTHING_IN_USE: readonly ((facts: RevertInput) => boolean)[] = [
   onlyImagesProbesResourcesOrPortsGoBack,
   newPodsNeverStarted,

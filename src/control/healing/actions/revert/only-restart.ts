@@ -58,6 +58,7 @@ const isSamePod = (templates: Templates, pod: unknown): boolean => {
   const spec = JSON.stringify(at(from, 'spec'));
   const isReadByDownwardApi = (field: string, key: string): boolean =>
     [`"metadata.${field}"`, `metadata.${field}['${key}']`].some((each) => spec.includes(each));
+  // Whether a changed annotation may affect the pod, through a webhook or an agent.
   const mayAct = (key: string): boolean => {
     if (ACTED_ON.test(key)) return true;
     // An annotation without a domain prefix is private to the user.

@@ -92,13 +92,13 @@ export const historyShare = (slots: readonly Slot[], writers: readonly string[])
 export const displaced = (slots: readonly Slot[]): readonly Slot[] => {
   const oldestFirst = slots.filter(isHistory).sort((a, b) => a.storedMs - b.storedMs);
   const shares = [...Map.groupBy(oldestFirst, ({ namespace }) => namespace).values()];
-  const gone: Slot[] = [];
+  const dropped: Slot[] = [];
   for (;;) {
     const largest = shares.reduce((a, b) => (bytesOf(b) > bytesOf(a) ? b : a), []);
     const fits =
-      bytesOf(slots) - bytesOf(gone) <= MAX_BYTES.all && bytesOf(largest) <= MAX_BYTES.namespace;
+      bytesOf(slots) - bytesOf(dropped) <= MAX_BYTES.all && bytesOf(largest) <= MAX_BYTES.namespace;
     const oldest = largest.shift();
-    if (fits || oldest === undefined) return gone;
-    gone.push(oldest);
+    if (fits || oldest === undefined) return dropped;
+    dropped.push(oldest);
   }
 };

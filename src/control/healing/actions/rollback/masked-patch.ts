@@ -45,7 +45,10 @@ const formsOf = ({ template, changeCause = '' }: Revision) => ({
   masked: asWorkload(maskedTemplate(template), maskedChangeCause(changeCause)),
 });
 
-/** Returns the same patch if it has nothing to mask. @param to the revision that it restores */
+/**
+ * Masks the values of a patch. Returns the same patch if it has nothing to mask.
+ * @param to the revision that the patch restores
+ */
 export const maskedPatch = (patch: Patch, to: Revision): Patch => {
   const { plain, masked } = formsOf(to);
   const result = patch.map((each) => {

@@ -40,7 +40,10 @@ export const sharesChecksum = ({ from, to }: RollbackPlan): boolean =>
     ([name, value]) => checksumOf(name) !== undefined && annotationsOf(to)[name] === value,
   );
 
-/** Returns the plan with the kept checksums. With any, it leads to a new revision, which no pod has yet. */
+/**
+ * Returns the plan as it is written, with the kept checksums. These make it a new revision, so its hash gets a `+` and
+ * matches no existing pod.
+ */
 export const writtenPlan = (facts: ActionFacts): RollbackPlan | string => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return plan;

@@ -64,12 +64,12 @@ export const isMadeByRevert = (plan: RollbackPlan, { history, changes }: ActionF
 export const tooManyInARow = (facts: ActionFacts): string | null => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return null;
-  const { length } = earlierRollbacks(plan, facts).filter(
+  const { length: count } = earlierRollbacks(plan, facts).filter(
     ({ resumedFor }) => resumedFor !== undefined,
   );
-  return length < MAX_IN_A_ROW
+  return count < MAX_IN_A_ROW
     ? null
-    : `the last ${length} releases from Git were bad too, and were rolled back: check what keeps releasing, such as image automation`;
+    : `the last ${count} releases from Git were bad too, and were rolled back: check what keeps releasing, such as image automation`;
 };
 
 /**
@@ -79,6 +79,7 @@ export const tooManyInARow = (facts: ActionFacts): string | null => {
  */
 export const cameBack = (plan: RollbackPlan, facts: ActionFacts): string | null => {
   const { from, to, holder, revisions } = plan;
+  // The newest revision reuses an earlier template, and the rollback would return to the revision just before it.
   const isBack =
     from.isReused && to === revisions[1] && (revisions[0]?.createdAtMs ?? 0) > to.createdAtMs;
   if (!isBack || gitToolOf(holder, 'template') !== null) return null;

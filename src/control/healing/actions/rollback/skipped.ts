@@ -28,6 +28,8 @@ const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
       hasNotRun(verdictOn(facts)) || (verdict !== 'Pending' && nowMs >= from.createdAtMs + START_MS)
     );
   if (fault !== undefined && verdict !== 'Pending') return true;
+
+  // Without a verdict, either all new pods crash, or the failures have outlasted the rollout.
   const failedUntilMs = outlastedRolloutMs(evidence ? [evidence] : []);
   const pods = peers.filter(({ deleting }) => !deleting);
   const newPods = pods.filter(({ templateHash }) => templateHash === from.hash);

@@ -27,7 +27,10 @@ import {
   whyUnrecognizable,
 } from '../../execute/shared/suspend.ts';
 
-/** A template that has changed fails every attempt; a race with the workload's controller fails few. */
+/**
+ * After so many rejected patches, the template counts as changed. A changed template fails every attempt, whereas a
+ * race with the workload's controller fails only a few.
+ */
 const MAX_FAILED_TESTS = 3;
 
 export const suspendable = (facts: SuspendFacts): Suspendable => {
@@ -89,6 +92,7 @@ export const revertPreconditions = (
 
 /** Decides when the template is written, once the Application is suspended. */
 export const settleSuspension = (record: SettleInput['record'], nowMs: number): SettleResult => {
+  // Write 1 is the patch of the template, and status 422 means that a `test` operation in it has failed.
   const failed = record.status?.steps?.filter(
     ({ seq, httpStatus }) => seq === 1 && httpStatus === 422,
   );
