@@ -27,7 +27,7 @@ export interface Diagnosis {
   readonly evidence: Evidence;
   /** For a symptom whose cause is in the same workload: how the workload has failed. */
   readonly fault?: Pick<Suspect, 'kind' | 'podUid' | 'release'> & {
-    /** That pod is still starting, or the kubelet has restarted it since the fault began. Another start adds nothing. */
+    /** The faulty pod is still starting, or the kubelet has restarted it since the fault began, so a restart would not help. */
     readonly isProcessNew?: true;
   };
 }
@@ -257,7 +257,7 @@ export interface UpdateFacts {
 export interface ArgoFacts {
   /** Hash of its newest template. */
   readonly current: string;
-  /** That template is neither promoted nor aborted. */
+  /** The newest template is neither promoted nor aborted. */
   readonly isUpdating: boolean;
   /** Blue-green: hash of the template that gets the traffic. */
   readonly active?: string;
@@ -309,7 +309,7 @@ export interface WorkloadFacts {
   readonly isInferred?: true;
 }
 
-/** False for the preview pods of a blue-green update, and for the previous ones after it. */
+/** Returns whether a pod gets requests. In a blue-green update, the preview pods and the replaced pods get none. */
 export const getsTraffic = ({ argo }: WorkloadFacts, { templateHash }: PodFacts): boolean =>
   (argo?.active ?? templateHash) === templateHash;
 
@@ -342,7 +342,7 @@ export interface PredictedState {
   readonly countsAsDisruptive?: true;
 }
 
-/** The most new pods that a prediction has. Anyone who may edit a workload can ask for two billion replicas. */
+/** Limits the new pods in a prediction, because anyone who may edit a workload can ask for two billion replicas. */
 export const MAX_PODS_TO_COME = 10_000;
 
 /** Counts the replicas that serve in a state. */
@@ -383,7 +383,7 @@ export interface ActionSummary {
   readonly finishedAtMs: UnixMs | null;
   /** For a rollback that suspended Argo CD or Flux: why the suspension ended, or `null` while it lasts. */
   readonly resumedFor?: string | null;
-  /** Set if someone has restored the values that the action replaced: says who. */
+  /** Who has restored the values that the action replaced, if anyone has. */
   readonly overwritten?: string;
   /** For a rule: the name of its step. */
   readonly rule?: string;
@@ -413,7 +413,10 @@ export interface ActionSummary {
 /** The same quantity from two independent sources at the same moments. */
 export interface CorroborationSeries {
   readonly quantity: string;
-  /** Oldest first; `independentBytes` by metrics.k8s.io, `telemetryBytes` interpolated, `null` where it cannot be. */
+  /**
+   * Oldest first. `independentBytes` comes from metrics.k8s.io. `telemetryBytes` is interpolated from the telemetry, and
+   * is `null` where that is not possible.
+   */
   readonly points: readonly {
     readonly timeMs: UnixMs;
     readonly independentBytes: number;
@@ -431,8 +434,8 @@ export interface RivalPolicy {
 }
 
 /**
- * Returns whether a pod has lost its readiness while all other pods of its template are Ready. If others fail too, or a
- * new process did, the cause is not in this pod's process.
+ * Returns whether a pod has lost its readiness while all other pods of its template are Ready. If other pods fail too,
+ * or if the pod has not been Ready since its last start, the cause is not a state of this pod's process.
  */
 export const isOnlyUnready = (pod: PodFacts, peers: readonly PodFacts[]): boolean => {
   const others = peers.filter(

@@ -150,13 +150,13 @@ export interface ReplicaOwner {
 
 const escapeJsonPointer = (key: string): string => key.replaceAll('/', '~1');
 
-/** Builds the command that undoes our change without an operator. It fails if somebody else has set the value since. */
+/** Builds the command that undoes our change when the operator is not running. It fails if somebody else has set the value since. */
 export const undoCommand = (
   { place, field }: Pick<ReplicaOwner, 'place' | 'field'>,
   { before, value }: Readonly<Record<'before' | 'value', number>>,
 ): string => {
   const { resource, group, name, namespace, subresource } = place;
-  // A ReplicaHold may name any text as its kind, and this goes into somebody's shell.
+  // A ReplicaHold may name any text as its kind, and a user will paste this command into a shell.
   const type = (group === '' ? resource : `${resource}.${group}`).replaceAll(/[^a-z0-9.-]/g, '');
   const object = `${type} ${name} -n ${namespace}`;
   if (subresource === 'scale')

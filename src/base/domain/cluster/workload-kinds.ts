@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The kinds of workloads that a policy can heal, and where the API server has them. */
+/** The kinds of workloads that a policy can heal, and their API groups and resources. */
 
 import { CRON_JOBS, isBatch, JOBS } from './workloads/batch.ts';
 import { DAEMON_SETS } from './workloads/daemon-set.ts';

@@ -268,7 +268,7 @@ export interface Queries {
     readonly asks: { readonly reading: AlertReading; readonly nowMs: UnixMs };
     readonly answer: unknown;
   };
-  /** The next workload whose history should be read from Prometheus. A workload is repeated only much later. */
+  /** The next workload whose history should be read from Prometheus. The same workload is returned again only much later. */
   readonly 'wanted-history': {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly request: HistoryRequest | null };
@@ -332,7 +332,7 @@ export interface Queries {
     readonly asks: { readonly text: string; readonly nowMs: UnixMs };
     readonly answer: { readonly restored: number; readonly invalid: number };
   };
-  /** The service graph of a time. */
+  /** The service graph over a time range. */
   readonly graph: {
     readonly asks: TraceRange & {
       /** Only what the tenants of these namespaces may see. */

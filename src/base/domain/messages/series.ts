@@ -123,6 +123,7 @@ export const gridOver = (
   for (let stepMs = minStepMs; ; stepMs *= 2) {
     const first = Math.floor(fromMs / stepMs);
     const points = Math.max(1, Math.floor(untilMs / stepMs) - first + 1);
+    // The negated comparison also ends the loop if `points` is NaN.
     if (!(points > maxPoints)) return { fromMs: first * stepMs, stepMs, points };
   }
 };
@@ -132,7 +133,7 @@ const meanOf = (values: Values): number | null => {
   return known.length === 0 ? null : known.reduce((sum, value) => sum + value, 0) / known.length;
 };
 
-/** Moves a series to another grid. Each point is the mean of the steps that overlap its own. */
+/** Moves a series to another grid. Each new point is the mean of the old points whose time step overlaps its step. */
 export const resample = (series: Series, { fromMs, stepMs, points }: Grid): Series => {
   const grid = { fromMs, stepMs, points };
   const position = (timeMs: UnixMs): number =>

@@ -265,7 +265,7 @@ export const PARAMETER_ATTRIBUTE = {
   python: 'db.statement.parameters',
 } as const;
 
-/** Wanted attributes that get no symbols: their values hardly ever repeat, or few of the spans that have them are read. */
+/** Attributes that are not stored as symbols (see {@link SpanRows}), because their values seldom repeat or are seldom read. */
 export const UNIQUE_ATTRIBUTES: readonly string[] = [
   ...STATEMENT_ATTRIBUTES,
   ...Object.values(PARAMETER_ATTRIBUTE).flat(),
@@ -289,7 +289,7 @@ export interface ToldChange {
   readonly variant?: string;
 }
 
-/** One log record. Valid only inside the call that got it. */
+/** One log record. It is valid only during the call that received it. */
 export interface LogLine {
   readonly claim: IdentityClaim;
   readonly timeMs: UnixMs;
@@ -303,7 +303,7 @@ export interface LogLine {
   exception?(): string;
 }
 
-/** Such a change, with its sender and its time. */
+/** A {@link ToldChange} with its sender and its time. */
 export interface ReportedChange extends ToldChange {
   readonly claim: IdentityClaim;
   readonly timeMs: UnixMs;
@@ -342,7 +342,7 @@ export interface Batch {
   readonly rejectionMessage: string;
 }
 
-/** A sender is acknowledged only for what was accepted. */
+/** The result of offering a batch. The sender gets an acknowledgement only for the items that were accepted. */
 export type SinkAnswer =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'partial'; readonly rejected: number; readonly message: string }

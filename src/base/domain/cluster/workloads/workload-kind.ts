@@ -19,6 +19,7 @@ export interface WorkloadKind {
   readonly undo: 'template' | 'abort';
 }
 
+/** The paths of the pod counts in every kind that has `spec.replicas`. */
 export const REPLICAS: WorkloadKind['counts'] = {
   desired: ['spec', 'replicas'],
   present: ['status', 'replicas'],

@@ -28,7 +28,7 @@ const WORDS = new Set(
 /** Endings that are common in English words, and rare in the names of people. */
 const WORD_ENDING =
   /^\p{L}{3,}(?:[^r]ed|[ts]ions?|ments?|ities|ity|[ai]ble|[aeiou][^aeiou]ing|[^aeiou]ly|ness|ures?|ive|errors?|exceptions?|warning)$|n't$/iu;
-/** Technical terms that have digits. */
+/** Technical terms that have digits, such as `int64`, `utf8` or `sha256`. */
 const TERM_WITH_DIGITS =
   /^(?:(?:u?int|float|utf-?|sha-?|base|ipv|tcp|udp|https?|tlsv?|ssl|oauth|psycopg|mysql|sqlite|python|php|urllib|boto|log|slf|ext|amd|arm|latin|[vsh])\d{1,3}(?:j|mb4)?|x509|k8s|ec2|i18n)$/i;
 
@@ -38,4 +38,5 @@ export const isListedWord = (word: string): boolean => {
   return isInList || TERM_WITH_DIGITS.test(word);
 };
 
+/** Returns whether a word is in a list, or has the ending of an ordinary English word. */
 export const isKnownWord = (word: string): boolean => isListedWord(word) || WORD_ENDING.test(word);
