@@ -2,7 +2,7 @@
 /** Reads everything that may say who did something to a workload, with the rights of whoever asks. */
 
 import { selectorText } from '../base/domain/cluster/label-selector.ts';
-import type { ToldEvent } from '../base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../base/domain/cluster/told-event.ts';
 import { isHealable, workloadKind } from '../base/domain/cluster/workload-kinds.ts';
 import { JOBS } from '../base/domain/cluster/workloads/batch.ts';
 import type { WhyFacts } from '../console/timeline/activity.ts';
@@ -35,9 +35,9 @@ export interface Gathered {
 }
 
 /** Events as a replica of the operator remembers them; anything else is left out. */
-const remembered = (page: unknown): readonly ToldEvent[] =>
+const remembered = (page: unknown): readonly KubernetesEvent[] =>
   listAt(page, 'events').filter(
-    (event): event is ToldEvent =>
+    (event): event is KubernetesEvent =>
       textAt(event, 'id') !== '' &&
       ['firstMs', 'lastMs', 'count'].every((field) => typeof at(event, field) === 'number') &&
       ['namespace', 'kind', 'name', 'by', 'reason', 'message'].every(
@@ -46,8 +46,8 @@ const remembered = (page: unknown): readonly ToldEvent[] =>
   );
 
 /** Each Event once, as who has heard of it last knows it. */
-const united = (events: readonly ToldEvent[]): readonly ToldEvent[] => {
-  const newest = new Map<string, ToldEvent>();
+const united = (events: readonly KubernetesEvent[]): readonly KubernetesEvent[] => {
+  const newest = new Map<string, KubernetesEvent>();
   for (const event of events) {
     const known = newest.get(event.id);
     if (known === undefined || known.lastMs < event.lastMs) newest.set(event.id, event);
@@ -147,7 +147,7 @@ export const gatherWhy = async (
     );
   }
   const pod = podNames(type, name);
-  const isAbout = (event: ToldEvent): boolean => {
+  const isAbout = (event: KubernetesEvent): boolean => {
     if (event.kind === 'Pod') return pod.test(event.name);
     const isWorkload = event.name === name && event.kind === type.kind;
     return isWorkload || (names.includes(event.name) && !isHealable(event.kind));

@@ -2,7 +2,7 @@
 /** Turns a situation into faults, each with its likeliest cause, other suspects and victims. */
 
 import type { Disturbance, Suspect, Victim } from '../../base/domain/diagnosis/disturbance.ts';
-import { type Party, SURE } from '../../base/domain/diagnosis/fault.ts';
+import { MIN_CAUSE_PROBABILITY, type Party } from '../../base/domain/diagnosis/fault.ts';
 import { stated } from '../../base/domain/evidence/observation.ts';
 import { probabilitiesOf, scoreOf } from '../../theory/inference/choice.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
@@ -129,13 +129,13 @@ const suspectsOf = (
 };
 
 const uncertainty = ([first, second]: Disturbance['suspects']): string | null => {
-  if (first.probability >= SURE) return null;
+  if (first.probability >= MIN_CAUSE_PROBABILITY) return null;
   const isClose = second !== undefined && second.probability > (1 - first.probability) / 4;
   return `${isClose ? second.party.name : 'something without telemetry'} could also be the cause`;
 };
 
 const unconfirmed = ({ byFindings, situation }: Ranked): string | null =>
-  byFindings >= SURE && situation.findings.some(isAlarming)
+  byFindings >= MIN_CAUSE_PROBABILITY && situation.findings.some(isAlarming)
     ? null
     : 'its metrics rose the most, but that alone does not confirm a cause';
 
@@ -240,7 +240,8 @@ export const disturbancesAmong = (
   const taken = new Set<Party>();
   const faults = new Map<string | undefined, number>();
   // Those that may be sure take their victims first, in an order that no rise changes.
-  const turnOf = (each: Ranked): number => (each.byFindings >= SURE ? each.scoreByFindings : 0);
+  const turnOf = (each: Ranked): number =>
+    each.byFindings >= MIN_CAUSE_PROBABILITY ? each.scoreByFindings : 0;
   const inTurn = [...all.values()].sort((a, b) => turnOf(b) - turnOf(a));
   const found = inTurn.flatMap((root): readonly (Disturbance & Pick<Ranked, 'score'>)[] => {
     if (taken.has(root.party) || !mayExplain(root, all, taken)) return [];

@@ -3,7 +3,7 @@
 
 import { selectorText } from '../../base/domain/cluster/label-selector.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
-import { errorLine, quoteOf, tellingLines } from '../../base/domain/telemetry/log-text.ts';
+import { errorLine, exitReasonLines, quoteOf } from '../../base/domain/telemetry/log-text.ts';
 import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import type { Part, Rows, WorkloadId } from '../../console/model/parts.ts';
 import type { EventRow, LogSource, PodsView } from '../../console/model/pods.ts';
@@ -63,7 +63,7 @@ const firstOf = async <Row>(
 /** A stack trace may have pushed its error out of the last lines. */
 const shownLines = (lines: readonly string[]): readonly string[] => {
   const end = lines.slice(-SHOWN.lines).map(quoteOf);
-  const earlier = tellingLines(lines, SHOWN.earlierLines).filter((line) => !end.includes(line));
+  const earlier = exitReasonLines(lines, SHOWN.earlierLines).filter((line) => !end.includes(line));
   return earlier.length === 0 ? end : [...earlier, '…', ...end];
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Release } from '../../api/release-verdict.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../../base/domain/cluster/told-event.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 
@@ -47,7 +47,7 @@ export interface WhyFacts {
   /** The latest releases, with their verdicts. */
   readonly releases: readonly Release[];
   readonly incidents: readonly KubeObject[];
-  readonly events: readonly ToldEvent[];
+  readonly events: readonly KubernetesEvent[];
   /** Who has paused Homeostat, as they wrote it. */
   readonly pauses: readonly string[];
 }

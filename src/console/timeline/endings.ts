@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Who ended pods and containers, besides rollouts and scaling. */
-import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../../base/domain/cluster/told-event.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { countAt, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 
 type Description = Pick<Activity, 'who' | 'did' | 'because' | 'mark'>;
 
-const DESCRIBERS: Readonly<Record<string, (event: ToldEvent) => Description>> = {
+const DESCRIBERS: Readonly<Record<string, (event: KubernetesEvent) => Description>> = {
   Killing: ({ name, message }) => {
     const [, container = '', probe = ''] = /^Container (\S+) failed (.*?)(,|$)/.exec(message) ?? [];
     return {
@@ -49,7 +49,7 @@ const DESCRIBERS: Readonly<Record<string, (event: ToldEvent) => Description>> = 
   }),
 };
 
-const fromEvent = (event: ToldEvent): readonly Activity[] => {
+const fromEvent = (event: KubernetesEvent): readonly Activity[] => {
   const reported = Object.hasOwn(DESCRIBERS, event.reason)
     ? DESCRIBERS[event.reason]?.(event)
     : undefined;

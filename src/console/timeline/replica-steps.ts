@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The steps in which the Deployment controller scaled ReplicaSets, from its Events. */
 
-import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../../base/domain/cluster/told-event.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** One change of the size of a ReplicaSet. */
@@ -18,7 +18,7 @@ export interface Step {
 const SCALED = /(up|down) replica set (\S+)(?: from (\d+))? to (\d+)(?: from (\d+))?/;
 
 /** Lists the steps, oldest first. A repeated Event keeps only its first and its last time. */
-export const stepsOf = (events: readonly ToldEvent[]): readonly Step[] =>
+export const stepsOf = (events: readonly KubernetesEvent[]): readonly Step[] =>
   events
     .flatMap(({ reason, message, firstMs, lastMs }) => {
       const found = SCALED.exec(message);

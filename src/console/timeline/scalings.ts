@@ -3,7 +3,7 @@
  * Who changed the number of replicas. An autoscaler says why, and the Deployment says from how many to how many: that
  * is one activity. What the Deployment did during a rollout is no scaling.
  */
-import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../../base/domain/cluster/told-event.ts';
 import { countAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { changedBy } from './managers.ts';
@@ -22,7 +22,7 @@ const change = (from: number | null, to: number | string): string =>
 
 const isNear = (step: Step, atMs: number): boolean => Math.abs(step.atMs - atMs) <= SAME_MS;
 
-const fromAutoscaler = (event: ToldEvent, steps: readonly Step[]): readonly Activity[] => {
+const fromAutoscaler = (event: KubernetesEvent, steps: readonly Step[]): readonly Activity[] => {
   const common = { atMs: event.lastMs, times: event.count } as const;
   const see = `${event.kind.toLowerCase()}/${event.name}`;
   if (event.reason === 'SuccessfulRescale') {

@@ -9,7 +9,7 @@ import type { IncidentProblem } from '../../api/incident-problems.ts';
 import { isUncredited } from '../../base/domain/actions/action-result.ts';
 import {
   changeText,
-  isOwnChange,
+  isHomeostatChange,
   MOUNT_DELAY_MS,
   type ObservedChange,
 } from '../../base/domain/diagnosis/change.ts';
@@ -91,7 +91,7 @@ const decidingIn = ({ detector, problems }: CreditFacts): readonly IncidentProbl
 };
 
 const mayFix = (change: ObservedChange): boolean =>
-  !isOwnChange(change) &&
+  !isHomeostatChange(change) &&
   change.kind !== 'Node' &&
   (change.kind !== 'Replicas' || change.fields[0]?.from === '0');
 

@@ -5,7 +5,7 @@
  * namespace with the most Events loses its oldest.
  */
 
-import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../../base/domain/cluster/told-event.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** Events of one object: two days of one that scales every hour. */
@@ -16,11 +16,11 @@ const MAX_ALL = 20_000;
 /** The Events of one namespace. */
 interface Share {
   /** By object, then by the Event's uid; both in the order in which they were heard of last. */
-  readonly objects: Map<string, Map<string, ToldEvent>>;
+  readonly objects: Map<string, Map<string, KubernetesEvent>>;
   size: number;
 }
 
-const objectOf = ({ kind, name }: ToldEvent): string => JSON.stringify([kind, name]);
+const objectOf = ({ kind, name }: KubernetesEvent): string => JSON.stringify([kind, name]);
 
 /** What is asked for. */
 export interface EventQuery {
@@ -45,11 +45,11 @@ export class EventMemory {
   }
 
   /** Takes a new Event, or a repeat of one. */
-  remember(event: ToldEvent): void {
+  remember(event: KubernetesEvent): void {
     const share: Share = this.#namespaces.get(event.namespace) ?? { objects: new Map(), size: 0 };
     this.#namespaces.set(event.namespace, share);
     const object = objectOf(event);
-    const known = share.objects.get(object) ?? new Map<string, ToldEvent>();
+    const known = share.objects.get(object) ?? new Map<string, KubernetesEvent>();
     if (!known.delete(event.id)) this.#count(share, 1);
     known.set(event.id, event);
     share.objects.delete(object);
@@ -62,7 +62,7 @@ export class EventMemory {
   }
 
   /** Finds Events, newest first. */
-  find({ namespace, names }: EventQuery): readonly ToldEvent[] {
+  find({ namespace, names }: EventQuery): readonly KubernetesEvent[] {
     return [...(this.#namespaces.get(namespace)?.objects.values() ?? [])]
       .filter((events) => {
         const [event] = events.values();
@@ -77,7 +77,7 @@ export class EventMemory {
     this.#size += change;
   }
 
-  #forgetOldest(share: Share, events: Map<string, ToldEvent>): void {
+  #forgetOldest(share: Share, events: Map<string, KubernetesEvent>): void {
     const [oldest] = events.values();
     if (oldest === undefined) return;
     events.delete(oldest.id);

@@ -5,7 +5,7 @@
  * KEDA pkg/eventreason, autoscaler vertical-pod-autoscaler/pkg/updater.
  */
 
-import type { ToldEvent } from '../../base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../../base/domain/cluster/told-event.ts';
 import { messageOf } from './message.ts';
 import { at, countAt, textAt, timeAt } from './raw-json.ts';
 
@@ -59,7 +59,7 @@ const MAX_MESSAGE = 512;
 const COMBINED = '(combined from similar events): ';
 
 /** Reads an Event (`v1`); `null`: it does not say who changed something. */
-export const toldEvent = (raw: unknown): ToldEvent | null => {
+export const toldEvent = (raw: unknown): KubernetesEvent | null => {
   const reason = textAt(raw, 'reason');
   if (!TELLING.has(reason) && !isProbe(raw)) return null;
   const firstMs =

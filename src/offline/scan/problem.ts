@@ -8,8 +8,8 @@ import { isProgramFailure, OUTAGE_TITLES } from '../../base/domain/evidence/outa
 import {
   classOfLine,
   endingLine,
+  exitReasonLines,
   maskedLines,
-  tellingLines,
 } from '../../base/domain/telemetry/log-text.ts';
 import { counted, wholeMib } from '../../base/domain/text/format.ts';
 import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
@@ -123,7 +123,7 @@ const quoteLog = async (inventory: Inventory, { workload, finding }: Broken) => 
   const lines = await readLog(inventory, finding);
   const ending = endingLine(lines);
   if (ending === undefined) return [];
-  if (!inventory.quoteMarks.withholds(workload.ref)) return tellingLines(lines, MAX.logLines);
+  if (!inventory.quoteMarks.withholds(workload.ref)) return exitReasonLines(lines, MAX.logLines);
   const errorClass = classOfLine(ending);
   return errorClass === undefined ? [] : [errorClass];
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ToldEvent } from '../../../src/base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../../../src/base/domain/cluster/told-event.ts';
 import type { WhyFacts } from '../../../src/console/timeline/activity.ts';
 import { rollouts } from '../../../src/console/timeline/rollouts.ts';
 import { scalings } from '../../../src/console/timeline/scalings.ts';
@@ -8,7 +8,7 @@ import { scalings } from '../../../src/console/timeline/scalings.ts';
 const SECOND = 1_000;
 
 /** What the controller of Deployments says: `old 3 5` at a second. */
-const step = (second: number, set: string, from: number, to: number): ToldEvent => ({
+const step = (second: number, set: string, from: number, to: number): KubernetesEvent => ({
   id: `${second} ${set}`,
   namespace: 'shop',
   kind: 'Deployment',
@@ -25,7 +25,10 @@ const bornAt = (name: string, second: number) => ({
   metadata: { name, creationTimestamp: new Date(second * SECOND).toISOString() },
 });
 
-const told = (events: readonly ToldEvent[], more: Partial<WhyFacts> = {}): readonly string[] =>
+const told = (
+  events: readonly KubernetesEvent[],
+  more: Partial<WhyFacts> = {},
+): readonly string[] =>
   scalings({
     nowMs: 0,
     workload: { metadata: { name: 'web' } },

@@ -8,7 +8,7 @@ export const FORCE = 'homeostat.dev/force-new-cluster';
 export const joinMapOf = (statefulSet: string): string => `${statefulSet}-join`;
 
 /** The pod and the volumes of one member. */
-export interface Lodging {
+export interface MemberStorage {
   readonly name: string;
   /** `null` if the member has no pod, or if its pod is being deleted. */
   readonly pod: {
@@ -43,5 +43,5 @@ export interface RepairSite {
   readonly lack: string | null;
   /** The entries `NAME=URL` with which a pod would join now. */
   readonly announced: readonly string[];
-  readonly lodgings: readonly Lodging[];
+  readonly lodgings: readonly MemberStorage[];
 }

@@ -2,7 +2,7 @@
 import type { UnixMs } from '../runtime/clock.ts';
 
 /** A Kubernetes Event that reports who changed a workload, or who refused to. */
-export interface ToldEvent {
+export interface KubernetesEvent {
   /** Repeats of an Event have the same id. */
   readonly id: string;
   /** The object that the Event is about. */

@@ -84,11 +84,15 @@ export interface WorkloadChange extends ObservedChange {
 }
 
 /** Returns whether Homeostat itself has made the change. */
-export const isOwnChange = ({ manager }: ObservedChange): boolean => manager === FIELD_MANAGER;
+export const isHomeostatChange = ({ manager }: ObservedChange): boolean =>
+  manager === FIELD_MANAGER;
 
 /** Returns whether someone other than Homeostat has changed what runs, or how it is reached. */
 export const isDeploy = (change: ObservedChange): boolean =>
-  !isOwnChange(change) && isEdit(change) && change.kind !== 'Node' && change.kind !== 'Replicas';
+  !isHomeostatChange(change) &&
+  isEdit(change) &&
+  change.kind !== 'Node' &&
+  change.kind !== 'Replicas';
 
 /** Returns whether an existing object has changed, or may have. Creating an object, or an identical copy, is no edit. */
 export const isEdit = ({ operation, fields }: ObservedChange): boolean =>

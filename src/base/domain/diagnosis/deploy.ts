@@ -6,7 +6,7 @@
 import type { UnixMs } from '../runtime/clock.ts';
 import {
   isEdit,
-  isOwnChange,
+  isHomeostatChange,
   isRemoval,
   isRestartOnly,
   type ObservedChange,
@@ -66,7 +66,7 @@ export const isDeployedAfter = (changes: readonly ObservedChange[], endMs: UnixM
       (change.earliestMs ?? change.atMs) > endMs + DEPLOY_MS.usual &&
       (['Template', 'ConfigMap', 'Service'].includes(change.kind) || isRemoval(change)) &&
       isEdit(change) &&
-      !isOwnChange(change) &&
+      !isHomeostatChange(change) &&
       !isRestartOnly(change),
   );
 
@@ -116,7 +116,9 @@ export const deploysIn = (
   history?: ServingHistory,
 ): readonly Deploy[] => {
   const sorted = changes.toSorted((a, b) => a.atMs - b.atMs);
-  const writes = sorted.filter((change) => isDeployTool(change.manager) && !isOwnChange(change));
+  const writes = sorted.filter(
+    (change) => isDeployTool(change.manager) && !isHomeostatChange(change),
+  );
   // A wave is a run of writes with hardly a pause between them.
   const waves = joinParts(writes.map(alone), () => DEPLOY_MS.usual);
 

@@ -9,9 +9,9 @@ import type { UnixMs } from '../runtime/clock.ts';
 import {
   type ErrorClass,
   type FaultKind,
+  MIN_CAUSE_PROBABILITY,
   type Party,
   type ReleaseEvidence,
-  SURE,
 } from './fault.ts';
 
 /** Text that may quote telemetry or objects: log lines, span names, statements, names of ConfigMaps. */
@@ -110,7 +110,7 @@ export interface Disturbance {
 
 /** Returns whether the cause is certain enough to act on it, and to hold back actions on its victims. */
 export const isSure = ({ doubt, suspects: [first] }: Disturbance): boolean =>
-  doubt === null && first.probability >= SURE;
+  doubt === null && first.probability >= MIN_CAUSE_PROBABILITY;
 
 /** Returns whether a workload is the first suspect. */
 export const isRootOf = ({ suspects: [first] }: Disturbance, workloadUid: string): boolean =>

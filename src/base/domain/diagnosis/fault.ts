@@ -159,4 +159,4 @@ export interface ReleaseEvidence {
 }
 
 /** The probability that a cause must reach before any action relies on it. */
-export const SURE = 0.9;
+export const MIN_CAUSE_PROBABILITY = 0.9;

@@ -74,7 +74,7 @@ export const quoteOf = (maskedLine: string): string =>
   cleanLine(withoutData(maskedLine), MAX_LINE + 1);
 
 /** Quotes the lines that most likely say why a program ended, in log order. Without any error, it quotes the last lines. */
-export const tellingLines = (lines: readonly string[], count: number): readonly string[] => {
+export const exitReasonLines = (lines: readonly string[], count: number): readonly string[] => {
   const errors = rankedErrors(lines);
   if (errors.length === 0) return lines.slice(-count).map(quoteOf);
   const last = lines.findLast((line) => !isFrame(line) && !isAccessLine(line));

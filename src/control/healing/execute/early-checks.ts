@@ -18,7 +18,7 @@ import { isDisturbing } from '../../safety/counted-records.ts';
 import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import { warningMs } from '../diagnose/leaks/expected-kill.ts';
 import { fixesInProgress, fixKey } from '../plan/decisions.ts';
-import { choosesTime } from '../plan/leak-queue.ts';
+import { hasDefaultTiming } from '../plan/leak-queue.ts';
 import { leaksFor } from '../plan/leaks.ts';
 import { aheadKey, type Refusals, runKey } from '../plan/refusals.ts';
 import type { PlanInput, PlannedLeak } from '../plan/remedy.ts';
@@ -171,7 +171,7 @@ export class EarlyChecks {
     if (result?.kind === 'refused') return refusalOf(result);
     if (result?.facts.predicted.kind !== 'known' || result.facts.plan.needsApproval) return null;
     // Unless the policy sets a horizon or a cooldown, the planner itself starts early enough or asks for approval.
-    if (choosesTime(policy, plan) && policy.spec.safety.cooldown.perTarget === undefined)
+    if (hasDefaultTiming(policy, plan) && policy.spec.safety.cooldown.perTarget === undefined)
       return null;
     const { perTarget } = limitsFor(policy.spec.safety, isDisruptive(result.facts.predicted.value));
     const pods = this.#ports.state.podsOf(plan.target.workload.uid);

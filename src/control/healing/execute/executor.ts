@@ -37,7 +37,7 @@ import { verdictOf } from '../../safety/guard-table.ts';
 import { actions as registered } from '../actions/index.ts';
 import { needsValues, withStoredValues } from '../actions/revert/stored-values.ts';
 import { JobReader } from '../diagnose/release/jobs.ts';
-import { asFollowedBy } from '../plan/rule-alerts.ts';
+import { withVerifiedAlerts } from '../plan/rule-alerts.ts';
 import type { Action } from './action.ts';
 import { admitPlan, changeOf, isOutdated } from './admission.ts';
 import type {
@@ -281,7 +281,7 @@ export class Executor {
     const evidence = this.#ports
       .evidenceOf?.(triggerOf(record))
       ?.find((each) => subjectKey(each) === symptomUidOf(record));
-    return evidence ? asFollowedBy(record, evidence) : null;
+    return evidence ? withVerifiedAlerts(record, evidence) : null;
   }
 
   /** Returns a client that sends writes only while this replica is still the leader of `epoch`. */

@@ -28,7 +28,7 @@ const MARGIN_MS = 10_000;
 /**
  * Returns whether Homeostat may choose when to act: the user has set neither `horizon` nor `resolution` on the trigger.
  */
-export const choosesTime = ({ spec }: HealingPolicy, { diagnosis }: Plan): boolean =>
+export const hasDefaultTiming = ({ spec }: HealingPolicy, { diagnosis }: Plan): boolean =>
   spec.triggers
     .filter(({ name }) => name === diagnosis.evidence.trigger.trigger)
     .map((each) => detectorOf(each).params)
@@ -130,7 +130,7 @@ export const scheduleOf = (
   const [first, ...later] = queue;
   if (!first?.plan.live || readPace === undefined) return {};
   const { turnMs, limited, isAsked } = readPace(first.plan);
-  const mayStartEarly = choosesTime(policy, first.plan);
+  const mayStartEarly = hasDefaultTiming(policy, first.plan);
   /** How long the first pod can wait, if a restart begins every `stepMs` and each later pod needs `neededMs` left. */
   const slackMs = (stepMs: number, neededMs: number): number =>
     later.reduce(

@@ -12,7 +12,7 @@ import {
   isOnlyUnready,
   type PodFacts,
 } from '../../../base/domain/actions/healing.ts';
-import { isOwnChange } from '../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange } from '../../../base/domain/diagnosis/change.ts';
 import { POD_CLOCK_MS } from '../../../base/domain/diagnosis/changes/timing.ts';
 import type { WeighedChange } from '../../../base/domain/diagnosis/changes/verdict.ts';
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
@@ -74,7 +74,7 @@ const crashesAgain = (suspect: WeighedChange, { assessedCase, pods }: Input): bo
     ({ role, change }) => role === 'cause' && change.kind === 'Template',
   )?.change;
   const hasLaterRelease = lastRelease !== undefined && lastRelease.atMs > suspect.change.atMs;
-  if (!hasLaterRelease || isOwnChange(lastRelease)) return false;
+  if (!hasLaterRelease || isHomeostatChange(lastRelease)) return false;
   const lacksResources = ['Memory', 'Volume'].includes(assessedCase.actionableCause?.kind ?? '');
   const newPods = pods.filter(({ createdAtMs }) => createdAtMs >= lastRelease.atMs - POD_CLOCK_MS);
   return !lacksResources && allCrash(newPods);

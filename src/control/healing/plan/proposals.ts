@@ -17,7 +17,7 @@ import {
   type Plan,
 } from '../../../base/domain/actions/healing.ts';
 import { isOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
-import { isOwnChange, type WorkloadChange } from '../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange, type WorkloadChange } from '../../../base/domain/diagnosis/change.ts';
 import { isDeployedAfter } from '../../../base/domain/diagnosis/deploy.ts';
 import {
   blockingWorkloads,
@@ -128,7 +128,7 @@ const forStoppedResponses = (offer: Offer, { symptoms }: AssessedCase): Offer =>
 /** Returns whether someone other than Homeostat has brought an earlier pod template back. */
 const isUndoByOthers = (change: WorkloadChange): boolean => {
   if (change.kind !== 'Template' || !change.isUndo) return false;
-  return change.manager !== '' && !isOwnChange(change);
+  return change.manager !== '' && !isHomeostatChange(change);
 };
 
 export class Proposals {

@@ -59,7 +59,7 @@ const whyNotEnded = (alert: SeenAlert | undefined): string => {
 };
 
 /** Returns the evidence as the verification of an action sees it: with only the alerts that the action was meant to end. */
-export const asFollowedBy = (record: HealingAction, evidence: Evidence): Evidence => {
+export const withVerifiedAlerts = (record: HealingAction, evidence: Evidence): Evidence => {
   const { symptom, window, measures } = evidence;
   const { rule, workload } = record.spec;
   if (!symptom?.alerts || !rule?.alert || !isCompleteList(symptom.alerts)) return evidence;

@@ -37,7 +37,7 @@ export const hasRuledOut = (record: ActionSummary, { target, trial }: Plan): boo
 };
 
 /** Finds a trial of the same remedy on another workload that may have the same fault as the workload of a plan. */
-export const rivalTrial = (
+export const trialElsewhere = (
   records: readonly ActionSummary[],
   plan: Plan,
   onsetMs: UnixMs,

@@ -10,7 +10,7 @@ import type { ServiceFacts } from '../../../base/domain/cluster/entity.ts';
 import {
   CHANGE_KINDS,
   type ChangeKind,
-  isOwnChange,
+  isHomeostatChange,
   MOUNT_DELAY_MS,
   type ObjectName,
   type ObservedChange,
@@ -135,7 +135,7 @@ export class ChangeLog {
     const isOverwrite =
       last?.replaced === version &&
       last.change.manager !== change.manager &&
-      !isOwnChange(change) &&
+      !isHomeostatChange(change) &&
       change.atMs - last.change.atMs <= OVERWRITE_MS;
     if (isOverwrite) return { ...change, isUndo: true, overwritesMs: last.change.atMs };
     return earlier.length === 0 ? change : { ...change, isUndo: earlier.includes(version) };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ToldEvent } from '../../../../src/base/domain/cluster/told-event.ts';
+import type { KubernetesEvent } from '../../../../src/base/domain/cluster/told-event.ts';
 import { EventMemory } from '../../../../src/kubernetes/cache/event-memory.ts';
 
-const event = (id: number, name = 'web', lastMs = id): ToldEvent => ({
+const event = (id: number, name = 'web', lastMs = id): KubernetesEvent => ({
   id: `${name} ${id}`,
   namespace: 'shop',
   kind: 'HorizontalPodAutoscaler',

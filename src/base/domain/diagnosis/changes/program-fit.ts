@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Tests whether a release, a ConfigMap or a feature flag can make a program fail. verdict.ts puts these tests in order.
- * In this file, "own" means a change to the failing workload itself, except that `isOwnChange` is a write by Homeostat.
+ * In this file, "own" means a change to the failing workload itself, except that `isHomeostatChange` is a write by Homeostat.
  */
 
 import { errorHas } from '../../telemetry/logs/error-traits.ts';
 import {
   imagesIn,
   isEdit,
-  isOwnChange,
+  isHomeostatChange,
   isPlainRestart,
   isRemoval,
   isRestartOnly,
@@ -121,7 +121,9 @@ export const isOneOfReleases = (input: ChangeCheckInput): boolean => {
   if (!fault.isConfirmed || !(isCrash || failsInAllPods)) return false;
 
   const otherReleases = templatesWithin(BEFORE_MS.usual, input)
-    .filter((other) => other !== change && other.operation === 'Updated' && !isOwnChange(other))
+    .filter(
+      (other) => other !== change && other.operation === 'Updated' && !isHomeostatChange(other),
+    )
     .filter((other) => !isRestartOnly(other) || isRestartAttempt(other, input))
     .filter((other) => !isInverse(other, change));
   return otherReleases.some(({ atMs }) => {

@@ -11,7 +11,7 @@
  * The verdicts are documented in docs/reference/changes.md.
  */
 
-import { isOwnChange, isRemoval, isRestartOnly } from '../change.ts';
+import { isHomeostatChange, isRemoval, isRestartOnly } from '../change.ts';
 import { FIELDS_BEHIND } from '../pod-wait.ts';
 import {
   blocksCalls,
@@ -130,7 +130,7 @@ interface ChangeCheck {
 /** The first check that applies decides. If none does, the verdict is `Unproven`, by `OnlyTime`. */
 const CHECKS = [
   { name: 'StartFromZero', verdict: 'Unproven', applies: isStartFromZero },
-  { name: 'OwnChange', verdict: 'Cleared', applies: ({ change }) => isOwnChange(change) },
+  { name: 'OwnChange', verdict: 'Cleared', applies: ({ change }) => isHomeostatChange(change) },
   { name: 'BadStatements', verdict: 'Likely', applies: cameWithMigration },
   { name: 'SinceMigration', verdict: 'Likely', applies: failsSinceMigration },
   {
@@ -241,7 +241,7 @@ export const verdictsOn = <Own extends Candidate>(
     .filter(({ change }) => !isAfterOnset(change, fault) && isJustBefore(change, fault))
     .filter(
       (candidate) =>
-        !isOwnChange(candidate.change) &&
+        !isHomeostatChange(candidate.change) &&
         !isSuperseded(candidate, all, fault) &&
         !isOutlasted(candidate, fault),
     );

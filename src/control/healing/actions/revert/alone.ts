@@ -15,7 +15,7 @@ import {
 } from '../../../../base/domain/actions/approval-case.ts';
 import { serves } from '../../../../base/domain/actions/healing.ts';
 import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/actions/trial.ts';
-import { isOwnChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
 import { isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
 import { RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
@@ -61,7 +61,7 @@ const comparesOnlyUndoneChanges = (facts: RevertInput, { template }: ReleaseEvid
         each.kind === 'Template' &&
         each.atMs > fromMs - ROUNDING_MS &&
         !isRestartOnly(each) &&
-        !isOwnChange(each),
+        !isHomeostatChange(each),
     );
   return (
     !keepsRelease &&

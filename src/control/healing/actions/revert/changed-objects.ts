@@ -12,7 +12,7 @@ import { serves, type WorkloadFacts } from '../../../../base/domain/actions/heal
 import type { ChangedObject } from '../../../../base/domain/actions/revert.ts';
 import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
 import {
-  isOwnChange,
+  isHomeostatChange,
   isRestartOnly,
   type ObservedChange,
 } from '../../../../base/domain/diagnosis/change.ts';
@@ -65,7 +65,7 @@ const laterThan = ({ log, changes }: Scope, objectChanges: Changes): Changes =>
   log.filter((each) => {
     const samePartChanges = objectChanges.filter((one) => changesSamePart(one, each));
     // An undo counts only after the last of these changes: once a deploy has overwritten it, nothing of it is left.
-    const isUndo = isOwnChange(each) || each.isUndo;
+    const isUndo = isHomeostatChange(each) || each.isUndo;
     const reference = isUndo ? samePartChanges.at(-1) : samePartChanges[0];
     const sinceMs = reference?.atMs ?? Infinity;
     return each.atMs > sinceMs && !changes.includes(each) && !isRestartOnly(each);
@@ -83,7 +83,7 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
   const { state, versions } = scope.context;
   const later = laterThan(scope, objectChanges);
   // A rollback or another revert has already restored the object.
-  if (later.length > 0 && later.every(isOwnChange)) return {};
+  if (later.length > 0 && later.every(isHomeostatChange)) return {};
   const keptPaths = pathsOf(later);
   // Later changes may stay only if they edit other keys of a ConfigMap.
   const isUntouched =
@@ -136,7 +136,7 @@ const earlierEdits = (scope: Scope, changed: ChangedObject, objectChanges: Chang
       (each) =>
         keyOf(each.object) === keyOf(changed.object) &&
         changesSingleKeys(each) &&
-        !isOwnChange(each),
+        !isHomeostatChange(each),
     )
     .filter(({ atMs }) => atMs >= changed.healthy.sinceMs && atMs < deployMs);
   const lastEditByPath = new Map(

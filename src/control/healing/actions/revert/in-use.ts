@@ -7,7 +7,7 @@
 
 import { because, type Clause } from '../../../../base/domain/actions/approval-case.ts';
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
-import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange } from '../../../../base/domain/diagnosis/change.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isBookkeeping } from '../../execute/shared/deploy/settings.ts';
@@ -50,7 +50,8 @@ const podsWithChange = (facts: RevertInput): readonly PodFacts[] => {
 const hadOneRollout = (facts: RevertInput): boolean => {
   const { fromMs } = undoOf(facts);
   const rollouts = facts.deploy?.changes.filter(
-    (each) => each.kind === 'Template' && each.atMs > fromMs - ROUNDING_MS && !isOwnChange(each),
+    (each) =>
+      each.kind === 'Template' && each.atMs > fromMs - ROUNDING_MS && !isHomeostatChange(each),
   );
   return (rollouts?.length ?? 0) <= 1 && (facts.revert?.deploy?.count ?? 1) <= 1;
 };

@@ -12,7 +12,7 @@ import {
   NO_ROLLBACK,
   protectingMark,
 } from '../../../../base/domain/cluster/marks.ts';
-import { isOwnChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
 import { isSameDeploy } from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
@@ -138,7 +138,7 @@ const releasedSince = (facts: RevertInput): string | null => {
       (each) =>
         each.kind === 'Template' &&
         each.atMs > plannedMs + ROUNDING_MS &&
-        !isOwnChange(each) &&
+        !isHomeostatChange(each) &&
         !isRestartOnly(each),
     ),
   );

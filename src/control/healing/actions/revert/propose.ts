@@ -14,7 +14,7 @@ import {
 } from '../../../../base/domain/actions/healing.ts';
 import type { RevertProposal } from '../../../../base/domain/actions/revert.ts';
 import { containerKey } from '../../../../base/domain/cluster/entity.ts';
-import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange } from '../../../../base/domain/diagnosis/change.ts';
 import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import { beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { isWarmingUp } from '../../../../base/domain/evidence/warm-up.ts';
@@ -165,7 +165,8 @@ const proposeForRule = (problem: PlanInput, step: PlanStep): readonly CandidateP
   const [last] = context.weighed
     .filter((each) => each.workload.uid === workload?.ref.uid)
     .filter(
-      ({ change }) => needsUndo(change) || (isOwnChange(change) && change.kind !== 'Replicas'),
+      ({ change }) =>
+        needsUndo(change) || (isHomeostatChange(change) && change.kind !== 'Replicas'),
     )
     .filter(({ change }) => change.atMs >= beganAtMs(evidence) - BEFORE_MS.listed)
     .sort((a, b) => b.change.atMs - a.change.atMs);

@@ -13,7 +13,7 @@
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import {
   isEdit,
-  isOwnChange,
+  isHomeostatChange,
   isRestartOnly,
   type ObservedChange,
 } from '../../../../base/domain/diagnosis/change.ts';
@@ -46,7 +46,7 @@ export const IN_A_ROW_MS = 3_600_000;
  */
 export const needsUndo = (change: ObservedChange): boolean =>
   (isEdit(change) || change.kind === 'NetworkPolicy') &&
-  !isOwnChange(change) &&
+  !isHomeostatChange(change) &&
   !isRestartOnly(change) &&
   !['Flag', 'Node'].includes(change.kind) &&
   (change.kind !== 'Replicas' || change.fields[0]?.to === '0');
@@ -185,7 +185,7 @@ export class Scope {
     if (!needsUndo(change) || healthy === undefined) return false;
     const followsHealthy = change.atMs > (healthy.againMs ?? healthy.sinceMs) + ROUNDING_MS;
     const undoesChange = (each: ObservedChange): boolean =>
-      (isOwnChange(each) || isScaledBack(each)) &&
+      (isHomeostatChange(each) || isScaledBack(each)) &&
       changesSamePart(each, change) &&
       each.atMs > change.atMs;
     return followsHealthy && !this.log.some(undoesChange);
@@ -204,7 +204,7 @@ export class Scope {
   isBehindRestart(): boolean {
     return (
       GIT_MANAGERS.has(this.suspect.change.manager) &&
-      this.#templatesSince().some((each) => isRestartOnly(each) && !isOwnChange(each))
+      this.#templatesSince().some((each) => isRestartOnly(each) && !isHomeostatChange(each))
     );
   }
 
@@ -239,7 +239,8 @@ export class Scope {
 
     // Collect the changes that reach a workload in scope.
     const nearbyChanges = this.log.filter(
-      (each) => !isOwnChange(each) && (this.isDeployed(each) || isDuring(each, this.suspected)),
+      (each) =>
+        !isHomeostatChange(each) && (this.isDeployed(each) || isDuring(each, this.suspected)),
     );
     this.changes = nearbyChanges.filter((change) => {
       const candidates = this.isDeployed(change) ? this.workloads : this.#sharing;

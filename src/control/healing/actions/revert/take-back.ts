@@ -14,7 +14,7 @@ import type { ComparedStep, Outcomes } from '../../../../base/domain/actions/tri
 import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
 import type { Cause } from '../../../../base/domain/diagnosis/cause.ts';
 import {
-  isOwnChange,
+  isHomeostatChange,
   MOUNT_DELAY_MS,
   type ObservedChange,
 } from '../../../../base/domain/diagnosis/change.ts';
@@ -252,7 +252,7 @@ export const takeBackFor = ({
     revert.spec.incidentRef.name === incident?.metadata.name ||
     workloadsIn(revert).some(({ uid }) => failing.has(uid));
   const isOnlyExplanation = (revert: HealingAction): boolean =>
-    suspects.every(({ change }) => isOwnChange(change) || change.atMs < actedMsOf(revert)) &&
+    suspects.every(({ change }) => isHomeostatChange(change) || change.atMs < actedMsOf(revert)) &&
     !mayBeOtherChange(revert, changes?.state.changes.in(revert.metadata.namespace, 0) ?? []) &&
     !hasOtherCause(revert, changes?.cause);
   const record = records.findLast(

@@ -5,7 +5,7 @@
  */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
-import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange } from '../../../../base/domain/diagnosis/change.ts';
 import {
   checksumOf,
   DEPLOY_MS,
@@ -88,7 +88,7 @@ const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined =
       .map(writeOf)
       .filter((each) => isSimultaneous(each) || belongsToDeploy(each, DEPLOY_MS.slow));
     const isReverted = ({ atMs }: Write): boolean =>
-      objectChanges.some((each) => isOwnChange(each) && each.atMs >= atMs);
+      objectChanges.some((each) => isHomeostatChange(each) && each.atMs >= atMs);
     return [...logged, ...suspected].some((each) => !isReverted(each));
   });
   return edited && `ConfigMap ${edited.name}`;

@@ -6,7 +6,7 @@
  */
 
 import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
-import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange } from '../../../../base/domain/diagnosis/change.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { planRollback, type RollbackPlan } from '../../diagnose/release/revisions.ts';
 import type { ActionFacts } from '../../execute/action.ts';
@@ -53,7 +53,7 @@ export const isMadeByRevert = (plan: RollbackPlan, { history, changes }: ActionF
     .filter(({ action }) => action === 'revert' || (action === 'rollback' && sharesChecksum(plan)))
     .flatMap(({ actedAtMs }) => actedAtMs ?? []);
   const loggedMs = (changes?.own ?? [])
-    .filter((each) => each.kind === 'Template' && isOwnChange(each))
+    .filter((each) => each.kind === 'Template' && isHomeostatChange(each))
     .map(({ atMs }) => atMs);
   return [...recordedMs, ...loggedMs].some(
     (atMs) => Math.abs(plan.from.createdAtMs - atMs) <= REVISION_MS,
@@ -85,7 +85,7 @@ export const cameBack = (plan: RollbackPlan, facts: ActionFacts): string | null 
   if (!isBack || gitToolOf(holder, 'template') !== null) return null;
   // A deploy within seconds of the undo would otherwise be taken for the undo itself.
   const last = facts.changes?.own.findLast(({ kind }) => kind === 'Template');
-  const isRedeployed = last?.overwritesMs !== undefined && !isOwnChange(last);
+  const isRedeployed = last?.overwritesMs !== undefined && !isHomeostatChange(last);
   if (!isRedeployed && isMadeByRevert(plan, facts)) return null;
   if (earlierRollbacks(plan, facts).at(-1)?.reason === 'Ineffective') return null;
   return `has a template that came back after it had been rolled back (revision ${from.number}): if that was not intended, also stop what deploys it`;

@@ -5,7 +5,10 @@
  */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
-import { isOwnChange, type WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import {
+  isHomeostatChange,
+  type WorkloadChange,
+} from '../../../../base/domain/diagnosis/change.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 
 /** How long before an outage a change counts. */
@@ -18,7 +21,7 @@ export const CHANGED_MS = 180_000;
  */
 export const mayBreak = (change: WorkloadChange, hasServed: boolean): boolean => {
   const { kind, operation } = change;
-  if (isOwnChange(change) || kind === 'Node' || kind === 'Replicas') return false;
+  if (isHomeostatChange(change) || kind === 'Node' || kind === 'Replicas') return false;
   if (!hasServed) return kind === 'Template' && operation === 'Recreated';
   return operation !== 'Created' || kind === 'NetworkPolicy' || kind === 'Quota';
 };

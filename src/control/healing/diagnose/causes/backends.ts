@@ -5,7 +5,11 @@
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
-import { isEdit, isOwnChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import {
+  isEdit,
+  isHomeostatChange,
+  isRestartOnly,
+} from '../../../../base/domain/diagnosis/change.ts';
 import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import {
   type Disturbance,
@@ -60,7 +64,9 @@ const wasJustChanged = (workload: WorkloadRef, fault: Fault, { state }: Surround
   return state.changes
     .of(workload, 0)
     .filter((each) => ['Template', 'ConfigMap', 'Flag'].includes(each.kind) && isEdit(each))
-    .filter((each) => !isOwnChange(each) && !(each.kind === 'Template' && isRestartOnly(each)))
+    .filter(
+      (each) => !isHomeostatChange(each) && !(each.kind === 'Template' && isRestartOnly(each)),
+    )
     .some(
       ({ atMs, loadedMs = 0 }) => atMs >= fromMs || (loadedMs >= fromMs && loadedMs <= onsetMs),
     );

@@ -8,7 +8,7 @@
 import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
 import {
   isEdit,
-  isOwnChange,
+  isHomeostatChange,
   isRestartOnly,
   type WorkloadChange,
 } from '../../../../base/domain/diagnosis/change.ts';
@@ -150,7 +150,7 @@ const podFactsOf = (
  * Returns whether a later change of the same object takes a change back. Any change by Homeostat counts as an undo.
  */
 const undoes = (later: WorkloadChange, change: WorkloadChange): boolean => {
-  if (isOwnChange(later)) return true;
+  if (isHomeostatChange(later)) return true;
   if (change.operation === 'Deleted') return later.operation !== 'Deleted' && !isEdit(later);
   if (change.fields.length === 0) return false;
   return change.fields.every((field) => isInverse({ ...change, fields: [field] }, later));

@@ -15,7 +15,7 @@ import {
 import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
 import {
   isEdit,
-  isOwnChange,
+  isHomeostatChange,
   isRestartOnly,
   type ObjectName,
   type ObservedChange,
@@ -70,7 +70,10 @@ const portsIn = (text: string | undefined): readonly string[] => text?.match(/\d
 export const sharedEdits = (changes: readonly ObservedChange[]): readonly SharedEdit[] => {
   const edits = changes.filter(
     (each) =>
-      isShared(each.object) && isEdit(each) && !isOwnChange(each) && each.operation !== 'Deleted',
+      isShared(each.object) &&
+      isEdit(each) &&
+      !isHomeostatChange(each) &&
+      each.operation !== 'Deleted',
   );
   return [...Map.groupBy(edits, ({ object }) => keyOf(object)).values()].flatMap((objectEdits) => {
     const [first] = objectEdits;
@@ -90,7 +93,7 @@ const currentReleaseOf = ({ templates }: Consumer): ObservedChange | undefined =
     const fields = each.fields.filter(({ path }) => !INCIDENTAL_FIELDS.test(path));
     if (fields.length === 0 || isRestartOnly({ ...each, fields })) continue;
     // Undoing an undo brings the release back.
-    if (isOwnChange(each) || (each.isUndo && kept.length > 0)) kept.pop();
+    if (isHomeostatChange(each) || (each.isUndo && kept.length > 0)) kept.pop();
     else kept.push(each);
   }
   return kept.at(-1);

@@ -10,7 +10,7 @@ import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
 import {
   type ChangeKind,
   changeText,
-  isOwnChange,
+  isHomeostatChange,
   type WorkloadChange,
 } from '../../../../base/domain/diagnosis/change.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -173,7 +173,7 @@ const isIrrelevant = (
 ): boolean => {
   const { kind, fields, atMs } = change;
   const isOwnRestart = fields.length === 1 && fields[0]?.path.endsWith(RESTARTED_BY);
-  if (isOwnChange(change) || isOwnRestart) return true;
+  if (isHomeostatChange(change) || isOwnRestart) return true;
   if (isLeak(incident) && !PROGRAM_CHANGE_KINDS.includes(kind)) return true;
   // The change of a quota is logged for every workload, but can end only an outage.
   if (kind === 'Quota') return outage === undefined;

@@ -7,7 +7,7 @@
  */
 
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
-import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange } from '../../../../base/domain/diagnosis/change.ts';
 import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
 import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
@@ -167,7 +167,9 @@ const hasNewerChange: SuccessionTest = ({ disturbance, symptoms }, cause, seen) 
     .changesOf(party.workload, fix.atMs)
     .some(
       (each) =>
-        each.atMs > fix.atMs + LOGGING_DELAY_MS && each.kind !== 'Replicas' && !isOwnChange(each),
+        each.atMs > fix.atMs + LOGGING_DELAY_MS &&
+        each.kind !== 'Replicas' &&
+        !isHomeostatChange(each),
     );
 };
 
@@ -187,7 +189,7 @@ const wasOverwritten: SuccessionTest = ({ disturbance }, { incident, fix }, seen
     .filter((each) => each.kind === 'Template' && each.atMs >= fromMs);
   if (!undo || !redeploy || furtherChange || redeploy.atMs > fix.atMs + LOGGING_DELAY_MS)
     return false;
-  return fromMs > 0 && !isOwnChange(redeploy) && isInverse(undo, redeploy);
+  return fromMs > 0 && !isHomeostatChange(redeploy) && isInverse(undo, redeploy);
 };
 
 /** The cause was real and its failures have ended, so the failures that go on belong to a fault that overlapped it. */

@@ -8,7 +8,7 @@
 
 import type { Incident } from '../../../../api/incident.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
-import { SURE } from '../../../../base/domain/diagnosis/fault.ts';
+import { MIN_CAUSE_PROBABILITY } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   type Evidence,
@@ -129,7 +129,7 @@ const causeThatIsDown = (fault: Fault, seen: Observations): WorkloadRef | undefi
   if (cause?.namespace !== namespaceOf(fault) || cause.uid === workloadUidOf(fault))
     return undefined;
   const isDown =
-    probability >= SURE &&
+    probability >= MIN_CAUSE_PROBABILITY &&
     seen.podsOf(cause.uid).every(({ facts }) => !facts.ready || facts.deleting);
   return isDown ? cause : undefined;
 };

@@ -5,7 +5,7 @@
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
-import { isOwnChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isHomeostatChange } from '../../../../base/domain/diagnosis/change.ts';
 import { isRootOf } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
 import {
@@ -190,7 +190,9 @@ export const bySuitability = (a: Tracked, b: Tracked): number =>
 export const followsOwnChange = ({ fault, incident, seen }: Pair): boolean => {
   const changeTimesOf = (workload: WorkloadRef | null): readonly UnixMs[] =>
     (workload ? seen.changesOf(workload, onsetOf(fault) - SAME_TIME_MS) : [])
-      .filter((each) => ['Template', 'ConfigMap', 'Flag'].includes(each.kind) && !isOwnChange(each))
+      .filter(
+        (each) => ['Template', 'ConfigMap', 'Flag'].includes(each.kind) && !isHomeostatChange(each),
+      )
       .map(({ atMs }) => atMs);
   const { metadata, spec } = incident;
   const timesAtIncident = changeTimesOf({

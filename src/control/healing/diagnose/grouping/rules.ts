@@ -13,7 +13,7 @@ import type { Incident } from '../../../../api/incident.ts';
 import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
 import { isRootOf, isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
-import { isShared, SURE } from '../../../../base/domain/diagnosis/fault.ts';
+import { isShared, MIN_CAUSE_PROBABILITY } from '../../../../base/domain/diagnosis/fault.ts';
 import { beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { isProgramFailure, UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -168,7 +168,9 @@ const yieldsSameChange = (own: Tracked, pair: Pair): boolean => {
 const isTracedToIncident = (pair: Pair): boolean => {
   const { fault, incident } = pair;
   if (needsOwnIncident(fault)) return false;
-  const root = fault.disturbance?.suspects.find(({ probability }) => probability >= SURE);
+  const root = fault.disturbance?.suspects.find(
+    ({ probability }) => probability >= MIN_CAUSE_PROBABILITY,
+  );
   if (root?.party.workload?.uid === subjectOf(incident)) return isSameFault(pair);
   return namesCause(pair) && !isFolded(pair) && listsAnySymptom(pair);
 };

@@ -25,7 +25,7 @@ import { livelockObjection } from '../../../safety/livelock-rule.ts';
 import { workloadText } from '../../../safety/object-names.ts';
 import { platformRefusal } from '../../../safety/platform-victim.ts';
 import { withFacts } from '../../../safety/required-facts.ts';
-import { hasRuledOut, helpedText, rivalTrial } from '../../plan/trial-history.ts';
+import { hasRuledOut, helpedText, trialElsewhere } from '../../plan/trial-history.ts';
 import type { Action } from '../action.ts';
 import { ALL_GUARDS } from '../shared/all-guards.ts';
 
@@ -45,7 +45,12 @@ const oneTrialPerFault = (input: GuardInput): Verdict =>
     const earlier = countedRecords(input, records).filter(
       ({ phase, createdAtMs }) => phase !== 'AwaitingApproval' || createdAtMs < ownCreatedAtMs,
     );
-    const otherTrial = rivalTrial(earlier, plan, beganAtMs(plan.diagnosis.evidence), input.nowMs);
+    const otherTrial = trialElsewhere(
+      earlier,
+      plan,
+      beganAtMs(plan.diagnosis.evidence),
+      input.nowMs,
+    );
     if (otherTrial === undefined) {
       const isAutomatic = plan.live && !plan.needsApproval;
       return isAutomatic ? noStorm.check(input) : PASS;

@@ -7,7 +7,7 @@ import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import {
   FORCE,
   joinMapOf,
-  type Lodging,
+  type MemberStorage,
   type RepairSite,
 } from '../../../../base/domain/cluster/repair-site.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -74,7 +74,7 @@ const missingSetupOf = (set: unknown, joinMap: unknown, survivor: unknown): stri
 
 const isDeleting = (raw: unknown): boolean => textAt(raw, 'metadata', 'deletionTimestamp') !== '';
 
-const podOf = (raw: unknown, set: string): Lodging['pod'] => {
+const podOf = (raw: unknown, set: string): MemberStorage['pod'] => {
   if (raw === null || isDeleting(raw)) return null;
   const containers = listAt(raw, 'spec', 'containers');
   const container = containers.findIndex((each) => joins(each, set));
@@ -136,7 +136,7 @@ export const readSite = async (
     get('configmaps', joinMapOf(name)),
     ...touched.map((each) => get('pods', each)),
   ]);
-  const lodgingOf = async (podName: string, index: number): Promise<Lodging> => {
+  const lodgingOf = async (podName: string, index: number): Promise<MemberStorage> => {
     const names = listAt(set, 'spec', 'volumeClaimTemplates').map(
       (each) => `${textAt(each, 'metadata', 'name')}-${podName}`,
     );

@@ -5,7 +5,7 @@
  */
 import type { Probe } from '../../../../analysis/quorum/observation.ts';
 import type { Repair } from '../../../../api/repair.ts';
-import type { Lodging, RepairSite } from '../../../../base/domain/cluster/repair-site.ts';
+import type { MemberStorage, RepairSite } from '../../../../base/domain/cluster/repair-site.ts';
 import type {
   Answer,
   Expected,
@@ -55,13 +55,16 @@ const roleOf = ({ id }: Recorded, holder: Listed | undefined): Seat['role'] => {
   return holder.isLearner ? 'learner' : 'voter';
 };
 
-const claimsOf = ({ claimUids }: Recorded, claims: Lodging['claims'] = []): Seat['claims'] => {
+const claimsOf = (
+  { claimUids }: Recorded,
+  claims: MemberStorage['claims'] = [],
+): Seat['claims'] => {
   const old = claims.filter(({ uid }) => claimUids.includes(uid));
   if (old.some(({ isDeleting }) => !isDeleting)) return 'old';
   return old.length > 0 || claims.some(({ uid }) => uid === '') ? 'deleted' : 'new';
 };
 
-const podOf = (pod: Lodging['pod'] = null): Seat['pod'] => {
+const podOf = (pod: MemberStorage['pod'] = null): Seat['pod'] => {
   if (pod === null) return 'going';
   return pod.isForced ? 'forced' : 'plain';
 };

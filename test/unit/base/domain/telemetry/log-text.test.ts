@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   errorLine,
+  exitReasonLines,
   maskedLines,
-  tellingLines,
 } from '../../../../../src/base/domain/telemetry/log-text.ts';
 
 describe('a masked log', () => {
@@ -72,11 +72,11 @@ describe('a masked log', () => {
 
 it('the telling lines are the errors above a long stack, else the end', () => {
   const stack = Array.from({ length: 50 }, (_, at) => `  at Error.fail (app.js:${at})`);
-  expect(tellingLines(['starting', 'Error: no PORT', ...stack, 'bye'], 3)).toEqual([
+  expect(exitReasonLines(['starting', 'Error: no PORT', ...stack, 'bye'], 3)).toEqual([
     'Error: no PORT',
     'bye',
   ]);
-  expect(tellingLines(['a', 'b', 'c'], 2)).toEqual(['b', 'c']);
+  expect(exitReasonLines(['a', 'b', 'c'], 2)).toEqual(['b', 'c']);
 });
 
 it.each([

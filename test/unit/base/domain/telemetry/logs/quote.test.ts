@@ -3,9 +3,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shownTemplate, wordsOf } from '../../../../../../src/analysis/signals/logs/template.ts';
 import {
+  exitReasonLines,
   maskedLines,
   quoteOf,
-  tellingLines,
 } from '../../../../../../src/base/domain/telemetry/log-text.ts';
 import { classifyError } from '../../../../../../src/base/domain/telemetry/logs/error-classes.ts';
 import { withoutData } from '../../../../../../src/base/domain/telemetry/logs/quote/without-data.ts';
@@ -34,7 +34,7 @@ describe.each(ERROR_TEMPLATES)('the quote of $line', ({ line, keeps }) => {
         const log = format(text);
         const [error] = loggedErrors(log);
         expect(error?.classes[0]).toBe(classifyError(text)[0]);
-        for (const quote of [error?.quote ?? '', ...tellingLines(maskedLines(log), 1)]) {
+        for (const quote of [error?.quote ?? '', ...exitReasonLines(maskedLines(log), 1)]) {
           expect(
             [...pieces, 'Okafor'].filter((each) => quote.includes(each)),
             quote,
