@@ -20,7 +20,12 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { isProgramFailure, isTotal, type Outage } from '../../../../base/domain/evidence/outage.ts';
-import type { Fault } from '../model.ts';
+
+/** As in model.ts, which this file cannot import: the types there depend on the weighing of changes, which uses this file. */
+interface Fault {
+  readonly disturbance: Disturbance | null;
+  readonly symptoms: readonly [Evidence, ...Evidence[]];
+}
 
 type OutageEvidence = Evidence & { readonly outage: Outage };
 type Outages = readonly [OutageEvidence, ...OutageEvidence[]];
