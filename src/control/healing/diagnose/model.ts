@@ -43,7 +43,10 @@ export interface Fault {
 
 /** A fault that gets a new or a reopened Incident, for its first symptom. */
 export interface Opening extends Fault {
-  /** The workload that the Incident is about instead, which has no symptom and no Ready pod. */
+  /**
+   * Set if the confirmed cause is another workload, which has no Ready pod. The Incident is then about that workload,
+   * and not about the one with the first symptom.
+   */
   readonly cause?: WorkloadRef | undefined;
   /** The unresolved Incidents whose faults came before this one. */
   readonly follows?: readonly Incident[];

@@ -136,14 +136,17 @@ export class DiagnosisPass {
     this.#limits = new LimitFinder(ports, options.singleProcessOomKill);
   }
 
-  /** Part 1: decides which Incidents to open, and which fault each unresolved one has now. */
+  /**
+   * Part 1: decides which Incidents to open, and which fault each unresolved one has now. It also replaces what this
+   * class remembers of the last pass, so call it once in each pass, before `diagnose`.
+   */
   async group(watched: readonly WatchedPolicy[], symptoms: readonly Evidence[]): Promise<Grouping> {
     // A concurrency finding names its own cause, so it needs no ranking.
     this.#rankedSymptoms = symptoms.filter(({ detector }) => !isConcurrencyDetector(detector));
     this.#investigations = investigationsOf(this.#rankedSymptoms, this.#parts.cluesOf);
     const disturbances = await this.#rank(this.#rankedSymptoms);
-    // Yield even if nothing was ranked. Otherwise, whether this pass sees recent writes would depend on whether some
-    // other namespace has symptoms.
+    // `#rank` waits for queries only if there are symptoms, and the watches catch up during that wait. Yield in either
+    // case. Otherwise, whether this pass sees recent writes would depend on whether some other namespace has symptoms.
     await this.#ports.clock.sleep(0);
 
     const seen = observe(this.#ports, {
@@ -154,6 +157,7 @@ export class DiagnosisPass {
       around: this.#surroundings(),
       trackedOf: this.#findings.trackedOf,
     });
+    // Forget what was kept for the Incidents that are resolved or deleted.
     this.#findings.retain(seen.incidents);
     this.#limits.retain(seen.incidents);
 
@@ -227,14 +231,18 @@ export class DiagnosisPass {
     const assessment = assess(input, this.#findings.of(incident));
     if (ownCase === undefined) return { input, assessment };
 
-    // The second result starts again from the fault of part 1, without `checkObjects`, the leads and the hold.
+    // The second result is what remedies and guards rely on. So it starts again from the fault of part 1, and leaves
+    // out `checkObjects`, the leads, and any cause that is held from an earlier pass.
     const disturbance = overruleRanking(ownCase.disturbance, weighing);
     const actionableCause = disturbance && causeIn(namespaceOf(ownCase), disturbance);
     const assessedCase = { ...ownCase, disturbance, assessment, actionableCause };
     return { input, assessment, assessedCase };
   }
 
-  /** Once an action is recorded, the Incident must report the cause that led to it. So no earlier cause is held. */
+  /**
+   * Assesses an Incident again when an action is being recorded. The Incident must then report the cause that led to
+   * the action, so the stage `acting` keeps an earlier cause from being held in its place.
+   */
   assessForAction({ input, assessment }: DiagnosedIncident): Assessment {
     return assess(input, assessment, 'acting');
   }
@@ -273,6 +281,10 @@ export class DiagnosisPass {
     return this.#findings.of(incident);
   }
 
+  /**
+   * Returns whether the last pass has put the fault of a workload down to a deadlock. `causedBy` is the Incident of
+   * either a deadlock or a quorum group, and only the former is opened by a trigger.
+   */
   isDeadlockVictim(workloadUid: string): boolean {
     return [...this.#cases.values()].some(
       (each) =>
@@ -333,7 +345,9 @@ export const decideCause = (
   const leads = leadsToFollow(namespace, { symptoms, disturbance: afterChanges }, facts);
   const fault = leads ? checkLeads(leads) : afterChanges;
 
+  // A fault without a `check` was changed by none, so its cause is the one that the telemetry has ranked first.
   const check = fault === null ? 'NotKnown' : (fault.check ?? 'Telemetry');
+  // If the first suspect is a release, add the verdict on that release.
   const template = fault?.suspects[0].release?.template;
   if (template === undefined || facts.verdict === undefined) return { check, fault, leads };
   const release = { template, verdict: facts.verdict.verdict, check: facts.verdict.check };

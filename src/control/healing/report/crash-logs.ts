@@ -35,6 +35,7 @@ const crashesOf = (pod: ObservedPod, sinceMs: UnixMs) =>
       pod: pod.facts.name,
       container: name,
       time: timeText(end.finishedAtMs),
+      // If the container has started again or waits to, the kubelet serves the log of the crash as the "previous" log.
       previous: startedAtMs !== null || pod.obstacle?.container === name,
     };
   });
@@ -69,13 +70,17 @@ export class CrashLogs {
     this.#ports = ports;
   }
 
+  /** Returns the line as it was logged, which may contain user data. */
   lineWithData(incidentUid: string): CrashLog | undefined {
     return this.#entries.get(incidentUid)?.raw;
   }
 
-  /** Quotes the newest line that is known, and starts to read that of a newer crash. */
+  /**
+   * Returns the newest line that is known: as a quote or, if the workload forbids quotes, only as its error class. It
+   * also starts to read the log of a newer crash, and remembers that quotes are forbidden.
+   */
   of(incident: Incident): CrashLog | undefined {
-    const newest = this.#newest(incident);
+    const newest = this.#newestAndRefresh(incident);
     if (newest === undefined) return undefined;
     const entry = this.#entries.get(incident.metadata.uid);
     const isWithheld = entry?.isWithheld || this.#withholds(incident);
@@ -89,7 +94,8 @@ export class CrashLogs {
     return withholdsIn(this.#ports.state)({ ...spec.subject.workload, namespace });
   }
 
-  #newest(incident: Incident): CrashLog | undefined {
+  /** Returns the newest known line of this fault, and starts a read in the background if one is due. */
+  #newestAndRefresh(incident: Incident): CrashLog | undefined {
     const { state, clock, readLog } = this.#ports;
     if (readLog === undefined) return undefined;
     const { namespace, uid } = incident.metadata;
@@ -123,6 +129,7 @@ export class CrashLogs {
     this.#reading.add(namespace);
     void readLog({ namespace, pod, container, previous })
       .catch((error) => {
+        // Only the first failure for an Incident is a warning, since the read is repeated.
         log[entry ? 'debug' : 'warn']('cannot read the log of a crashed container', {
           entity: `${namespace}/${pod}`,
           error: String(error),
@@ -133,6 +140,7 @@ export class CrashLogs {
         const line = endingLine(lines);
         this.#reading.delete(namespace);
         this.#entries.set(namespace, uid, {
+          // Only a first read that has found no line is retried soon.
           dueMs: clock.monoMs() + (line || entry ? INTERVAL_MS : FIRST_RETRY_MS),
           raw: line ? { pod, container, time, line } : entry?.raw,
           isWithheld,

@@ -44,13 +44,16 @@ interface Replicas {
   readonly isSteady: boolean;
 }
 
-/** An Incident has no diagnosis in its first pass. */
+/** Returns when the fault began. An Incident has no diagnosis in its first pass, so its spec is the fallback. */
 const onsetOf = ({ incident, before }: Input): UnixMs =>
   Date.parse(before.diagnosis?.since ?? incident.spec.since ?? '') || occurredAtMs(incident);
 
 const hasRestarted = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
   facts.containers.some((each) => each.restartCount > 0 && (each.startedAtMs ?? 0) >= sinceMs);
 
+/**
+ * Counts the pods of a workload. Returns `undefined` if it should have none, or if the watch of pods is not current.
+ */
 const replicasOf = (
   state: State,
   input: Input,
@@ -62,7 +65,8 @@ const replicasOf = (
   if (!subject?.desiredReplicas || !state.isCurrent(['pods'], namespace)) return undefined;
   const workload = subject.ref.name;
   const desired = subject.desiredReplicas;
-  // A pod that is being replaced has left its ReplicaSet, and still serves.
+  // A pod that is being replaced has left its ReplicaSet, and still serves. It has no owner any more, so only its name
+  // links it to the workload.
   const released = state
     .releasedPods()
     .filter(({ facts }) => facts.namespace === namespace && facts.controller === null)
@@ -86,45 +90,47 @@ type PodsStatus = NonNullable<IncidentHarm['pods']>;
 const beginDowntime = (
   input: Input,
   { workload, desired, pods }: Replicas,
-  before: PodsStatus | undefined,
+  lastPass: PodsStatus | undefined,
   nowMs: UnixMs,
 ): PodsStatus => {
-  const counts = { workload, desired, ready: 0 };
+  const noneReady = { workload, desired, ready: 0 };
   const { replicas = [] } =
     input.availability?.find(({ subject }) => subject.workload?.name === workload) ?? {};
-  // A CRD that was not upgraded drops the field, so its first value must be the same in each pass.
+  // Estimate the start from the pods and counts, and do not just take the present time. A CRD that was not upgraded
+  // drops `downSince`, so each pass may be the first, and a new value each time would cause a write each time.
   const lostMs = downSinceMs(
     {
       pods: pods.map(({ facts }) => facts),
       counts: replicas,
       onsetMs: onsetOf(input),
-      wasServing: before !== undefined,
+      wasServing: lastPass !== undefined,
     },
     nowMs,
   );
-  const { downUntil, ...earlier } = before ?? {};
-  if (downUntil === undefined) return { ...counts, downSince: timeText(lostMs) };
+  const { downUntil, ...earlier } = lastPass ?? {};
+  if (downUntil === undefined) return { ...noneReady, downSince: timeText(lostMs) };
 
   // The workload was down before. If it was back only for a moment, that downtime goes on.
   const backMs = Date.parse(downUntil);
-  if (lostMs - backMs < STEADY_MS) return { ...earlier, ...counts };
-  const lastDownSeconds = Math.round((backMs - Date.parse(before?.downSince ?? '')) / 1_000) || 0;
-  const earlierDownSeconds = (before?.earlierDownSeconds ?? 0) + lastDownSeconds;
-  return { ...counts, downSince: timeText(lostMs), earlierDownSeconds };
+  if (lostMs - backMs < STEADY_MS) return { ...earlier, ...noneReady };
+  const lastDownSeconds = Math.round((backMs - Date.parse(lastPass?.downSince ?? '')) / 1_000) || 0;
+  const earlierDownSeconds = (lastPass?.earlierDownSeconds ?? 0) + lastDownSeconds;
+  return { ...noneReady, downSince: timeText(lostMs), earlierDownSeconds };
 };
 
 /** Builds `harm.pods`, from the present pods and the value of the last pass. */
 const podsStatus = (input: Input, replicas: Replicas, nowMs: UnixMs): PodsStatus => {
   const { workload, desired, serving } = replicas;
   const stored = input.before.harm?.pods;
-  const before = stored?.workload === workload ? stored : undefined;
-  const wasDown = before?.ready === 0;
+  const lastPass = stored?.workload === workload ? stored : undefined;
+  const wasDown = lastPass?.ready === 0;
   const isDown = serving.length === 0;
-  if (isDown && !wasDown) return beginDowntime(input, replicas, before, nowMs);
+  if (isDown && !wasDown) return beginDowntime(input, replicas, lastPass, nowMs);
 
-  const status = { ...before, workload, desired, ready: Math.min(desired, serving.length) };
+  const status = { ...lastPass, workload, desired, ready: Math.min(desired, serving.length) };
   if (isDown || !wasDown) return status;
-  const downMs = Date.parse(before.downSince ?? '') || 0;
+  // The workload was down and serves again. The downtime ends when the first of its serving pods became Ready.
+  const downMs = Date.parse(lastPass.downSince ?? '') || 0;
   const backMs = Math.min(...serving.map((pod) => pod.readySinceMs ?? pod.facts.createdAtMs));
   return { ...status, downUntil: timeText(Math.max(downMs, backMs)) };
 };
@@ -148,6 +154,7 @@ const isOver = (problem: IncidentProblem, input: Input, replicasIn: ReplicasLook
   const replicas = replicasIn(workloadUid);
   if (!replicas?.isSteady || replicas.serving.length !== replicas.pods.length) return false;
   if (isAboutPods(input, problem)) return true;
+  // A release that failed requests can have Ready pods all along, so another detector must have seen the recovery.
   return input.problems.some((each) => each.workloadUid === workloadUid && each.state === 'Clear');
 };
 
@@ -156,6 +163,7 @@ const recoveryTime = (input: Input, replicasIn: ReplicasLookup, pods: IncidentHa
   const { before, problems, recovery, supersededBy } = input;
   if (problems.length === 0 || problems.some(({ state }) => state === 'Firing')) return undefined;
   const known = before.harm?.recoveredAt;
+  // A stored time is final while nothing fires. After a later fault has taken over, no new recovery is dated.
   if (known !== undefined || supersededBy !== undefined) return known;
   if (recovery.state === 'Firing' || recovery.state === 'Gone' || pods?.ready === 0)
     return undefined;
@@ -188,6 +196,7 @@ const isContained = (input: Input, replicasIn: ReplicasLookup): boolean => {
   const affectsOnlySurplus = (problem: IncidentProblem): boolean => {
     if (!isAboutPods(input, problem)) return false;
     const replicas = replicasIn(problem.workloadUid);
+    // Once the surplus pods are gone, the problem stays contained until it clears.
     return replicas?.isSteady === true && (replicas.pods.length > replicas.desired || wasContained);
   };
   const lasting = input.problems.filter(({ state }) => state !== 'Clear');
@@ -196,11 +205,13 @@ const isContained = (input: Input, replicasIn: ReplicasLookup): boolean => {
 
 export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentHarm | undefined => {
   const { incident, problems } = input;
-  // A CRD that was not upgraded drops `problems` and `harm`, and their times would be new in each pass.
+  // A stored status without `problems` means that the CRD was not upgraded, and drops `harm` too. Its times would then
+  // be new in each pass and cause a write each time, so nothing is reported.
   if (incident.status !== undefined && incident.status.problems === undefined) return undefined;
   const { outage, harm: before } = input.before;
   const replicasIn: ReplicasLookup = (uid) => replicasOf(state, input, uid, nowMs);
 
+  // Count the pods of the workload that has the outage, which need not be the Incident's own.
   const problemAtOutage = problems.find(({ workload }) => workload === outage?.workload);
   const replicas = replicasIn(problemAtOutage?.workloadUid ?? incident.spec.subject.workload.uid);
   const pods = shouldCountPods(input)

@@ -89,7 +89,10 @@ const open = (reason: IncidentReason, message: string): Headline => ({
 /** How long the symptom may take to return after its fix was overwritten. */
 const RELAPSE_MS = 300_000;
 
-/** Keeps an Incident escalated after a controller has overwritten its fix. A pause of the symptom is then no recovery. */
+/**
+ * Keeps an Incident escalated for RELAPSE_MS after a controller has overwritten its fix. The cause is then back, so a
+ * pause of the symptom is no recovery. A new deploy ends the wait, because it may be the real fix.
+ */
 const awaitingRelapse = ({ actions, changesOf, nowMs }: CaseReportInput): Headline | undefined => {
   const last = actions.at(-1);
   if (last === undefined || !isOverwritten(last) || last.spec.suspension) return undefined;
@@ -103,12 +106,14 @@ const awaitingRelapse = ({ actions, changesOf, nowMs }: CaseReportInput): Headli
 /** The symptoms have stopped. The Incident is resolved, or says what it still waits for. */
 const withoutSymptom = (input: CaseReportInput): Headline => {
   const { recovery, actions } = input;
+  // A suspension comes first: the Incident must not be resolved while deploys are still suspended.
   const suspending = actions.find(isSuspending);
   if (suspending !== undefined) {
     const notice = noticeOf(suspending, input.incident.status?.gitBaseline);
     const { error, message = notice } = suspending.status?.suspension ?? {};
     return { state: 'Mitigating', reason: 'AwaitingRevert', message: error ?? message };
   }
+  // A later fault has taken over before this one was seen to end.
   if (input.supersededBy !== undefined && recovery.state !== 'Clear')
     return {
       state: 'Resolved',
@@ -119,7 +124,8 @@ const withoutSymptom = (input: CaseReportInput): Headline => {
     };
   const waiting = recovery.state === 'Gone' ? undefined : awaitingRelapse(input);
   if (waiting !== undefined) return waiting;
-  // The Incident of the root cause reports how the fault ended.
+  // An Incident that was folded into another, and took no action itself, ends as merged. The Incident of the root cause
+  // reports how the fault ended.
   const isMerged = input.before.foldedInto !== undefined && !actions.some(hasActed);
   const resolution = resolutionOf(
     recovery,
@@ -131,7 +137,11 @@ const withoutSymptom = (input: CaseReportInput): Headline => {
     : open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
 };
 
-/** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */
+/**
+ * Returns whether the stored reason stays when the cause is no longer confirmed. The evidence of a fault fades as it
+ * ends, and the Incident then keeps its diagnosis. So a reason that follows from that diagnosis must not turn into
+ * `NotConfident`. A folded Incident is `Inhibited` only by the other Incident, so that reason is not kept.
+ */
 export const keepsReason = ({ reason, foldedInto }: Partial<IncidentStatus> = {}): boolean =>
   reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined);
 
@@ -185,6 +195,7 @@ const whyNoStepForCause = (
     );
   }
 
+  // The cause is not the Incident's workload.
   const { name, workload } = disturbance.suspects[0].party;
   const areCallsRefused = incidentCase.symptoms.some(
     (each) => isRefusedToCallers(each) && subjectKey(each) === workload?.uid,
@@ -216,7 +227,11 @@ const whyNoStep = (incidentCase: IncidentCase, shown: IncidentDiagnosis | null):
   return whyNoStepForCause(incidentCase, disturbance, shown);
 };
 
-/** Says why nothing is done if the Incident blames a change, which the ranking alone may not have found. */
+/**
+ * Says why nothing is done if the Incident blames a change, which the ranking alone may not have found. Returns
+ * `undefined` to leave the wording to `whyNoStep`: if no edit is blamed, or if the changes were weighed for the very
+ * fault that is shown.
+ */
 const whyNoUndo = (
   { assessment: { weighing, doubt } }: CaseReportInput,
   shown: IncidentDiagnosis | null,
@@ -254,7 +269,10 @@ const BRIEF_REFUSALS = [
 const isUsedUp = ({ reason, until }: Refusal): boolean =>
   reason === 'BreakerOpen' || (reason === 'BudgetExhausted' && until !== undefined);
 
-/** A step remains. It is either being prepared, or a guard refuses it. */
+/**
+ * A step remains. It is either being prepared, or a guard refuses it. A refusal escalates the Incident if a rule has
+ * failed or used up its budget, if the fault keeps recurring, or if only a user can lift the refusal.
+ */
 const withStep = (input: CaseReportInput): Headline => {
   const { incident, actions, refusal, isLive, hasLiveRule, nowMs } = input;
   if (refusal === null) return open('Detected', 'Homeostat is preparing a fix');
@@ -292,14 +310,16 @@ const withSymptom = (
   const { phase, reason = phase, message = '', suspension } = last.status;
   if (suspension?.reason === 'Redeployed')
     return { state: 'Escalated', reason: suspension.reason, message: suspension.message };
-  // A stopped trial leaves the Incident open. An escalation is final, and a change that can be undone may yet be found.
+  // A stopped trial leaves the Incident open and does not escalate it, because an escalation is final, and a later pass
+  // may yet find a change that can be undone.
   if (isStoppedTrial(last)) return open(reason, message);
   if (UNSUCCESSFUL_PHASES.has(verifiedPhase(last.status)))
     return {
       state: 'Escalated',
       reason,
       message: `no step is left after the ${describeAction(last)}: ${message}`,
-      // Another trigger, or a bad release, must still get its fix.
+      // `keepsTrying` makes the escalation not final. After a failed rule or an overwritten fix, another trigger or a
+      // bad release must still get its fix.
       ...((last.spec.rule || reason === 'OwnedByController') && { keepsTrying: true }),
     };
   return phase === 'Simulated' || phase === 'Rejected'
@@ -332,6 +352,7 @@ export const headlineOf = (input: CaseReportInput, shown: IncidentDiagnosis | nu
   }
   if (incidentCase === null) return withoutSymptom(input);
 
+  // The fault may belong to this Incident, to another one, or to one that is yet to be opened.
   const causeIncident = incidentCase.causedBy ?? incidentCase.incident;
   if (causeIncident === null)
     return open('Detected', 'the root cause appears to be in another workload');

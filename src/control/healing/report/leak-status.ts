@@ -69,6 +69,7 @@ const ESTIMATE_SHARE = 0.1;
 
 const MAX_CAUSE_SUMMARY = 1024;
 
+/** Returns whether an action is about to request approval. It is neither acting nor waiting for a user yet. */
 const isAboutToAsk = (action: HealingAction): boolean =>
   action.spec.mode === 'Approve' && phaseOf(action) === 'Planned';
 
@@ -103,7 +104,10 @@ const inProgress = (
   };
 };
 
-/** Like `inProgress`, for the action of a rule. A refused restart matters more than a rule that only waits. */
+/**
+ * Like `inProgress`, for the action of a rule. Unless that action is settling, it is shown only while no restart is
+ * refused, because the refusal matters more to the user.
+ */
 const ruleInProgress = ({ leak, refusalOf }: LeakInput): LeakHeadline | null =>
   inProgress(leak, (action) => {
     if (!isLeakRule(action) || action.spec.mode === 'DryRun') return false;
@@ -149,7 +153,11 @@ const whileFiring = (run: FiringRun, { leak, refusalOf }: LeakInput): LeakHeadli
   return { state: 'Open', ...(result ?? { reason: 'Detected', message: evidence.summary }) };
 };
 
-/** Returns why a user is needed. That lasts while the leak does, unless a later restart succeeds. */
+/**
+ * Returns why a user is needed, or `null` if none is. There are three cases: restarts are refused because the leak
+ * keeps returning, an earlier escalation stays because no restart has succeeded since, or the last restart did not
+ * succeed and its pod is gone.
+ */
 const escalation = ({ leak, refusalOf }: LeakInput): LeakHeadline | null => {
   const { status, firing, runs } = leak;
   const recurrenceRefusal = firing
@@ -177,6 +185,7 @@ const withStopgap = (
   const stopgap = actions.findLast(
     (action) => isStopgapRecord(action) && action.spec.target.uid === status.current?.pod.uid,
   );
+  // A stored message already ends with the stopgap's result, and an approval request is shown unchanged.
   if (stopgap === undefined || isStored || headline.reason === 'AwaitingApproval') return headline;
   const phase = phaseOf(stopgap);
   const name = `${actionIdOf(stopgap)} ${phase}`;
@@ -195,13 +204,13 @@ const withStopgap = (
  */
 const headlineOf = (input: LeakInput): LeakHeadline => {
   const { leak, recovery, ending } = input;
-  const [first] = leak.firing;
+  const [mostUrgent] = leak.firing;
   const busy = inProgress(leak) ?? ruleInProgress(input);
   const resolution = busy === null ? resolutionOf(recovery, ending) : undefined;
   if (resolution !== undefined) return withStopgap(resolution, leak);
   const reason = recovery.state === 'Unknown' ? 'NoData' : 'RecoveryUnconfirmed';
-  const idle: LeakHeadline = first
-    ? withRuleRefusal(whileFiring(first, input), input)
+  const idle: LeakHeadline = mostUrgent
+    ? withRuleRefusal(whileFiring(mostUrgent, input), input)
     : { state: 'Open', reason, message: recovery.message };
   return withStopgap(escalation(input) ?? busy ?? idle, leak);
 };
@@ -226,16 +235,21 @@ const areDetailsCurrent = (
 ): boolean => {
   const isSameWording =
     withoutNumbers(before.message ?? '') === withoutNumbers(message.slice(0, MAX_MESSAGE));
+  // Without a firing run there is no new evidence, so only a new wording is worth a write.
   if (firing.length === 0) return isSameWording;
   const [row] = before.evidence ?? [];
   const ageMs = nowMs - Date.parse(before.occurrences?.lastSeenAt ?? row?.observedAt ?? '');
   if (ageMs < MAX_AGE_MS.wording) return true;
+  // From here on the details are old enough for a new wording. New numbers wait longer, but less so near the kill.
   if (!isSameWording || !before.occurrences) return false;
   const leftMs = Number(row?.measures['ttoMedianTimeToOomMs']) || Infinity;
   return ageMs < Math.min(MAX_AGE_MS.numbers, ESTIMATE_SHARE * leftMs);
 };
 
-/** A CRD that was not upgraded drops `problems` and `impactLevels`, which must not cause a write in each pass. */
+/**
+ * Compares the number of problems. A CRD that was not upgraded drops `problems`, which must not cause a write in each
+ * pass. Such a CRD drops `impactLevels` too, which is how it is recognized.
+ */
 const hasSameProblems = (before: IncidentStatus, { problems }: IncidentReport): boolean =>
   before.impactLevels === undefined || before.problems?.length === problems?.length;
 

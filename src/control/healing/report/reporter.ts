@@ -56,13 +56,17 @@ interface PlannedIncident {
   readonly offer: Offer | undefined;
 }
 
-/** Returns whether a step remains to be tried; `observed` if no policy may act. */
+/**
+ * Returns whether a step of the policy remains to be tried (`step`) or not (`none`); `observed` if no policy may act.
+ * An Incident without a fault of its own gets no fix, so it has no step.
+ */
 const ladderOf = (update: Update, offer: Offer | undefined) => {
   if (ownCaseOf(update) === undefined) return 'none';
   if (offer === undefined) return 'observed';
   return offer.plans.length > 0 || offer.wait ? 'step' : 'none';
 };
 
+/** Adds the planner's verdict on whether a restart may help to the reported cause. */
 const withRestartVerdict = (
   assessment: Assessment,
   restart: RestartVerdict | undefined,
@@ -70,7 +74,7 @@ const withRestartVerdict = (
   const { reportedCause, stage } = assessment;
   if (!reportedCause || !restart) return assessment;
   const { verdict, check } = restart;
-  // The new pods of a trial would change the verdict that has led to it.
+  // After an action, the new pods of its trial make the verdict `Wait`. Keep the verdict that has led to the action.
   if (stage === 'settled' && verdict === 'Wait') return assessment;
   return { ...assessment, reportedCause: { ...reportedCause, restart: { verdict, check } } };
 };
@@ -109,8 +113,10 @@ export class IncidentReporter {
   /** Returns the Incident as it is stored afterwards; `null` if the write has failed. */
   write(incident: Incident, report: IncidentReport): Promise<Incident | null> {
     const { state } = this.#ports;
+    // A leak or a deadlock has no diagnosis that lists the recent changes, so its first report gets them here.
     const changes = report.diagnosis ? {} : changesBefore(state, incident);
-    // A notification that was recorded meanwhile would make the write fail with a conflict.
+    // A notification that was recorded since this pass read the Incident would make the write fail with a conflict. So
+    // the write starts from the newest version, if nothing but its `notices` has changed.
     const differsOnlyInNotices = ({ metadata, status }: Incident): boolean =>
       metadata.uid === incident.metadata.uid &&
       isSameStatus({ ...status, notices: {} }, { ...incident.status, notices: {} });
@@ -168,6 +174,7 @@ export class IncidentReporter {
     return withEscalation(withScaling(report, incident, { state, nowMs, isFading: isEnding }), {
       incident,
       actions: input.actions,
+      // The Incident's own symptoms count toward an escalation only if its policy may act.
       symptoms: offer && mayAct(offer) ? symptoms : [],
       refusal: offer?.plans[0] && refusals.of(incident.metadata.name),
       coinciding: coinciding.flatMap((each) => (isFading(each.symptoms) ? [] : each.symptoms)),

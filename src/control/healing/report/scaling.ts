@@ -33,6 +33,7 @@ const scalingSince = (
   if (isByHomeostat && change.to > change.replicas && Date.parse(change.time) >= fromMs)
     return `Homeostat has scaled ${name} up to ${change.to} replicas (${ready})`;
 
+  // Somebody else has scaled up if the replica count was changed, and there are now more pods than before.
   const { desiredReplicas = 0 } =
     state.workloads(metadata.namespace).find(({ ref }) => ref.uid === uid) ?? {};
   const olderPods = pods.filter(({ facts }) => facts.createdAtMs < fromMs).length;
@@ -44,7 +45,11 @@ const scalingSince = (
     : undefined;
 };
 
-/** @param isFading the harm has stopped, and only its alarms last */
+/**
+ * Rewords a report that has no fix for an overload of the Incident's own workload, if replicas were added. The reason
+ * is `Overloaded` while they may still help. After that, the message says that they did not.
+ * @param isFading the harm has stopped, and only its alarms last. The replicas then get twice the time.
+ */
 export const withScaling = (
   report: IncidentReport,
   incident: Incident,

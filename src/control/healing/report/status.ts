@@ -78,6 +78,7 @@ const withNeedlessRollback = (
 ): string => {
   if (rollback === undefined) return message.slice(0, MAX_MESSAGE);
   const { undoCommand } = rollback.spec;
+  // A `kubectl` command that changes fields would conflict with the chart, so a Helm release is deployed again instead.
   const advice =
     undoCommand === undefined || (isHelmRelease && takesFields(undoCommand))
       ? 'deploy it again'
@@ -137,6 +138,7 @@ const messageOf = (
   const isKept = keepsReason(incident.status) && headline.message === stored;
   const staysEscalated = isGivenUp(incident.status) && headline.state === state;
   if (isKept || staysEscalated) return stored;
+  // Only the numbers differ. While an action runs or suspends deploys, new numbers are written all the same.
   const message = withNeedlessRollback(
     headline.message,
     needlessRollback(actions, incidentCase),
@@ -156,35 +158,43 @@ const messageOf = (
 const reportOfOwnFault = (input: CaseReportInput): IncidentReport => {
   const { incident, incidentCase, assessment } = input;
   const { reportedCause: diagnosis, stage, weighing, changes, deploy, unknownChanges } = assessment;
-  const before: Partial<IncidentStatus> = incident.status ?? {};
+  const stored: Partial<IncidentStatus> = incident.status ?? {};
   const { namespace } = incident.metadata;
   const finding =
     incidentCase !== null && isFinding(incidentCase) ? incidentCase.symptoms[0] : null;
   const symptoms = incidentCase && symptomsIn(namespace, incidentCase);
-  const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
-  // `weighing` is missing while there is no fault to diagnose, and the diagnosis is then one from an earlier pass.
-  const shown = weighing && diagnosis ? diagnosis : null;
-  const headline = withHistory(headlineOf(input, shown), before);
+  const concurrencyRows = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
+  // Without a fault to diagnose, the diagnosis is one from an earlier pass, and the message need not agree with it.
+  const hasFaultToDiagnose = weighing !== undefined;
+  const shown = hasFaultToDiagnose && diagnosis ? diagnosis : null;
+  const headline = withHistory(headlineOf(input, shown), stored);
   return {
     problems: input.problems,
     supersededBy: input.supersededBy,
     ...runbookUrlIn(symptoms),
-    evidence: before.evidence ?? symptoms?.slice(0, MAX_EVIDENCE_ROWS).map(evidenceRow),
-    concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
+    // The first evidence of an occurrence stays.
+    evidence: stored.evidence ?? symptoms?.slice(0, MAX_EVIDENCE_ROWS).map(evidenceRow),
+    concurrency: updateConcurrency(
+      namespace,
+      stored.concurrency,
+      concurrencyRows,
+      stage === 'settled',
+    ),
     outage: withReplicas(
       outageStatus(namespace, incidentCase, input.before.outage),
       input.before.outage,
       input.availability,
     ),
-    suspension: suspensionOf(input.actions, before.gitBaseline),
+    suspension: suspensionOf(input.actions, stored.gitBaseline),
+    // While there is a fault, the headline decides whether the Incident is folded. Afterwards the last value stays.
     foldedInto: incidentCase === null ? input.before.foldedInto : undefined,
     ...headline,
     message: messageOf(headline, input),
     ...(diagnosis && { cause: causeOf(diagnosis) }),
     diagnosis,
     ...(weighing && { changes, deploy, unknownChanges }),
-    ...(finding && { cause: causeOfFinding(finding, before.cause) }),
-    ...countsOf(input, before.reason !== headline.reason),
+    ...(finding && { cause: causeOfFinding(finding, stored.cause) }),
+    ...countsOf(input, stored.reason !== headline.reason),
   };
 };
 

@@ -12,9 +12,11 @@ export const suspensionOf = (
   actions: readonly HealingAction[],
   baseline: GitBaseline | undefined,
 ): IncidentStatus['suspension'] => {
+  // A suspension that a parent object has overwritten holds nothing back any more, so it is not shown.
   const action = actions.findLast(
     (each) => isSuspending(each) && each.status?.suspension?.reason !== 'RestoredByParent',
   );
+  // The first step of the action is the one that suspends the sync.
   const since = action?.status?.steps?.[0]?.sentAt;
   if (action?.spec.suspension === undefined || since === undefined) return undefined;
   return {

@@ -9,6 +9,7 @@ import type { IncidentCase } from '../diagnose/model.ts';
 
 /** Builds the refusal for an affected workload, which points to the Incident of the root cause. */
 export const inhibitedBy = ({ metadata, spec, status }: Incident | Violation): Refusal => {
+  // The Incident of a concurrency finding has no diagnosis, but its own workload is the cause.
   const withoutDiagnosis = status?.concurrency ? spec.subject.workload.name : 'a fault elsewhere';
   const cause = status?.diagnosis?.cause?.name ?? withoutDiagnosis;
   return {
@@ -17,7 +18,11 @@ export const inhibitedBy = ({ metadata, spec, status }: Incident | Violation): R
   };
 };
 
-/** @param inProgress the open HealingActions, by the name of their Incident */
+/**
+ * Returns the refusal or the action to show for a symptom. It has neither while the Incident is being opened, or has
+ * only been detected.
+ * @param inProgress the open HealingActions, by the name of their Incident
+ */
 export const decisionOnSymptom = (
   evidence: Evidence,
   incidentCase: IncidentCase | undefined,

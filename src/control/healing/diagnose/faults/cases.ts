@@ -43,10 +43,16 @@ export const isOnlyReportedByCallers = (fault: Fault): boolean =>
 export const isFinding = ({ symptoms: [first] }: Fault): boolean =>
   isConcurrencyDetector(first.detector);
 
-/** Returns whether a fault is a leak, whose symptoms are the container runs in which it shows. */
+/**
+ * Returns whether a fault is a leak. The evidence of a leak is about one container run, and is the only kind that lacks
+ * the field `symptom`.
+ */
 export const isLeaking = ({ symptoms: [first] }: Fault): boolean => first.symptom === undefined;
 
-/** Returns whether the fault's workload is known to be the cause. */
+/**
+ * Returns whether the fault's workload is known to be the cause. A concurrency finding or a leak always counts, because
+ * it is observed directly and not inferred from a ranking.
+ */
 export const isAtCause = (fault: Fault): boolean => {
   if (isFinding(fault) || isLeaking(fault)) return true;
   const { disturbance } = fault;
@@ -72,6 +78,7 @@ export const mayBeCausedByCaller = (fault: Fault): boolean => {
   const ownSymptoms = symptoms.filter((each) => subjectKey(each) === workloadUidOf(fault));
   if (!ownSymptoms.every(isRefusedToCallers)) return false;
   if (disturbance === null) return true;
+  // `Silent` means that the suspect does not respond. If several callers see that, the fault is hardly in all of them.
   const [{ party, kind }] = disturbance.suspects;
   const callers = disturbance.victims.filter(({ through }) => through === party.name);
   return kind === 'Silent' && callers.length <= 1;
@@ -92,13 +99,19 @@ export const detectsDelay = ({ detector }: { readonly detector: string }): boole
 export const detectsFailures = ({ detector }: { readonly detector: string }): boolean =>
   ['ErrorRate', 'CrashLoop', UNAVAILABLE].includes(detector);
 
-/** Returns whether nothing says where symptoms come from. Request metrics alone do not say who calls whom. */
+/**
+ * Returns whether nothing says where the symptoms of a fault come from. Request metrics alone do not say who calls
+ * whom, so even a fault with a first suspect can be unexplained.
+ */
 export const isUnexplained = (fault: Fault): boolean => {
   const { disturbance, symptoms } = fault;
   // When a caller cannot reach anything, every workload that it calls looks as if it did not respond.
   if (disturbance === null) return symptoms.every(isReportedByCallers);
   const [{ probability, kind }] = disturbance.suspects;
+  // A change explains the fault. So does a symptom such as a crash loop, which points at its own workload.
   if (isCausedByChange(kind) || !symptoms.every(detectsRequestFaults)) return false;
+  // The ranking points to another workload. That is an explanation, unless it is unsure and rests only on refused
+  // calls.
   if (!isRootOf(disturbance, workloadUidOf(fault)))
     return !isSure(disturbance) && symptoms.every(isRefusedToCallers);
   // Without spans, a workload that is slow or fails by itself looks the same as one whose callee does.
@@ -106,7 +119,10 @@ export const isUnexplained = (fault: Fault): boolean => {
   return probability < MIN_SUPPORTED_PROBABILITY || mayWaitForCallee;
 };
 
-/** Returns the uids of the workloads that cause a concurrency finding. Its subject is not among them if that only waits. */
+/**
+ * Returns the uids of the workloads that cause a concurrency finding. The workload in which it was found is not among
+ * them if it only waits. If no blocker is known, that workload is returned in their place.
+ */
 export const blockersOf = (evidence: Evidence): readonly string[] => {
   const blocking = evidence.deadlock === undefined ? [] : blockingWorkloads(evidence.deadlock);
   return blocking.length > 0 ? blocking : [subjectKey(evidence)];

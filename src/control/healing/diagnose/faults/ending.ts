@@ -63,6 +63,10 @@ const unobservedEnding = (why: string): Ending => ({
   outcomeDoubt: 'ChangesNotObserved',
 });
 
+/**
+ * Returns whether an action reverts an object whose change the Incident suspects. A revert names the object by its
+ * resource, such as `configmaps`, and a change by its kind, such as `ConfigMap`.
+ */
 const revertsSuspect = ({ spec }: HealingAction, { changes = [] }: Tracked): boolean =>
   changes
     .filter(({ suspect }) => suspect)
@@ -72,7 +76,10 @@ const revertsSuspect = ({ spec }: HealingAction, { changes = [] }: Tracked): boo
       ),
     );
 
-/** Looks for a recent revert anywhere in the namespace, which may have been requested for another Incident. */
+/**
+ * Looks for a recent revert anywhere in the namespace, which may have been requested for another Incident. A revert of
+ * a suspected change counts as the fix. Any other revert is only named as a possible reason.
+ */
 const endingByRevert = (
   tracked: Tracked,
   histories: readonly RecoveryHistory[],
@@ -104,11 +111,14 @@ const fixAmong = (
     FROM_OUTSIDE.some((each) => each === kind) || tracked.outage?.reason === 'NodeLost';
   const atRoot = candidates.filter(({ outcome, uid }) => outcome && uid === rootUid);
 
-  // First choice: Homeostat has acted at the root.
+  // First choice: Homeostat has acted at the root. For a fault from outside, the Incident must have an action of its
+  // own, because an action for another Incident may only coincide with the recovery.
   const healing = atRoot.findLast(({ outcome }) => outcome === 'Healed');
   if (healing && (!isFromOutside || tracked.actions)) return healing;
 
-  // Second choice: somebody has corrected a change that came just before the fault.
+  // Second choice: somebody has corrected a change that came just before the fault. That counts in the Incident's
+  // workload and in that of its cause. In another workload it counts only if nothing was done anywhere else, and the
+  // diagnosis does not blame something that is no workload, such as a node.
   const mayBeAnyWorkload = kind === undefined || workloadUid !== undefined;
   const isSuspect = (uid: string): boolean => {
     if (uid === spec.subject.workload.uid || uid === workloadUid) return true;
@@ -119,12 +129,14 @@ const fixAmong = (
   );
   if (correction) return correction;
 
-  // Last choice: anything that was done at the root, if the root is reliable.
+  // Last choice: anything that was done at the root, if the root is reliable. It is not reliable for slow or failing
+  // requests without a confirmed cause or a suspected change, because those may come from any callee.
   const isRootReliable =
     isConfirmed(tracked) || !detectsRequestFaults(spec) || isCausedByChange(kind);
   return isRootReliable && !isFromOutside ? atRoot.at(-1) : undefined;
 };
 
+/** Words the best guess: the last candidate that is not refuted or, if all are, why the last one was not the fix. */
 const guessAmong = (candidates: readonly FixCandidate[]): string => {
   const possible = candidates.findLast(({ isRefuted }) => !isRefuted);
   return possible ? `it may be because ${possible.cause}` : (candidates.at(-1)?.cause ?? '');
@@ -146,7 +158,11 @@ const endingWithoutFix = (
     : { outcome: 'GoneByItself', cause: '' };
 };
 
-/** The next run of a Job may be a day after the fix. Only its own workload is observed, and nothing that it depends on. */
+/**
+ * Returns what ended the failures of a Job: a change of its template since they began, or else an action that helped.
+ * The next run may be a day after the fix, so the change need not be close to the recovery. Without either, the ending
+ * is unknown and not `GoneByItself`, because nothing that the Job depends on is observed.
+ */
 const endingOfJob = (
   tracked: Tracked,
   [history]: readonly RecoveryHistory[],
@@ -167,15 +183,22 @@ const endingOfJob = (
 const isLocated = (tracked: Tracked): boolean => {
   const { incident, diagnosis, listed } = tracked;
   if (isLeak(incident)) return true;
+  // Without a confirmed cause, slow or failing requests may come from any callee. Other symptoms are where they show.
   if (!isConfirmed(tracked)) return !detectsRequestFaults(incident.spec);
-  // A service without telemetry may only have passed on the failures of one that it calls, or look like a slow network.
+  // Even a confirmed cause may be the wrong place. A workload without a symptom of its own may only have passed on the
+  // failures of one that it calls, and a workload without telemetry can look silent, or like a slow network.
   const { workloadUid, kind = '' } = diagnosis?.cause ?? {};
   const hasOwnSymptom =
     workloadUid === undefined || listed.some((each) => each.workloadUid === workloadUid);
   return hasOwnSymptom && !['Silent', 'Network'].includes(kind);
 };
 
-/** Returns the workload in which the fault was: the confirmed cause or, after an action, the workload that it fixed. */
+/**
+ * Returns the uid of the workload in which the fault was.
+ * - With a confirmed cause and no action, that is the cause. It is `undefined` if the cause is no workload.
+ * - Otherwise it is the workload in which this Incident has reverted a change or run a successful trial.
+ * - Failing that, it is the Incident's own workload.
+ */
 const rootUidOf = (tracked: Tracked, histories: readonly RecoveryHistory[]): string | undefined => {
   const { incident, diagnosis } = tracked;
   if (isConfirmed(tracked) && !tracked.actions) return diagnosis?.cause?.workloadUid;
@@ -229,11 +252,14 @@ export const endingOf = (
 
   // No candidate is known to be the fix, so fall back on weaker explanations.
   const revert = endingByRevert(tracked, histories, clearedMs);
+  // Such an outage has not passed by itself. So unless a revert gets the credit, somebody has fixed it unobserved.
   if (LASTING_OUTAGES.includes(outage?.reason ?? '') && !revert?.outcome)
     return { outcome: 'FixedBySomeone', cause: '' };
   if (revert !== undefined) return revert;
   if (candidates.length > 0) return unknownEnding(guessAmong(candidates));
-  if (rootUid && searched.every(({ uid }) => uid !== rootUid))
+  // The root is in another namespace, or its history is missing for another reason, so a fix there would not show.
+  const isRootUnobserved = rootUid && searched.every(({ uid }) => uid !== rootUid);
+  if (isRootUnobserved)
     return unknownEnding(`changes of ${diagnosis?.cause?.name} are not visible here`);
   return endingWithoutFix(tracked, searched, clearedMs);
 };

@@ -72,12 +72,16 @@ const isProgramReplaced = ({ status }: Incident, { pods }: RecoveryHistory): boo
 const wasLeakRemovedByHomeostat = (incident: Incident, history: RecoveryHistory): boolean =>
   incident.status?.occurrences?.removedBy === 'Homeostat' && !isProgramReplaced(incident, history);
 
-/** Lists the containers that had a leak, and whose pods are still there. */
+/** Lists the containers that had a leak, and whose pods are still there. `run` is set only for one that has leaked. */
 export const leakedIn = ({ status }: Incident, { pods }: RecoveryHistory) =>
   (status?.occurrences?.containers ?? []).filter(
     ({ podUid, run }) => run !== undefined && pods.some(({ uid }) => uid === podUid),
   );
 
+/**
+ * Returns whether an action reverts a container image in the workload of this history. One action can revert several
+ * workloads, which `spec.together` lists.
+ */
 const restoresImage = ({ spec }: HealingAction, { uid }: RecoveryHistory): boolean => {
   const target = [spec, ...(spec.together ?? [])].find(({ workload }) => workload.uid === uid);
   const fields = spec.revert?.fields ?? [];
@@ -88,8 +92,12 @@ const restoresImage = ({ spec }: HealingAction, { uid }: RecoveryHistory): boole
 const mayCure = (incident: Incident, history: RecoveryHistory, action: HealingAction): boolean => {
   if (!hasActed(action) || isStopgapRecord(action)) return false;
   const trial = action.status?.trial;
+  // A trial that was stopped puts its change back, so it has cured nothing unless its verdict was `Better`.
   if (trial?.stop?.putsBack && trial.verdict !== 'Better') return false;
+  // What the Job of a rule has done to a leak cannot be seen, so only its own success counts.
   if (isLeakRule(action) && action.spec.job) return phaseOf(action) === 'Succeeded';
+  // Any other action may cure a fault that is no leak. For a leak, that holds only if it brings back an earlier
+  // program.
   if (!isLeak(incident) || hasRolledBack(action) || restoresImage(action, history)) return true;
 
   // A leak is in single pods, so a restart ends it only if no leaking run is left, and none was killed afterwards.
@@ -100,7 +108,11 @@ const mayCure = (incident: Incident, history: RecoveryHistory, action: HealingAc
   return leakedIn(incident, history).every(({ run = 0, ends }) => ends > run && !wasKilledLater);
 };
 
-/** Says why an action did not end the problem. An Incident can end before the verification, or long after it. */
+/**
+ * Says why an action did not end the problem, or returns `undefined` if nothing speaks against it. An Incident can end
+ * before the action is verified, or long after that. So this checks again whether the recovery followed the action, and
+ * does not rely on the stored result alone. A leak skips that check, because leaks/recovery.ts proves its end.
+ */
 export const whyNotTheFix = (tracked: Tracked, action: HealingAction): string | undefined => {
   const { incident } = tracked;
   if (hasNotLasted(action)) return `the ${describeAction(action)} did not last`;
@@ -121,11 +133,13 @@ export const whyNotTheFix = (tracked: Tracked, action: HealingAction): string | 
 const targetsFault = ({ incident, actions }: Tracked, action: HealingAction): boolean =>
   actions?.includes(action.metadata.name) === true || incident.spec.detector === 'CrashLoop';
 
+/** Returns whether an action that may have cured the fault, and against which nothing speaks, gets the credit. */
 const hasHelped = (tracked: Tracked, history: RecoveryHistory, action: HealingAction): boolean => {
   const restoresProgram =
     hasRolledBack(action) || (isLeak(tracked.incident) && restoresImage(action, history));
   if (restoresProgram) return action.status?.reason !== 'Ineffective';
-  // A restart for a leak is no reason why an unrelated fault has ended.
+  // An action for another Incident, such as a restart for a leak, is no reason why this fault has ended. It counts only
+  // if this fault looks like an effect of that leak.
   const fitsFault =
     targetsFault(tracked, action) ||
     LEAK_FAULT_KINDS.includes(tracked.diagnosis?.cause?.kind ?? '');
@@ -139,6 +153,7 @@ export const actionCandidates = (
   clearedMs: UnixMs,
 ): FixCandidate[] => {
   const isTooOld = (action: HealingAction): boolean => {
+    // An action for this fault counts until its verification has finished. Any other counts only from when it acted.
     const effectMs = targetsFault(tracked, action) ? finishedMs(action) : actedMs(action);
     return effectMs < clearedMs - DELAY_MS || finishedMs(action) < occurredAtMs(tracked.incident);
   };
@@ -172,12 +187,14 @@ const isIrrelevant = (
   rollbacks: readonly HealingAction[],
 ): boolean => {
   const { kind, fields, atMs } = change;
+  // A restart by Homeostat changes nothing but this one annotation.
   const isOwnRestart = fields.length === 1 && fields[0]?.path.endsWith(RESTARTED_BY);
   if (isHomeostatChange(change) || isOwnRestart) return true;
   if (isLeak(incident) && !PROGRAM_CHANGE_KINDS.includes(kind)) return true;
   // The change of a quota is logged for every workload, but can end only an outage.
   if (kind === 'Quota') return outage === undefined;
-  // A rollback may write under the field manager of the release, so only its time identifies it.
+  // Homeostat's rollback may write under the field manager of the release, and then looks like somebody else's change.
+  // So a template change at the time of a rollback is taken to be that rollback.
   return (
     kind === 'Template' && rollbacks.some((each) => Math.abs(actedMs(each) - atMs) <= SLACK_MS)
   );
@@ -189,6 +206,7 @@ const isAmbiguous = (
   { diagnosis }: Tracked,
   rollbacks: readonly HealingAction[],
 ): boolean => {
+  // Scaling is a fix only if it starts from zero replicas, or if the diagnosis blames an earlier scaling.
   const isOrdinaryScaling =
     kind === 'Replicas' && fields[0]?.from !== '0' && diagnosis?.cause?.kind !== 'Scaling';
   if (isOrdinaryScaling) return true;
@@ -205,6 +223,7 @@ const changeCandidates = (
 ): FixCandidate[] => {
   const { incident, diagnosis } = tracked;
   const occurredMs = occurredAtMs(incident);
+  // `|| Infinity` replaces the NaN of a missing diagnosis.
   const onsetMs = Math.min(Date.parse(diagnosis?.since ?? '') || Infinity, occurredMs);
   const rollbacks = actions.filter(hasRolledBack);
   // The changes that came just before the fault, and so may have caused it.
@@ -214,6 +233,8 @@ const changeCandidates = (
   return changes
     .filter((change) => !isIrrelevant(change, tracked, rollbacks))
     .flatMap((change): FixCandidate | [] => {
+      // `loadedMs` is when a container first started with the change, or else when the change took effect. For a change
+      // that no container has read it is 0, which the test below drops as too old.
       const { kind, object, atMs, loadedMs = change.effectiveMs ?? 0 } = change;
       const delayMs =
         kind === 'Template' || incident.spec.detector === 'CrashLoop' ? POD_DELAY_MS : DELAY_MS;
@@ -222,7 +243,8 @@ const changeCandidates = (
       const revisesSuspect = suspects.some(
         (other) => other.atMs < atMs && other.kind === kind && other.object.name === object.name,
       );
-      // A quick fix comes before the detection, but so does the change that caused the fault.
+      // A change from before the detection is usually the cause of the fault, and not its fix. The exception is a quick
+      // fix: it revises a suspected change, after the onset and shortly before the detection.
       const isQuickFix =
         revisesSuspect && atMs > Math.max(onsetMs + SLACK_MS, occurredMs - RECOVERY_LAG_MS);
       if (atMs < occurredMs && !isQuickFix) return [];
@@ -235,6 +257,10 @@ const changeCandidates = (
     });
 };
 
+/**
+ * Returns whether the pods that failed are gone. If the Incident names a failing pod of this workload, it is enough
+ * that this pod or its template is gone. Otherwise every pod must be newer than the fault.
+ */
 const areAllPodsReplaced = (incident: Incident, { uid, pods }: RecoveryHistory): boolean => {
   const { current, occurrences } = incident.status ?? {};
   const knowsFailingPod = uid === symptomUidOf(incident) && current !== undefined;
@@ -257,6 +283,7 @@ const replacedPodCandidates = (
     (each) => hasActed(each) && !finishedEarlier(each),
   );
   const hasOnlyOldPods = history.pods.every(({ createdAtMs }) => createdAtMs < fromMs);
+  // New pods that Homeostat's own action may have caused must not be credited to somebody else.
   if (hasHomeostatActed || hasOnlyOldPods || !areAllPodsReplaced(incident, history)) return [];
   return [{ outcome: 'FixedBySomeone', cause: 'the affected pods were replaced' }];
 };

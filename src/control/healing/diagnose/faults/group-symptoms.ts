@@ -33,13 +33,15 @@ const isTooSlight = ({ onsetMs, suspects: [first] }: Disturbance, symptom: Evide
 const groupOf = (symptom: Evidence, ranked: readonly Disturbance[]): Disturbance | string => {
   const { detector, subject } = symptom;
   const isLeak = symptom.symptom === undefined;
+  // Leaks and concurrency findings are not ranked. A leak is grouped by its container, and a finding by its blockers.
   if (isLeak) return [detector, subject.workload?.uid, subject.container].join('/');
   if (isConcurrencyDetector(detector))
     return [subject.pod.namespace, detector, ...blockersOf(symptom)].join('/');
 
   const uid = subjectKey(symptom);
   const sinceMs = beganAtMs(symptom);
-  // The failures of a workload that also leaks belong to the fault of its callee.
+  // A victim with a latent fault also has a fault of its own, such as a leak, that has done no harm yet. Its failures
+  // belong to the fault of its callee, and not to that latent fault.
   const calleeFaults = ranked.filter(({ victims }) =>
     victims.some(({ party, hasLatentFault }) => hasLatentFault && party.workload?.uid === uid),
   );
@@ -52,7 +54,9 @@ const groupOf = (symptom: Evidence, ranked: readonly Disturbance[]): Disturbance
       each.victims.some(({ party, isCutOff }) => isCutOff && party.workload?.uid === uid),
   );
   const severeEnough = ranked.filter((each) => !isTooSlight(each, symptom));
-  // In order of precedence. A symptom that nothing explains is grouped with the others of its workload.
+  // In order of precedence: a lost node or zone, the two special cases above, a fault that is severe enough for the
+  // symptom, and any fault that involves the workload. A symptom that nothing explains is grouped with the others of
+  // its workload.
   return (
     placeOf(symptom, ranked) ??
     disturbanceOf(calleeFaults, uid, sinceMs) ??
@@ -65,12 +69,14 @@ const groupOf = (symptom: Evidence, ranked: readonly Disturbance[]): Disturbance
 
 /** Makes a fault of a group, with the symptoms that are nearest to the root cause first. */
 const faultOf = (disturbance: Disturbance | null, symptoms: readonly Evidence[]): Fault => {
+  // With a ranking, the root comes first, and then the victims in their order. Without one, blockers come first.
   const distance = (each: Evidence): number => {
     if (disturbance === null) return blockersOf(each).includes(subjectKey(each)) ? 0 : 1;
     if (isRootOf(disturbance, subjectKey(each))) return -1;
     return disturbance.victims.findIndex(({ party }) => party.workload?.uid === subjectKey(each));
   };
-  // The sides of a call cycle begin together, and must keep their order.
+  // The sides of a call cycle begin together, so their onsets give no stable order. Without a ranking, the symptoms are
+  // therefore sorted by workload first, which keeps the same one in front in each pass.
   const sideOfCycle = (each: Evidence): string => (disturbance === null ? subjectKey(each) : '');
   const sorted = symptoms.toSorted(
     (a, b) =>
@@ -81,6 +87,7 @@ const faultOf = (disturbance: Disturbance | null, symptoms: readonly Evidence[])
   return { disturbance, symptoms: sorted as [Evidence, ...Evidence[]] };
 };
 
+/** Puts each firing symptom into exactly one fault. Concurrency findings come first, and no outage joins them. */
 export const groupSymptoms = (
   firing: readonly Evidence[],
   ranked: readonly Disturbance[],
@@ -98,6 +105,7 @@ export const groupSymptoms = (
   return [...findings, ...withOutages(toDiagnose, outages)];
 };
 
+/** Adds a doubt to a fault whose first suspect is only slightly slow, while requests or pods fail. */
 export const doubtSlightDelay = (fault: Fault): Fault => {
   const { disturbance, symptoms } = fault;
   if (disturbance === null) return fault;

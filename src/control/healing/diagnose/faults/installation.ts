@@ -26,7 +26,11 @@ export interface Workloads {
 const terminationsOf = ({ facts }: ObservedPod) =>
   facts.containers.flatMap(({ lastTermination }) => lastTermination ?? []);
 
-/** Returns when the last pod that was installed with a workload began to listen. Infinity while one is still starting. */
+/**
+ * Returns when the last pod that was installed together with the workload `uid` began to listen. That is Infinity while
+ * one is still starting, and -Infinity if there is no such pod. A pod that has crashed itself is left out, because it
+ * may be waiting too.
+ */
 const othersListenAtMs = (
   uid: string,
   createdAtMs: UnixMs,
@@ -48,10 +52,12 @@ const mayBeWaiting = (uid: string, namespace: string, seen: Workloads): boolean 
   const workloads = seen.workloadsIn(namespace);
   const { createdAtMs = -Infinity, generation } =
     workloads.find(({ ref }) => ref.uid === uid) ?? {};
+  // Only a workload that was just created, and not edited since, is still being installed.
   if (generation !== 1 || seen.nowMs - createdAtMs >= PROGRESS_DEADLINE_MS) return false;
 
   const othersUpMs = othersListenAtMs(uid, createdAtMs, workloads, seen);
-  // The kubelet doubles its backoff, so the next attempt is due within as much time again.
+  // The kubelet doubles its backoff after each crash. If the others took 60 s to come up, the next start of this
+  // workload is due within another 60 s. Only a crash at that start shows a real fault.
   const nextAttemptMs = othersUpMs + (othersUpMs - createdAtMs) + LISTEN_MS;
   const exitedOnlyBefore = seen
     .podsOf(uid)

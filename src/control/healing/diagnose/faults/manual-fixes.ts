@@ -7,6 +7,7 @@ import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { isRestartOnly, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { timeText } from '../../../../base/domain/runtime/clock.ts';
 
+/** Matches a path such as `….resources.limits.memory` or `….resources.requests.cpu`. */
 const RESOURCE_FIELD = /\.resources\.(requests|limits)\./;
 
 const MAX_NAME_LENGTH = 253;
@@ -29,6 +30,7 @@ export const manualFixesOf = (
   pods: readonly Pick<PodFacts, 'templateHash'>[],
 ): ManualFix[] | undefined => {
   if (changes.length === 0) {
+    // New pods of the same template mean a restart. With another template, the change itself was missed.
     const template = status?.occurrences?.template;
     const hasSameTemplate = template && pods.every(({ templateHash }) => templateHash === template);
     return hasSameTemplate ? [{ type: 'Restart' }] : undefined;

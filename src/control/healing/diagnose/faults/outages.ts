@@ -57,7 +57,8 @@ const isAtRoot = ({ disturbance, symptoms }: Fault, evidence: OutageEvidence): b
   if (disturbance === null) return false;
   const { name, workload } = disturbance.suspects[0].party;
   if (workload !== null) return isRootOf(disturbance, subjectKey(evidence));
-  // Callers know a workload whose Service leads nowhere only by a host name.
+  // Callers know a workload whose Service leads nowhere only by a host name, such as `db:5432` or `db.shop.svc:5432`.
+  // Without the port, its first label is the Service, and the second is the namespace, by default that of the caller.
   const [host, namespace = namespaceOf(symptoms[0])] = name.replace(/:\d+$/, '').split('.');
   const service = evidence.outage.service ?? evidence.subject.workload?.name;
   return namespace === namespaceOf(evidence) && host === service;
@@ -78,7 +79,8 @@ const provesCalleeDown = ({ disturbance }: Fault, evidence: OutageEvidence): boo
 
 /** A fault of the pods cannot break their Service. So a Service that broke well after such a fault is a second fault. */
 const hasServiceBrokenLater = ({ symptoms }: Fault, evidence: OutageEvidence): boolean => {
-  if (evidence.outage.service === undefined) return false;
+  const isServiceOutage = evidence.outage.service !== undefined;
+  if (!isServiceOutage) return false;
   return symptoms
     .filter((each) => subjectKey(each) === subjectKey(evidence) && !isReportedByCallers(each))
     .some((each) => {
@@ -98,17 +100,19 @@ const belongsTo = (fault: Fault, evidence: OutageEvidence): boolean => {
     hasSymptom || disturbance?.victims.some(({ party }) => party.workload?.uid === uid) === true;
   const isRoot = isAtRoot(fault, evidence);
   // Positive if the outage began before the fault's other symptoms.
-  const outageLeadMs = Math.min(...symptoms.map(beganAtMs)) - beganAtMs(evidence);
-  const beganTogether = Math.abs(outageLeadMs) <= SAME_FAULT_MS;
+  const outageAheadMs = Math.min(...symptoms.map(beganAtMs)) - beganAtMs(evidence);
+  const beganTogether = Math.abs(outageAheadMs) <= SAME_FAULT_MS;
 
+  // Pods that crash or are not Ready can be the effect of another fault, so this outage joins even as a victim.
   if (isProgramFailure(outage.reason)) return isRoot || hasSymptom || (isVictim && beganTogether);
+  // A lost node takes pods of several workloads at once, so it need not be in the first suspect.
   if (outage.reason === 'NodeLost' && isVictim && beganTogether) return true;
   if (beganTogether && provesCalleeDown(fault, evidence)) return true;
 
   // No fault of a callee deletes an image or uses up a quota, so any other outage belongs only to a fault at its root.
   const isUnconfirmed = disturbance === null || !isSure(disturbance);
   const mayBeRoot = isRoot || (isUnconfirmed && subjectKey(symptoms[0]) === uid);
-  const wasDownBefore = outageLeadMs > 0 && isTotal(outage);
+  const wasDownBefore = outageAheadMs > 0 && isTotal(outage);
   return mayBeRoot && (beganTogether || wasDownBefore);
 };
 
@@ -172,7 +176,10 @@ export const placeOf = (
   );
 };
 
-/** Workloads of one namespace share an outage if they share its node or its Service. */
+/**
+ * Returns a key that the outages of one fault have in common: within a namespace, their lost node, or else their
+ * Service, or else their workload.
+ */
 const sharedKey = (evidence: OutageEvidence): string => {
   const { reason, nodes, service } = evidence.outage;
   const namespace = namespaceOf(evidence);
@@ -182,8 +189,8 @@ const sharedKey = (evidence: OutageEvidence): string => {
 };
 
 /**
- * Adds outages to the fault that they belong to. They become its first symptoms, unless the first symptom is already
- * in the confirmed cause.
+ * Adds outages to the fault that they belong to. They become its first symptoms, unless the first symptom is already in
+ * the confirmed cause. If they prove that a callee is down, that callee also becomes the cause.
  */
 const joinOutages = (fault: Fault, outages: Outages): Fault => {
   const { disturbance, symptoms } = fault;
@@ -218,6 +225,8 @@ export const withOutages = (
     const outages = shared.toSorted(
       (a, b) => a.outage.ready - b.outage.ready,
     ) as unknown as Outages;
+    // Search the original faults, so that no outage joins because of another outage. `result` has the same indexes, and
+    // keeps the outages that have joined so far. The index -1 gives `undefined`: no fault fits.
     const index = faults.findIndex((fault) => outages.some((each) => belongsTo(fault, each)));
     const fault = result[index];
     if (fault === undefined)
@@ -268,13 +277,16 @@ const awaitsVolume = (fault: Fault, evidence: OutageEvidence): boolean =>
 const saysMoreThanRanking = (fault: Fault, evidence: OutageEvidence): boolean => {
   const { disturbance } = fault;
   const { kind = '', isSlightDelay } = disturbance?.suspects[0] ?? {};
+  // A slight delay is a weak explanation, which any outage beats.
   if (isSlightDelay && !isCausedByChange(kind)) return true;
   if (awaitsVolume(fault, evidence)) return true;
 
   const isConfirmed = disturbance !== null && isSure(disturbance);
+  // A confirmed change says why the pods are missing, while the outage only says that they are.
   if (isConfirmed && ['Rollout', 'Configuration'].includes(kind)) return false;
   const { reason } = evidence.outage;
   const isRoot = isAtRoot(fault, evidence);
+  // The analysis sees crashes too. The outage adds something only if it knows what has killed the first suspect's pods.
   if (isProgramFailure(reason)) return isRoot && ['OOMKilled', 'KilledByProbe'].includes(reason);
   return isRoot || !isConfirmed;
 };
@@ -284,11 +296,13 @@ export const outageCause = (fault: Fault, namespace: string): Disturbance | unde
   const [first, ...others] = outagesIn(namespace, fault);
   if (first === undefined) return undefined;
   const { disturbance, symptoms } = fault;
+  // The ranking already names the node or zone, which says more than one workload that has lost pods there.
   if (disturbance !== null && blamesNodeOrZone(disturbance) && isNodeLoss(first)) return undefined;
   if (symptoms.every(isOutage)) return disturbanceOfOutages([first, ...others]);
   if (!saysMoreThanRanking(fault, first)) return undefined;
 
-  // Callers that fail at the same workload remove any doubt that the objects have left.
+  // If the ranking blames the same workload, the failures of its callers remove any doubt that the objects have left.
+  // So the outage is copied without its `doubt`.
   const { doubt: _, ...provenOutage } = first.outage;
   const cause = isAtRoot(fault, first) ? { ...first, outage: provenOutage } : first;
   return disturbanceOfOutages([cause, ...others], disturbance?.victims);

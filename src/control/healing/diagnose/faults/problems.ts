@@ -57,7 +57,11 @@ export const problemOf = (evidence: Evidence): Problem => {
 export const isFading = (symptoms: readonly Evidence[]): boolean =>
   symptoms.every((each) => problemOf(each).state === 'Fading');
 
-/** Brings a stored problem up to date. Where several triggers look for it, the last harm counts. */
+/**
+ * Brings a stored problem up to date. Where several triggers look for it, the last harm counts. If none fires, a
+ * problem that had already stopped keeps its state. One that was firing becomes `Clear` only on evidence of its end,
+ * and `Unknown` otherwise.
+ */
 export const currentProblem = (
   row: IncidentProblem,
   evidence: readonly Evidence[],
@@ -65,6 +69,8 @@ export const currentProblem = (
 ): Problem => {
   const { detector, workloadUid, state, endedAt = '', lastTransitionTime } = row;
   const [firing] = evidence
+    // A problem that was firing also goes on while a trigger is confirming it again, as after a restart of the
+    // operator.
     .filter((each) => each.firing || (state === 'Firing' && isBeingConfirmed(each)))
     .map(problemOf)
     .sort((a, b) => b.harmSeenMs - a.harmSeenMs);
@@ -74,6 +80,7 @@ export const currentProblem = (
       detector,
       workloadUid,
       state,
+      // Without a stored end, estimate it: the alarm lasted at least QUIET_MS longer than the harm.
       harmSeenMs: Date.parse(endedAt) || Date.parse(lastTransitionTime) - QUIET_MS,
     };
   const clear = evidence.find(hasCleared);
@@ -95,10 +102,13 @@ export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
 const keyOf = (detector: string, workloadUid: string, container = ''): string =>
   `${detector}/${workloadUid}/${container}`;
 
+/** Returns the key of a problem, which is the same for its row in an Incident and for the evidence about it. */
 export const problemKey = (each: Evidence | IncidentProblem): string => {
+  // Only a stored row has `workloadUid`.
   if ('workloadUid' in each) return keyOf(each.detector, each.workloadUid);
   const { detector, subject, symptom } = each;
-  return symptom === undefined
+  const isLeakEvidence = symptom === undefined;
+  return isLeakEvidence
     ? keyOf(detector, subject.workload?.uid ?? '', subject.container)
     : keyOf(detector, subjectKey(each));
 };
@@ -129,7 +139,8 @@ export const openedFor = (
 
 /**
  * Picks the unresolved Incident among those of one problem. There can be several, because earlier releases of Homeostat
- * opened one for each run of a leak.
+ * opened one for each run of a leak. The choice is, in this order: one that already counts its occurrences, one with an
+ * open action, one that is not escalated, and the newest.
  */
 export const ongoingOf = (
   incidents: readonly Incident[],
@@ -219,21 +230,23 @@ export const nextProblems = (
   const now = timeText(nowMs);
   for (const symptom of symptoms) {
     const before = byKey.get(problemKey(symptom));
-    const isDown = symptom.outage !== undefined && outageLevel(symptom.outage) === 'Outage';
+    const isFullOutage = symptom.outage !== undefined && outageLevel(symptom.outage) === 'Outage';
     byKey.set(problemKey(symptom), {
       state: before?.state ?? 'Firing',
       lastTransitionTime: before?.lastTransitionTime ?? now,
       workload: symptom.subject.workload?.name ?? '',
       workloadUid: subjectKey(symptom),
       detector: symptom.detector,
-      ...(isDown && { down: true }),
+      ...(isFullOutage && { down: true }),
     });
   }
   return [...byKey.values()].slice(0, MAX_PROBLEMS).map((problem) => {
     const { state, evidence = [] } = read(problem);
     // Missing telemetry does not take a recovery back.
     if (problem.state === 'Clear' && state !== 'Firing') return problem;
+    // Drop the old `endedAt`. It is set again below, if the problem clears in this pass.
     const { endedAt: _, ...rest } = problem;
+    // `lastTransitionTime` marks only the start and the end of firing, and not a step from Unknown to Clear.
     const hasStartedOrStopped = (state === 'Firing') !== (problem.state === 'Firing');
     if (!hasStartedOrStopped) return { ...rest, state };
     return { ...rest, state, lastTransitionTime: now, ...(state === 'Clear' && endIn(evidence)) };

@@ -26,7 +26,11 @@ export const trackedFromStatus = (incident: Incident): Tracked => {
   return { incident, listed, diagnosis, changes, outage, harm, foldedInto, supersededBy, actions };
 };
 
-/** Returns when the workload of an Incident was seen to recover; Infinity if it was not. */
+/**
+ * Returns when the workload of an Incident was seen to recover; Infinity if it was not. The problem that opened the
+ * Incident must still be listed, none of the workload's problems may fire, and at least one must be `Clear`, because
+ * missing telemetry alone is no recovery.
+ */
 export const recoveredAtMs = ({ incident, listed }: Tracked): UnixMs => {
   const ownProblems = listed.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
   const hasRecovered =
@@ -45,6 +49,9 @@ export const isOnlySlow = ({ listed }: Tracked): boolean => listed.every(detects
 export const isAffected = ({ diagnosis }: Pick<Tracked, 'diagnosis'>, uid: string): boolean =>
   diagnosis?.chain.some(({ workloadUid }) => workloadUid === uid) === true;
 
-/** Returns whether the place of an Incident's cause is confirmed. A doubt about a release leaves the place confirmed. */
+/**
+ * Returns whether the place of an Incident's cause is confirmed. If the diagnosis names a release, its doubt is only
+ * about whether that release is to blame, so the workload still counts as confirmed.
+ */
 export const isConfirmed = ({ diagnosis }: Tracked): boolean =>
   diagnosis !== undefined && (diagnosis.doubt === undefined || diagnosis.release !== undefined);

@@ -52,7 +52,10 @@ export const actionsOn = (
 /** An edit of a ConfigMap that is newer than this cannot have ended a symptom yet, so missing it does not matter. */
 const UNREAD_MS = 30_000;
 
-/** Returns when a scaling rule last added replicas, or 0. Only the ReplicaHold of a rule has `status.firing`. */
+/**
+ * Returns when a scaling rule last added replicas, or 0. A ReplicaHold has `status.firing` only if it belongs to such a
+ * rule, so the filter leaves out other autoscaling.
+ */
 const scaledUpMs = (holds: readonly ReplicaHold[], workloadUid: string): UnixMs =>
   holds
     .filter(({ spec, status }) => spec.workload.uid === workloadUid && status?.firing)

@@ -75,7 +75,10 @@ export const lastHarmMs = (problems: readonly Problem[]): UnixMs =>
     ? Infinity
     : Math.max(...problems.map(({ harmSeenMs }) => harmSeenMs));
 
-/** Returns when a leak last did harm, or 0 without a kill. It does harm from a kill until the container is Ready again. */
+/**
+ * Returns when a leak last did harm. It does harm from a kill until the container is Ready again, so this is Infinity
+ * while a restarted pod is not Ready. It is 0 if there was no kill.
+ */
 const endOfKills = (incident: Incident, { podsOf }: Observations): UnixMs => {
   const killedMs = Date.parse(incident.status?.occurrences?.lastKilledAt ?? '');
   const readyTimesMs = podsOf(subjectOf(incident))
@@ -113,15 +116,18 @@ const isObserved = (
     // A bad release does harm until its pods are gone and their replacements serve.
     const pods = seen.podsOf(cause.workloadUid ?? '').map(({ facts }) => facts);
     const stillRuns = pods.some(({ templateHash }) => templateHash === release.template);
+    // After a fix, pods that are not Ready yet are the replacements that start, and no sign of the bad release.
     const hasOnlyUnreadyPods = pods.length > 0 && pods.every(({ ready }) => !ready);
     return stillRuns || (!fix && hasOnlyUnreadyPods);
   }
   if (isRankedFirst(tracked, seen)) return true;
+  // The signs below are indirect, and linger after a fix. They do not count once the cause has been removed.
   if (fix?.removesCause) return false;
   const isDown = atRoot.some(
     ({ detector, state }) => detector === UNAVAILABLE && state === 'Active',
   );
-  // An edit stops being a suspect once the failures have outlasted it.
+  // The ranking does not name an edit of an object, such as a Service or a ConfigMap. So such a cause counts as
+  // observed for as long as the Incident suspects the edit, which ends once the failures have outlasted it.
   const suspectsEdit = changes.some(
     ({ suspect, type }) => suspect && type !== 'Flag' && type !== 'Template',
   );
@@ -163,11 +169,13 @@ export const lifetimeOf = (
   const { cause, release } = diagnosis ?? {};
   const action = seen.actionsOf(incident).findLast(hasActed);
   const fix = action ? fixBy(action) : fixOfOutage(tracked);
+  // The root is the workload that an action has fixed, or else the one that the diagnosis blames.
   const fixedUid = fix && action?.spec.workload.uid;
   const atRoot = problemsIn(fixedUid ?? cause?.workloadUid);
 
-  // A new leader's analysis may have learned the fault as normal. So a cause that this process has never observed counts
-  // as gone only if the cluster's objects would show it.
+  // While the cause is not observed, `observedMs` keeps the time at which it last was. If this process has never
+  // observed it, that time is Infinity, because a new leader's analysis may have learned the fault as normal. The
+  // exception is a cause that the cluster's objects would show: its absence is reliable, so it counts as gone from now.
   const showsInObjects = release !== undefined || cause?.fact === true || fix?.removesCause;
   const observedMs = isObserved(tracked, { atRoot, fix }, seen)
     ? seen.nowMs

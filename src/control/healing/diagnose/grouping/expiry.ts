@@ -58,7 +58,10 @@ export const outlasts = (fault: Fault, endedMs: UnixMs): boolean =>
   failsAfter(fault, endedMs) ||
   ownSymptoms(fault).some((each) => problemOf(each).harmSeenMs > endedMs + RECOVERY_LAG_MS);
 
-/** Returns whether requests failed before the change that an Incident suspects. An onset can be early by one batch. */
+/**
+ * Returns whether requests failed before the change that an Incident suspects, so that the change cannot be their
+ * cause. An onset can be dated too early by one batch of samples, so the failures must be earlier by more than that.
+ */
 export const precedes = (fault: Fault, { incident, changes = [] }: CauseLifetime): boolean => {
   const timesMs = changes.filter(({ suspect }) => suspect).map(({ time = '' }) => Date.parse(time));
   if (timesMs.length === 0) return false;
@@ -68,14 +71,20 @@ export const precedes = (fault: Fault, { incident, changes = [] }: CauseLifetime
     .some((each) => beganAtMs(each) + Math.max(each.sampleIntervalMs, AFTERMATH_MS) < changedMs);
 };
 
-/** Returns whether a fault has another sure cause. Victims do not count: each looks like a cause while the real one fades. */
+/**
+ * Returns whether a fault has a sure cause other than the Incident's. A victim of the Incident does not count, because
+ * each victim looks like a cause while the real one fades.
+ */
 const hasOtherRoot = ({ disturbance }: Fault, cause: CauseLifetime): boolean => {
   if (disturbance === null || !isSure(disturbance)) return false;
   const { name, workload } = disturbance.suspects[0].party;
   return name !== cause.diagnosis?.cause?.name && !isAffected(cause, workload?.uid ?? '');
 };
 
-/** Returns whether a fault goes on without the cause that the diagnosis of its Incident names. */
+/**
+ * Returns whether a fault goes on although the cause that its Incident names is no longer observed. Any of three signs
+ * is enough: requests still fail, another cause is sure, or slowness has lasted longer than a warm-up.
+ */
 export const outlastsDiagnosis = (fault: Fault, cause: CauseLifetime, nowMs: UnixMs): boolean => {
   const { observedMs } = cause;
   // After a revert, the kubelet takes minutes to bring a ConfigMap to the pods.
@@ -112,7 +121,7 @@ export const isWorseHarm = (
 /** Returns whether something shows that `fault` is a new fault, and not the one that `cause` produced. */
 type SuccessionTest = (fault: Fault, cause: CauseLifetime, seen: Observations) => boolean;
 
-/** The Incident's workload had recovered before the fault began. */
+/** The Incident's workload had recovered before the fault began. `recoveredMs` is Infinity if it has not recovered. */
 const beganAfterGap: SuccessionTest = (fault, cause, { nowMs }) => {
   const { incident, fix, listed } = cause;
   const recoveredMs = Math.max(fix?.atMs ?? 0, recoveredAtMs(cause));
@@ -125,7 +134,9 @@ const beganAfterGap: SuccessionTest = (fault, cause, { nowMs }) => {
   const lastingKeys = listed.filter(({ state }) => state !== 'Clear').map(problemKey);
   return ownSymptoms(fault).some((symptom) => {
     if (beganAtMs(symptom) > recoveredMs + PAUSE_MS) return true;
-    // With rare scrapes an onset is dated too early, so a new alarm well after the recovery counts too.
+    // With rare scrapes an onset is dated too early, so the test above can miss a new fault. An alarm for a problem
+    // that had cleared, or was never listed, therefore counts too, once enough time has passed since the recovery. That
+    // time is shorter if the onset is at least clearly after the fix.
     const gapMs = beganAtMs(symptom) > fix.atMs + PAUSE_MS ? PAUSE_MS : RECOVERY_LAG_MS;
     return nowMs >= recoveredMs + gapMs && !lastingKeys.includes(problemKey(symptom));
   });
@@ -139,7 +150,10 @@ const hasNewerOutage: SuccessionTest = ({ symptoms: [first] }, { outage: knownOu
   return knownOutage.reason !== outage.reason || knownOutage.workload !== subject.workload?.name;
 };
 
-/** Another sure cause began later. The callees of a proxy can fail one after the other, while the proxy's alarm never ends. */
+/**
+ * Another sure cause began after the fix or, without a fix, after the blamed callee has recovered. For example, the
+ * callees of a proxy can fail one after the other, while the proxy's alarm never ends.
+ */
 const hasNewerRoot: SuccessionTest = (fault, cause, { nowMs }) => {
   if (!hasOtherRoot(fault, cause)) return false;
   const { incident, diagnosis, fix, observedMs } = cause;
@@ -157,7 +171,9 @@ const hasNewerChange: SuccessionTest = ({ disturbance, symptoms }, cause, seen) 
   const [{ party, kind, release }] = disturbance.suspects;
   if (party.workload?.namespace !== incident.metadata.namespace) return false;
 
-  // After a restart the suspected release still runs, and the later change may be the fix for it.
+  // After a restart the suspected release still runs, and the later change may be the fix for it. So a blamed release
+  // counts only if the earlier one was undone, or if it has another template. `Contrast` means that its pods do worse
+  // than those of the release before.
   const isOtherRelease = fix.removesCause || release?.template !== diagnosis?.release?.template;
   const blamesOtherRelease = release?.kind === 'Contrast' && isOtherRelease;
   const isSureAndLater = isSure(disturbance) && disturbance.onsetMs > fix.atMs;
@@ -189,6 +205,7 @@ const wasOverwritten: SuccessionTest = ({ disturbance }, { incident, fix }, seen
     .filter((each) => each.kind === 'Template' && each.atMs >= fromMs);
   if (!undo || !redeploy || furtherChange || redeploy.atMs > fix.atMs + LOGGING_DELAY_MS)
     return false;
+  // `fromMs` is negative if no action has acted, and there is then no undo to reverse.
   return fromMs > 0 && !isHomeostatChange(redeploy) && isInverse(undo, redeploy);
 };
 
@@ -198,6 +215,8 @@ const hasOverlapped: SuccessionTest = (fault, cause) => {
   if (!fix?.removesCause && !isConfirmed(cause)) return false;
 
   const rootUid = atRoot[0]?.workloadUid;
+  // A fault that blames the same root is still the old one, unless that root goes on failing after its cause was
+  // removed.
   const blamesSameRoot = fault.disturbance?.suspects[0].party.workload?.uid === rootUid;
   const failsDespiteFix =
     fix?.removesCause && fault.symptoms.some((each) => subjectKey(each) === rootUid);
@@ -223,11 +242,15 @@ const SUCCESSION_TESTS = [
 /** Returns whether a fault is a new one that came after a cause. It then gets a new Incident, even in the same workload. */
 export const succeeds: SuccessionTest = (fault, cause, seen) => {
   const { incident } = cause;
+  // An Incident that has handed over to a later one explains nothing any more.
   if (cause.supersededBy !== undefined) return true;
+  // A leak has no fix or recovery to come after: it does harm again at each kill.
   if (isLeak(incident)) return false;
+  // The other tests separate two faults while an Incident is open. For a resolved one, only the gap matters.
   if (!isUnresolved(incident)) return beganAfterGap(fault, cause, seen);
   const template = fault.disturbance?.suspects[0].release?.template;
-  // The telemetry may show that a suspended release was deployed again before its HealingAction does.
+  // While deploys are suspended, the same bad release may be deployed again, and the telemetry can show that before the
+  // HealingAction does. That is the old fault, which this Incident must report.
   const isRedeployed =
     template !== undefined &&
     template === cause.diagnosis?.release?.template &&

@@ -59,6 +59,7 @@ const namesGroup = (
 ): boolean => {
   const group = spec.subject.workload;
   if (suspect.workload !== null) return suspect.workload.uid === group.uid;
+  // Drop a leading pod name: `etcd-0.etcd` becomes `etcd`. What is left is `service` or `service.namespace.…`.
   const hostWithoutPod = suspect.name.replace(/^[^.]+-\d+\./, '');
   const [service = '', namespace = suspect.namespace ?? symptomNamespace] =
     hostWithoutPod.split('.');
@@ -67,9 +68,14 @@ const namesGroup = (
   const matchesChartNaming =
     isReplicated(status?.quorum) &&
     service.replace(/-(headless|haproxy)$/, '') === group.name.replace(/-(node|server)$/, '');
+  // The Service is named like the group, or has a suffix: `etcd` and `etcd-client` match `etcd`, but `etcd2` does not.
   return matchesChartNaming || `${service}-`.startsWith(`${group.name}-`);
 };
 
+/**
+ * Returns whether the Incident of a quorum group explains a fault. The group must have a fault that harms requests, and
+ * the symptoms must not be much older than its Incident.
+ */
 const isExplainedByGroup = (fault: Fault, incident: Violation): boolean => {
   const { spec, status } = incident;
   const isGroupFault = 'groupRef' in spec && GROUP_TRIGGERS.some(({ id }) => id === spec.detector);
@@ -98,13 +104,20 @@ const MANY_DEADLOCKS = 10;
 /** Repeated work explains only the symptoms that began within this time of it. */
 const SLACK_MS = 90_000;
 
-/** Leaves out a fight between controllers, which can go on for weeks and says nothing about the requests. */
+/**
+ * Returns whether a concurrency finding adds enough load to hurt requests: a retry storm, a message that is delivered
+ * again and again, or many database deadlocks. A fight between controllers is left out, because it can go on for weeks
+ * and says nothing about the requests.
+ */
 const repeatsWork = ({ concurrency: [first] = [], measures }: Evidence): boolean =>
   first?.kind === 'RetryStorm' ||
   first?.kind === 'RepeatedMessage' ||
   (measures['databaseDeadlocks'] ?? 0) >= MANY_DEADLOCKS;
 
-/** The waiting workloads join the deadlock's Incident, so that no other trigger restarts a pod that only waits. */
+/**
+ * Returns whether a concurrency finding, such as a deadlock, explains a fault. The waiting workloads then join the
+ * finding's Incident, so that no other trigger restarts a pod that only waits.
+ */
 const isExplainedByDeadlock = (fault: Fault, { symptoms: findings }: Fault): boolean => {
   const { disturbance, symptoms } = fault;
   const [finding] = findings;
@@ -112,6 +125,7 @@ const isExplainedByDeadlock = (fault: Fault, { symptoms: findings }: Fault): boo
   const beganTogether = Math.abs(beganAtMs(symptoms[0]) - beganAtMs(finding)) <= SLACK_MS;
   const canCauseSymptoms = isLasting(deadlock) || (repeatsWork(finding) && beganTogether);
   if (!canCauseSymptoms) return false;
+  // No deadlock causes an outage such as a missing image.
   if (symptoms.every(isOutage) && hasOwnReason(fault)) return false;
 
   const stuckUids = [...findings.map(subjectKey), ...blockersOf(finding)];
@@ -122,7 +136,10 @@ const isExplainedByDeadlock = (fault: Fault, { symptoms: findings }: Fault): boo
   const [{ kind, party }] = disturbance.suspects;
   // A release that deadlocks is still rolled back for its errors.
   if (isSure(disturbance) && kind === 'Rollout') return false;
+  // The ranking blames a stuck workload, so it agrees with the finding.
   if (stuckUids.includes(party.workload?.uid ?? '')) return true;
+  // The ranking blames something else. The finding still explains a workload that it involves, if the ranking is unsure
+  // or only sees that something waits.
   if (!isInvolved) return false;
   if (!isSure(disturbance)) return true;
   // A consumer also repeats a message while its database or a callee is down, which must stay the root cause.
@@ -148,13 +165,18 @@ export const explainByItself = (fault: Fault, seen: Observations): Explanation =
   return { incident: null };
 };
 
-/** Lists the causes that may explain a fault, for each scope that a rule can have. */
+/**
+ * Lists the causes that may explain a fault, for each scope that a rule can have. An Incident of another namespace is a
+ * candidate only if the fault's first suspect is there, or if it names the fault's workload as a victim. Left out are
+ * concurrency findings, which `explain` has tried already, and causes that the fault came after.
+ */
 const candidatesFor = (
   fault: Fault,
   causes: readonly CauseLifetime[],
   seen: Observations,
 ): Record<GroupingRule['among'], readonly CauseLifetime[]> => {
-  // An Incident that was copied to another namespace keeps the uid of the original workload.
+  // Compare namespaces and not uids: an Incident that was copied to another namespace keeps the uid of the original
+  // workload.
   const isLocal = ({ incident }: CauseLifetime): boolean =>
     incident.metadata.namespace === namespaceOf(fault);
   const rootNamespace = fault.disturbance?.suspects[0].party.workload?.namespace;
@@ -182,7 +204,10 @@ const candidatesFor = (
   };
 };
 
-/** Quorum groups and deadlocks come first, because they are observed directly and have fixes of their own. */
+/**
+ * Finds the Incident that explains a fault; `incident` is `null` and there is no `rule` if none does. Quorum groups and
+ * deadlocks come first, because they are observed directly and have fixes of their own.
+ */
 export const explain = (fault: Fault, causes: Causes, seen: Observations): Explanation => {
   const isLive = (endedMs: UnixMs): boolean =>
     beganAtMs(fault.symptoms[0]) <= endedMs && !outlasts(fault, endedMs);
@@ -204,6 +229,8 @@ export const explain = (fault: Fault, causes: Causes, seen: Observations): Expla
     const { among, holds, merges }: GroupingRule = RULES[rule];
     const cause = candidates[among].find((each) => {
       const pair = { ...each, fault, own, seen };
+      // If the workload already has an Incident for this fault, another may take the fault only if the rule merges the
+      // two.
       const mayTakeFault = own === undefined || (each !== own && merges?.(own, pair));
       return mayTakeFault && holds(pair);
     });

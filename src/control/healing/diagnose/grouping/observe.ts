@@ -38,6 +38,10 @@ const desiredReplicasOf = (
   return targets.workloads.find(({ ref }) => ref.uid === symptomUidOf(incident))?.desiredReplicas;
 };
 
+/**
+ * Returns whether a policy has a step that rolls a bad release back. A step that names its own `triggers` is a rule,
+ * which does not follow from a diagnosis, and so does not count.
+ */
 const hasRollbackStep = (watched: WatchedPolicy | undefined): boolean =>
   (watched?.policy.spec.actions ?? []).some(
     (step) => restoresTemplate(actionOf(step).type) && step.mode !== 'Observe' && !step.triggers,

@@ -23,7 +23,7 @@ import { recurringOf, reopened } from './recurrence.ts';
 const nameOf = (opening: Opening, earlier: readonly Incident[]): string => {
   const [first] = opening.symptoms;
   const { detector, subject } = first;
-  // A leak has no onset.
+  // A leak has no onset, so the uids of its earlier Incidents make the name unique instead.
   if (isLeaking(opening)) {
     const sameLeak = earlier.filter((each) => firstKeyOf(each) === problemKey(first));
     return hashName(detector, [
@@ -35,7 +35,7 @@ const nameOf = (opening: Opening, earlier: readonly Incident[]): string => {
     subjectKey(first),
     beganAtMs(first),
     earlier.length,
-    // A symptom of the same workload may have begun at the same time.
+    // A concurrency finding and a symptom of the same workload may have begun at the same time, and need two names.
     ...(isConcurrencyDetector(detector) ? [detector] : []),
   ]);
 };
@@ -54,11 +54,11 @@ export class Opener {
   /** Returns the name of the Incident; `null` if it could not be created. */
   open(opening: Opening, policy: HealingPolicy): Promise<string | null> {
     const key = problemKey(opening.symptoms[0]);
-    const name =
+    const pendingName =
       this.#inFlight.get(key) ??
       this.#open(opening, policy).finally(() => this.#inFlight.delete(key));
-    this.#inFlight.set(key, name);
-    return name;
+    this.#inFlight.set(key, pendingName);
+    return pendingName;
   }
 
   reopen(incident: Incident, fault: Fault): Promise<void> {
@@ -89,6 +89,7 @@ export class Opener {
       if (opened) return opened.metadata.name;
     }
 
+    // The Incidents that came before this fault: the resolved ones, and the open ones that it follows.
     const earlier = workloadIncidents.filter(
       (each) =>
         !isUnresolved(each) || follows.some(({ metadata }) => metadata.uid === each.metadata.uid),

@@ -83,7 +83,11 @@ const isOverdue = ({ symptoms }: Fault, { nowMs }: Observations): boolean =>
       nowMs - beganAtMs(each) - each.sampleIntervalMs / 2 >= OVERDUE_MS,
   );
 
-/** Kubernetes reports an outage before the analysis sees it in the calls. Until then, a caller looks like the cause. */
+/**
+ * Returns whether failing requests began at about the same time as a total outage in the namespace that is not part of
+ * their fault. Kubernetes reports an outage before the analysis sees it in the calls, and until then a caller looks
+ * like the cause. Overdue failures do not count, because they must not wait any longer.
+ */
 const beganWithOutage = (fault: Fault, seen: Observations): boolean => {
   const [first] = fault.symptoms;
   if (first.detector !== 'ErrorRate' || isOverdue(fault, seen)) return false;
@@ -106,16 +110,19 @@ const isOwnOutage = (fault: Fault): boolean => {
 const waitForCauseMs = (fault: Fault, seen: Observations): number => {
   if (isOwnOutage(fault)) return 0;
   const isVague = isUnexplained(fault) || mayBeCausedByCaller(fault);
+  // The fault's workload is the cause, so there is nothing to wait for, unless an outage may yet explain it.
   if (isAtCause(fault) && !isVague) return beganWithOutage(fault, seen) ? GRACE_MS : 0;
 
   const uid = workloadUidOf(fault);
   const suspectUid = fault.disturbance?.suspects[0].party.workload?.uid;
+  // The triggers that may soon fire in the first suspect or, if the fault is vague, in any other workload.
   const awaited = seen
     .evidenceIn(namespaceOf(fault))
     .filter(mayFireSoon)
     .filter((each) => subjectKey(each) !== uid && (isVague || subjectKey(each) === suspectUid));
   // A bad release always gets an Incident of its own, so an Incident for its victim would be a second page.
   const awaitsRelease = awaited.some(({ detector }) => detector === 'RolloutRegression');
+  // Overdue failures get at most the short wait, and none if no other workload is suspected or about to fire.
   if (isOverdue(fault, seen) && !awaitsRelease)
     return awaited.length > 0 || suspectUid !== uid ? GRACE_MS : 0;
   if (awaited.length > 0) return CONFIRMATION_MS;
@@ -125,13 +132,13 @@ const waitForCauseMs = (fault: Fault, seen: Observations): number => {
 /** Returns the sure cause of a fault, if that is another workload of the namespace and has no Ready pod. */
 const causeThatIsDown = (fault: Fault, seen: Observations): WorkloadRef | undefined => {
   const { party, probability = 0 } = fault.disturbance?.suspects[0] ?? {};
-  const cause = party?.workload;
-  if (cause?.namespace !== namespaceOf(fault) || cause.uid === workloadUidOf(fault))
+  const suspect = party?.workload;
+  if (suspect?.namespace !== namespaceOf(fault) || suspect.uid === workloadUidOf(fault))
     return undefined;
   const isDown =
     probability >= MIN_CAUSE_PROBABILITY &&
-    seen.podsOf(cause.uid).every(({ facts }) => !facts.ready || facts.deleting);
-  return isDown ? cause : undefined;
+    seen.podsOf(suspect.uid).every(({ facts }) => !facts.ready || facts.deleting);
+  return isDown ? suspect : undefined;
 };
 
 /** Says where the Incident of a fault is opened, and how long to wait for a better place. */
@@ -142,8 +149,10 @@ const openingOf = (unordered: Fault, seen: Observations): Opening & { readonly w
   const fault = mayBeCausedByCaller(unordered)
     ? withFirstSymptom(unordered, isAtFailingCaller)
     : unordered;
-  const cause = causeThatIsDown(fault, seen);
-  return cause ? { ...fault, cause, waitMs: 0 } : { ...fault, waitMs: waitForCauseMs(fault, seen) };
+  const downCause = causeThatIsDown(fault, seen);
+  return downCause
+    ? { ...fault, cause: downCause, waitMs: 0 }
+    : { ...fault, waitMs: waitForCauseMs(fault, seen) };
 };
 
 /** The fallback for a refused Incident: each other affected namespace that has no Incident for the fault gets its own. */
@@ -154,6 +163,7 @@ const openingsInOtherNamespaces = (
   const reportedUids = incidents
     .filter((each) => isUnresolved(each) && !isLeak(each))
     .map(subjectOf);
+  // The first group is the namespace of the first symptom, which has refused the Incident. Skip it.
   const [, ...otherNamespaces] = Map.groupBy(
     symptoms,
     ({ subject }) => subject.pod.namespace,
@@ -163,7 +173,10 @@ const openingsInOtherNamespaces = (
     .map((local) => ({ disturbance, symptoms: local as [Evidence, ...Evidence[]] }));
 };
 
-/** The first notification should name the cause. Logs are pending for a few seconds at most, and CPU time for a scrape or two. */
+/**
+ * Returns whether the opening waits for logs or CPU time, so that the first notification can name the cause. The wait
+ * is short: logs are pending for a few seconds at most, and CPU time for a scrape or two.
+ */
 const awaitsClues = (fault: Fault, { seen, awaitsCpu }: OpeningInput): boolean => {
   const { isPending, checked } = seen.around.investigationOf(workloadUidOf(fault));
   const readsLogs = checked.some(({ what, result }) => what === 'Logs' && result !== 'Disabled');
@@ -173,11 +186,14 @@ const awaitsClues = (fault: Fault, { seen, awaitsCpu }: OpeningInput): boolean =
 /** Returns whether an Incident lists a fault's first symptom as firing, although its cause no longer explains the fault. */
 const handsOver = (cause: CauseLifetime, fault: Fault, follows: readonly Incident[]): boolean => {
   const { incident, endedMs, listed } = cause;
-  const isReleased =
+  const isNoLongerExplained =
     follows.includes(incident) ||
     (!isLeak(incident) && (outlasts(fault, endedMs) || isUnexplained(fault)));
   const key = problemKey(fault.symptoms[0]);
-  return isReleased && listed.some((each) => each.state === 'Firing' && problemKey(each) === key);
+  return (
+    isNoLongerExplained &&
+    listed.some((each) => each.state === 'Firing' && problemKey(each) === key)
+  );
 };
 
 /** Explained faults come first, and unexplained faults that only callers report come last. */
@@ -190,6 +206,8 @@ const vaguenessOf = (fault: Fault): number => {
 export const planOpenings = (faults: readonly Fault[], input: OpeningInput) => {
   const { seen, causes, waitingBefore } = input;
   const { monoMs } = seen;
+  // A fault inherits the longest wait of its symptoms. The result is never later than now, so a fault that was not due
+  // before becomes due now.
   const earliest = ({ symptoms }: Fault, time: keyof Wait): MonoMs =>
     Math.min(
       monoMs,
@@ -227,10 +245,14 @@ export const planOpenings = (faults: readonly Fault[], input: OpeningInput) => {
   for (const { fault, opening, seenMs, dueMs } of scheduled) {
     for (const symptom of fault.symptoms) waiting.set(problemKey(symptom), { seenMs, dueMs });
 
+    // No Incident yet while clues are being read, and none for harm that has stopped. The wait is recorded all the
+    // same.
     if (awaitsClues(fault, input) || isFading(fault.symptoms)) continue;
+    // A fault that has long been due no longer queues, and its other namespaces get Incidents too.
     if (monoMs - dueMs >= REFUSED_AFTER_MS)
       openings.push(opening, ...openingsInOtherNamespaces(opening, seen));
     else if (monoMs >= dueMs && !mustQueue(fault)) openings.push(opening);
+    // Even a fault that is still waiting makes later ones queue, since it may get the Incident that they join.
     if (!isLeaking(fault)) busyNamespaces.add(namespaceOf(fault));
   }
   return { openings, waiting };

@@ -62,6 +62,7 @@ export const kindOf = ({ disturbance }: Fault): string => disturbance?.suspects[
 /** Returns whether an Incident is already shown as a part of another Incident. */
 export const isFolded = ({ foldedInto }: Tracked): boolean => foldedInto !== undefined;
 
+/** Returns whether an Incident, or the fault in its diagnosis, began at about this time. */
 export const beganAround = ({ incident, diagnosis }: Tracked, atMs: UnixMs): boolean =>
   [incident.spec.since, diagnosis?.since].some(
     (time = '') => Math.abs(Date.parse(time) - atMs) <= SAME_TIME_MS,
@@ -129,12 +130,15 @@ export const isSameFault = ({
   const openingSymptom = evidenceFor(incident, firstKeyOf(incident), seen).find(
     (each) => each.firing && subjectKey(each) === subjectOf(incident),
   );
+  // The symptom that opened the Incident still fires, so the Incident's fault is the one that contains it.
   if (openingSymptom) {
     // Compares keys, because newer evidence may have arrived since the faults were gathered.
     if (fault.symptoms.some((each) => symptomKey(each) === symptomKey(openingSymptom))) return true;
     // The symptom still does harm as a part of another fault.
     if (!isFading([openingSymptom])) return false;
   }
+  // That symptom no longer decides. Any fault of the workload then counts as the same, except an outage that has a new
+  // reason of its own, such as a missing image, and began much later.
   const isNewOutage =
     hasOwnReason(fault) &&
     fault.symptoms.every(isOutage) &&
@@ -153,9 +157,11 @@ export const isSameFault = ({
 export const beganWithLoss = (tracked: Tracked, uid: string, lostMs: UnixMs): boolean => {
   const { incident, diagnosis, outage, foldedInto, actions } = tracked;
   const hasOtherOutage = outage && outage.reason !== 'NodeLost';
+  // An Incident that is folded, has led to an action or has another outage is explained already.
   if (foldedInto || actions || hasOtherOutage || !beganAround(tracked, lostMs)) return false;
 
   const { kind = '', workloadUid } = diagnosis?.cause ?? {};
+  // Without a confirmed cause, slow or failing requests fit a lost node, unless a change is suspected.
   if (!isConfirmed(tracked)) return detectsRequestFaults(incident.spec) && !isCausedByChange(kind);
   if (kind === 'Node' || kind === 'Zone') return true;
   const involvesWorkload = workloadUid === uid || isAffected(tracked, uid);
@@ -164,8 +170,8 @@ export const beganWithLoss = (tracked: Tracked, uid: string, lostMs: UnixMs): bo
 
 /** Returns the change that an Incident suspects, if it suspects no other and the change cuts callers off. */
 export const soleSuspectOf = (tracked: Tracked | undefined) => {
-  const [first, second] = tracked?.changes?.filter(({ suspect }) => suspect) ?? [];
-  return first && !second && CUT_OFF_CHANGE_TYPES.includes(first.type) ? first : undefined;
+  const [change, otherChange] = tracked?.changes?.filter(({ suspect }) => suspect) ?? [];
+  return change && !otherChange && CUT_OFF_CHANGE_TYPES.includes(change.type) ? change : undefined;
 };
 
 /**
@@ -199,6 +205,7 @@ export const followsOwnChange = ({ fault, incident, seen }: Pair): boolean => {
     ...spec.subject.workload,
     namespace: metadata.namespace,
   });
+  // A change after the onset may be the cause too, if requests go on failing well after it.
   return changeTimesOf(fault.symptoms[0].subject.workload).some((atMs) => {
     const mayBeCause = atMs <= onsetOf(fault) + SLACK_MS || failsAfter(fault, atMs);
     return (
@@ -215,7 +222,10 @@ export const wasEarlyVictim = ({ incident, diagnosis, fault, endedMs }: Pair): b
   return onsetOf(fault) < Math.min(endedMs + SLACK_MS, latestOnsetMs);
 };
 
-/** When a caller cannot reach anything, every workload that it calls looks as if it did not respond. */
+/**
+ * Returns whether one workload calls both `uid` and the fault's workload, while only callers report the fault. When a
+ * caller cannot reach anything, every workload that it calls looks as if it did not respond.
+ */
 const haveCommonCaller = (uid: string, fault: Fault, { around }: Observations): boolean => {
   if (!fault.symptoms.every(isReportedByCallers)) return false;
   const calls = (callerUid: string, calleeUid: string): boolean =>

@@ -106,6 +106,8 @@ const explainAll = (
   causes: readonly CauseLifetime[],
   findings: readonly RecentFinding[],
 ): readonly IncidentCase[] => {
+  // explain.ts takes the first cause that fits, so these orders decide: open before closed, then the most recently
+  // closed group, or the most suitable Incident.
   const groups = seen.groups
     .filter((each) => isOpenOrJustClosed(each, seen))
     .sort((a, b) => closedAtMs(b) - closedAtMs(a));
@@ -142,7 +144,8 @@ export const reconcile = (input: ReconcileInput): Reconciled => {
   const casesAt = (uid: string) =>
     (symptomsByWorkload.get(uid) ?? []).flatMap((each) => cases.get(symptomKey(each)) ?? []);
   const updates = openCauses.map((cause) => {
-    // A case that is only `causedBy` the Incident, as the victim of a deadlock is, has no `incident`.
+    // The victims of a deadlock are among the members of its Incident, but only through `causedBy`, with no `incident`.
+    // They are not its own cases, so they are left out.
     const ownCases = members.get(cause.incident)?.filter(({ incident }) => incident) ?? [];
     return update(cause, ownCases, { cases, casesAt }, seen);
   });

@@ -24,7 +24,10 @@ import type { Fault } from '../model.ts';
 
 const MAX_EVIDENCE_ROWS = 4;
 
-/** A cause that is not confirmed, in the Incident or in the fault, counts as the same. */
+/**
+ * Returns whether a fault may have the cause that a resolved Incident had. A cause that is not confirmed, in the
+ * Incident or in the fault, counts as the same.
+ */
 const mayHaveSameCause = ({ status }: Incident, { disturbance }: Fault): boolean => {
   const { cause, doubt } = status?.diagnosis ?? {};
   const wasCausedByChange = cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
@@ -34,6 +37,7 @@ const mayHaveSameCause = ({ status }: Incident, { disturbance }: Fault): boolean
   if (cause === undefined || doubt !== undefined) return true;
   if (disturbance === null || !isSure(disturbance)) return true;
   const [{ party, kind }] = disturbance.suspects;
+  // A bad release is a new cause even in the same workload, unless the Incident blamed a change too.
   return party.name === cause.name && (wasCausedByChange || kind !== 'Rollout');
 };
 
@@ -51,7 +55,8 @@ const isBack = (incident: Incident, symptom: Evidence, template: string): boolea
   const { spec, status } = incident;
   const { trigger, subject } = symptom;
   if (problemKey(symptom) !== firstKeyOf(incident)) return false;
-  // Earlier releases of Homeostat stored no template, and resolved a leak whenever its evidence paused.
+  // Earlier releases of Homeostat stored no `occurrences`, and so no template to compare. They also resolved a leak
+  // whenever its evidence paused, so such an Incident is reopened only for a leak in the same pod.
   if (status?.occurrences === undefined)
     return isLeak(incident) && spec.subject.pod?.uid === subject.pod.uid;
   // The end of a symptom is read from the trigger that opened its Incident, so that trigger must fire again.
@@ -111,6 +116,7 @@ export const reopened = (
   const again = { state: 'Flapping', reason: 'Detected', message: symptoms[0]?.summary } as const;
   // The occurrences of a leak are its container runs, which the next report counts.
   if (isLeak(incident)) return { ...again, evidence: symptoms.slice(0, 1).map(evidenceRow) };
+  // A field that is `undefined` clears what the last occurrence has stored there.
   return {
     ...again,
     diagnosis: undefined,
@@ -131,7 +137,10 @@ export const reopened = (
   };
 };
 
-/** Keeps the HealingActions of the newest occurrence, because each occurrence starts at the policy's first step. */
+/**
+ * Keeps the HealingActions of the newest occurrence, because each occurrence starts at the policy's first step. An
+ * earlier action is kept too while it is open or keeps deploys suspended.
+ */
 export const ofOccurrence = (
   incident: Incident,
   actions: readonly HealingAction[],

@@ -85,7 +85,10 @@ const hasSureCause = ({ disturbance }: Fault): boolean =>
 const killedAtMs = ({ status }: Incident): UnixMs =>
   Date.parse(status?.occurrences?.lastKilledAt ?? '');
 
-/** A release that leaks is rolled back for its symptoms, so those keep an Incident of their own. */
+/**
+ * Returns whether the fault is blamed on a release that its policy can roll back. A release that leaks is rolled back
+ * for its symptoms, so those keep an Incident of their own, and do not join that of the leak.
+ */
 const mayRollBack = ({ fault, seen }: Pair): boolean => {
   const blamesRelease =
     kindOf(fault) === 'Rollout' || fault.disturbance?.suspects[0].release !== undefined;
@@ -112,6 +115,7 @@ const followsFromLeak = (pair: Pair): boolean => {
     if (hasSureCause(fault) || beganWithLeak) return true;
   }
 
+  // Otherwise the fault must look like containers that are being killed, and fit the time of the last kill.
   const looksLikeKill = hasSureCause(fault)
     ? blamesLeakingWorkload && KILL_FAULT_KINDS.includes(kindOf(fault))
     : blamesLeakingWorkload || subjectOf(incident) === workloadUidOf(fault);
@@ -121,7 +125,10 @@ const followsFromLeak = (pair: Pair): boolean => {
   return looksLikeKill && fitsLastKill && !failsAfter(fault, endedMs);
 };
 
-/** A fast leak is killed a few times before it is detected, so its crash loop may have got an Incident first. */
+/**
+ * Returns whether an Incident is about crashes, and has had no action. A fast leak is killed a few times before it is
+ * detected, so its crash loop may have got such an Incident first, which is then folded into that of the leak.
+ */
 const isUntreatedCrashLoop = ({ incident, diagnosis, outage, actions }: Tracked): boolean => {
   if (actions) return false;
   return (
@@ -171,6 +178,7 @@ const isTracedToIncident = (pair: Pair): boolean => {
   const root = fault.disturbance?.suspects.find(
     ({ probability }) => probability >= MIN_CAUSE_PROBABILITY,
   );
+  // A fault that is traced to the Incident's own workload may still be a second fault there.
   if (root?.party.workload?.uid === subjectOf(incident)) return isSameFault(pair);
   return namesCause(pair) && !isFolded(pair) && listsAnySymptom(pair);
 };
@@ -217,6 +225,8 @@ const hasShownOwnCause = (pair: Pair): boolean => {
   const { fault, endedMs } = pair;
   if (needsOwnIncident(fault)) return true;
   if (namesCause(pair)) return false;
+  // An unexplained fault has a cause of its own if it follows a change in its own workload, or began before the change
+  // that the Incident suspects. That is asked only while the Incident's cause is live.
   if (hasOwnReason(fault) || hasSureCause(fault)) return true;
   const isCauseLive = endedMs === Infinity;
   return isUnexplained(fault) && isCauseLive && (followsOwnChange(pair) || precedes(fault, pair));
@@ -234,7 +244,10 @@ const isStillVictim = (pair: Pair): boolean => {
   );
 };
 
-/** Calls to a workload or a node that is down get no response, so the analysis may blame the caller. */
+/**
+ * The fault is in a known victim, and the Incident's cause is down: a workload whose only active problem is an outage,
+ * or a node, a zone or DNS. Calls to such a cause get no response, so the analysis may wrongly blame the caller.
+ */
 const callsUnreachableCause = (pair: Pair): boolean => {
   const { incident, diagnosis, fault, problems } = pair;
   if (!wasEarlyVictim(pair)) return false;
@@ -259,11 +272,15 @@ const isBeingFixed = ({ incident, fix, seen }: Pair): boolean => {
 /** While a cause is being removed, and just after it has ended, its victims look like causes themselves. */
 const isAftermath = (pair: Pair): boolean => {
   const { incident, fault, problems, endedMs } = pair;
-  const ownProblems = problems.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
+  const incidentProblems = problems.filter(
+    ({ workloadUid }) => workloadUid === symptomUidOf(incident),
+  );
   const hasCauseEnded =
-    endedMs < Infinity && (isLeak(incident) || lastHarmMs(ownProblems) < Infinity);
+    endedMs < Infinity && (isLeak(incident) || lastHarmMs(incidentProblems) < Infinity);
   if (hasCauseEnded && wasEarlyVictim(pair)) return true;
 
+  // During a fix, the symptoms that the Incident already lists stay with it. An outage does not, and neither does a
+  // release whose pods do worse than their predecessors with nothing else to explain that.
   if (!isBeingFixed(pair) || !isUnresolved(incident)) return false;
   const release = fault.disturbance?.suspects[0].release;
   const hasOwnBadRelease = release?.kind === 'Contrast' && release.alternatives.length === 0;
@@ -290,7 +307,10 @@ const isLinkedToCause = (pair: Pair): boolean => {
   return !precedes(fault, pair) && !followsOwnChange(pair) && hasLink(pair);
 };
 
-/** A victim may show before its cause, and so get an Incident first. */
+/**
+ * A victim may show before its cause, and so get an Incident first. That Incident, `own`, gives way if its cause is not
+ * confirmed and the other's is. It is folded only while that cause is live, but then stays folded.
+ */
 const yieldsToConfirmedCause = (own: Tracked, pair: Pair): boolean => {
   const isCauseLive = pair.endedMs === Infinity;
   return !isConfirmed(own) && isConfirmed(pair) && (isFolded(own) || isCauseLive);
@@ -300,7 +320,11 @@ const yieldsToConfirmedCause = (own: Tracked, pair: Pair): boolean => {
 const isListedAndFading = (pair: Pair): boolean =>
   isFading(pair.fault.symptoms) && !isFolded(pair) && listsAnySymptom(pair);
 
-/** In order of precedence. */
+/**
+ * In order of precedence: the first rule that holds for any Incident takes the fault. The rules that rest on a named
+ * cause or an action come first. Those that rest on earlier victims and on timing follow, because they are weaker
+ * evidence.
+ */
 export const RULES = {
   Kill: { among: 'Leak', holds: followsFromLeak, merges: isUntreatedCrashLoop },
   Shared: { among: 'Open', holds: namesSharedCause, merges: yieldsSharedCause },

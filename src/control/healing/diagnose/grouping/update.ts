@@ -7,7 +7,7 @@
  * - A *problem* is what one detector finds in one workload. The Incident's *own* problems are those of the workload
  *   whose symptom opened it, and its *first* problem is that symptom.
  * - A *case* is a fault of this pass, together with the Incident that explains it.
- * - `cause` is the Incident as the last pass left it, with its fix and the time at which its cause ended.
+ * - `lifetime` is the Incident as the last pass left it, with its fix and the time at which its cause ended.
  * - `seen` is everything that this pass has observed.
  */
 
@@ -94,6 +94,7 @@ const readProblem = (incident: Incident, key: string, seen: Observations): Readi
 const isFaultOfIncident = ({ incident, diagnosis }: Tracked, fault: Fault): boolean => {
   const { disturbance, symptoms } = fault;
   if (namespaceOf(fault) !== incident.metadata.namespace) return false;
+  // It is if it has a symptom in the Incident's own workload or shows a lost node, or else if it has the same cause.
   if (symptoms.some((each) => subjectKey(each) === symptomUidOf(incident) || isNodeLoss(each)))
     return true;
   if (disturbance === null) return false;
@@ -105,7 +106,7 @@ const isFaultOfIncident = ({ incident, diagnosis }: Tracked, fault: Fault): bool
  * Returns the name of a node that was lost as the Incident began, while the trigger `unavailable` has yet to fire for
  * it.
  */
-const lostNodeOf = (cause: CauseLifetime, seen: Observations): string | null | undefined => {
+const lostNodeOf = (lifetime: CauseLifetime, seen: Observations): string | null | undefined => {
   const lostPodsOf = (uid: string) =>
     seen
       .podsOf(uid)
@@ -113,10 +114,10 @@ const lostNodeOf = (cause: CauseLifetime, seen: Observations): string | null | u
         ({ facts, trouble }) =>
           trouble?.state === 'NodeLost' &&
           !facts.deleting &&
-          beganWithLoss(cause, uid, trouble.sinceMs),
+          beganWithLoss(lifetime, uid, trouble.sinceMs),
       );
   const [lostPod] = seen
-    .evidenceIn(cause.incident.metadata.namespace)
+    .evidenceIn(lifetime.incident.metadata.namespace)
     .filter((each) => each.detector === UNAVAILABLE && isBeingConfirmed(each))
     .flatMap((each) => lostPodsOf(subjectKey(each)));
   return lostPod?.facts.nodeName;
@@ -126,26 +127,27 @@ const lostNodeOf = (cause: CauseLifetime, seen: Observations): string | null | u
  * Finds new failures in the workloads of an Incident about slowness. Requests that fail at once are fast, so such
  * failures can look like a recovery.
  */
-const maskingFailureOf = (cause: CauseLifetime, seen: Observations): Evidence | undefined => {
-  const hasJustRecovered = seen.nowMs - recoveredAtMs(cause) < RECOVERY_LAG_MS;
-  if (!isOnlySlow(cause) || !hasJustRecovered) return undefined;
+const maskingFailureOf = (lifetime: CauseLifetime, seen: Observations): Evidence | undefined => {
+  const hasJustRecovered = seen.nowMs - recoveredAtMs(lifetime) < RECOVERY_LAG_MS;
+  if (!isOnlySlow(lifetime) || !hasJustRecovered) return undefined;
   const isInvolved = (uid: string): boolean =>
-    uid === symptomUidOf(cause.incident) || isAffected(cause, uid);
+    uid === symptomUidOf(lifetime.incident) || isAffected(lifetime, uid);
   return seen
-    .evidenceIn(cause.incident.metadata.namespace)
+    .evidenceIn(lifetime.incident.metadata.namespace)
     .filter((each) => each.detector === 'ErrorRate' && (each.firing || isBeingConfirmed(each)))
     .find((each) => isInvolved(subjectKey(each)));
 };
 
 /** Returns whether the Incident's own workload has recovered, or else what it still waits for. */
 const recoveryOf = (
-  cause: CauseLifetime,
+  lifetime: CauseLifetime,
   problems: readonly IncidentProblem[],
   seen: Observations,
 ): Recovery => {
-  const { incident } = cause;
+  const { incident } = lifetime;
   const replicas = seen.replicasOf(incident);
   if (replicas === undefined) return { state: 'Gone', message: seen.whyUnwatched(incident) };
+  // A problem without telemetry is `Unknown`. It keeps the Incident open only until `hasEnded` gives up on it.
   const lasting = problems.filter((each) => each.state !== 'Clear' && !hasEnded(each, seen.nowMs));
 
   // Without replicas, the workload's own telemetry can show no recovery.
@@ -164,13 +166,13 @@ const recoveryOf = (
   if (otherProblem !== undefined) return readProblem(incident, problemKey(otherProblem), seen);
 
   // All problems are clear, but that may be misleading.
-  const failure = maskingFailureOf(cause, seen);
+  const failure = maskingFailureOf(lifetime, seen);
   if (failure !== undefined)
     return {
       state: 'Firing',
       message: `requests may be faster only because they fail: ${failure.summary}`,
     };
-  const node = lostNodeOf(cause, seen);
+  const node = lostNodeOf(lifetime, seen);
   if (node)
     return {
       state: 'Firing',
@@ -200,7 +202,10 @@ interface CaseIndex {
   readonly casesAt: (workloadUid: string) => readonly IncidentCase[];
 }
 
-/** Lists the symptoms that the cause no longer explains. They stay listed until they have an Incident of their own. */
+/**
+ * Lists the symptoms that the Incident lists as firing, but that no Incident explains any more. They stay listed until
+ * they have an Incident of their own, so that their harm is always reported somewhere.
+ */
 const awaitingIncident = (
   { incident: { metadata }, listed }: CauseLifetime,
   { casesAt }: CaseIndex,
@@ -215,18 +220,22 @@ const awaitingIncident = (
     );
 
 /** Lists the new faults in the Incident's workloads. Their symptoms hide whether the Incident's own problem stays away. */
-const laterFaultsAt = (cause: CauseLifetime, { casesAt }: CaseIndex, seen: Observations) => {
-  const { incident, fix } = cause;
-  // Victims that now fail at once would make slowness look cured.
-  const mayBeMasked = isOnlySlow(cause) && fix === undefined;
-  const victims = mayBeMasked ? (cause.diagnosis?.chain ?? []) : [];
+const laterFaultsAt = (lifetime: CauseLifetime, { casesAt }: CaseIndex, seen: Observations) => {
+  const { incident, fix } = lifetime;
+  // Requests that fail at once are fast. So if an Incident about slowness had no fix, a new fault in one of its victims
+  // could make it look cured, and the victims are searched too.
+  const mayBeMasked = isOnlySlow(lifetime) && fix === undefined;
+  const victims = mayBeMasked ? (lifetime.diagnosis?.chain ?? []) : [];
   return [symptomUidOf(incident), ...victims.flatMap((each) => each.workloadUid ?? [])]
     .flatMap(casesAt)
     .filter((each) => symptomsIn(incident.metadata.namespace, each).length > 0)
-    .filter((each) => succeeds(each, cause, seen));
+    .filter((each) => succeeds(each, lifetime, seen));
 };
 
-/** Ends an Incident with its problems as they were when the later fault took over. */
+/**
+ * Ends an Incident with its problems as they were when the later fault took over. It counts as recovered only if it had
+ * a fix and its workload was seen to recover. What still fires then belongs to the later fault, and is dropped.
+ */
 const superseded = (
   before: CauseLifetime,
   supersededBy: string,
@@ -264,13 +273,17 @@ const weightIn = (incident: Incident, fault: Fault): number => {
   );
 };
 
-/** An OOM kill also silences the leak detector, so the end of a leak needs a proof of its own. */
+/**
+ * Returns the state of the Incident of a leak. An OOM kill silences the leak detector while the bug stays, so the end
+ * of a leak needs a proof of its own, from `recoveryOfLeak`.
+ * @param symptoms the symptoms that the leak causes, such as failing requests
+ */
 const updateOfLeak = (
-  cause: CauseLifetime,
+  lifetime: CauseLifetime,
   symptoms: readonly Evidence[],
   seen: Observations,
 ): Update => {
-  const { incident } = cause;
+  const { incident } = lifetime;
   const leak = leakOf(incident, seen.leakFactsOf(incident), seen.nowMs);
   const incidentsOfLeak = openedFor(
     seen.incidents,
@@ -284,11 +297,11 @@ const updateOfLeak = (
       : recoveryOfLeak(leak);
   // A leak lasts for days, so its Incident lists only the problems that it explains now.
   const firingKeys = symptoms.map(problemKey);
-  const stillFiring = cause.listed.filter((each) => firingKeys.includes(problemKey(each)));
+  const stillFiring = lifetime.listed.filter((each) => firingKeys.includes(problemKey(each)));
   const problems = nextProblems(stillFiring, symptoms, () => ({ state: 'Firing' }), seen.nowMs);
   return {
     incident,
-    before: cause,
+    before: lifetime,
     leak,
     duplicateOf: ongoing === incident ? undefined : ongoing,
     incidentCase: null,
@@ -329,13 +342,15 @@ const nextStateOf = (
   seen: Observations,
 ): IncidentProblem['state'] => {
   const key = problemKey(problem);
+  // Infinity without a fix, so that no symptom begins after it.
   const fixedMs = fix?.atMs ?? Infinity;
   if (lookup.isInLaterFault(key)) {
     // A symptom that began again after the fix must have ended in between, even if no pass saw that.
     const beganAgain = evidenceFor(incident, key, seen).some((each) => beganAtMs(each) > fixedMs);
     return beganAgain ? 'Clear' : problem.state;
   }
-  // The first signs of the next fault must not erase the recovery from this fault.
+  // After a fix, a cleared problem stays clear until it fires in some case again. Otherwise a trigger that is only
+  // beginning to confirm the next fault would erase the recovery from this fault.
   const staysClear = fixedMs < Infinity && problem.state === 'Clear' && !lookup.caseOf(key);
   return staysClear ? 'Clear' : readProblem(incident, key, seen).state;
 };
@@ -350,6 +365,7 @@ const problemsThatStay = (
   return listed.filter((problem) => {
     const key = problemKey(problem);
     if (unassignedKeys.includes(key)) return true;
+    // An own problem that now fires in a later fault stays, because it records whether this Incident had recovered.
     if (isOwnProblem(incident, problem) && lookup.isInLaterFault(key)) return true;
     const firesIn = lookup.caseOf(key);
     return firesIn === undefined || firesIn.incident === incident;
@@ -361,32 +377,32 @@ const problemsThatStay = (
  * @param members the cases that the Incident explains
  */
 export const update = (
-  cause: CauseLifetime,
+  lifetime: CauseLifetime,
   members: readonly IncidentCase[],
   index: CaseIndex,
   seen: Observations,
 ): Update => {
-  const { incident, supersededBy } = cause;
+  const { incident, supersededBy } = lifetime;
   const { namespace } = incident.metadata;
   // The evidence of a leak has no `symptom`, and is not listed as a problem.
   const symptoms = members
     .flatMap((fault) => symptomsIn(namespace, fault))
     .filter(({ symptom }) => symptom);
-  if (isLeak(incident)) return updateOfLeak(cause, symptoms, seen);
-  if (supersededBy !== undefined) return superseded(cause, supersededBy, cause.listed, seen);
+  if (isLeak(incident)) return updateOfLeak(lifetime, symptoms, seen);
+  if (supersededBy !== undefined) return superseded(lifetime, supersededBy, lifetime.listed, seen);
 
   // Bring the list of problems up to date.
-  const laterFaults = laterFaultsAt(cause, index, seen);
+  const laterFaults = laterFaultsAt(lifetime, index, seen);
   const lookup = lookupFor(incident, laterFaults, index, seen);
-  const unassigned = awaitingIncident(cause, index).filter(
+  const unassigned = awaitingIncident(lifetime, index).filter(
     (each) => !lookup.isInLaterFault(problemKey(each)),
   );
   const read = (problem: IncidentProblem) => ({
-    state: nextStateOf(problem, cause, lookup, seen),
+    state: nextStateOf(problem, lifetime, lookup, seen),
     evidence: evidenceFor(incident, problemKey(problem), seen),
   });
   const problems = nextProblems(
-    problemsThatStay(cause, unassigned, lookup),
+    problemsThatStay(lifetime, unassigned, lookup),
     symptoms,
     read,
     seen.nowMs,
@@ -402,7 +418,7 @@ export const update = (
   );
   if (successor !== undefined && !goesOn)
     return superseded(
-      cause,
+      lifetime,
       `${successor.metadata.namespace}/${successor.metadata.name}`,
       problems,
       seen,
@@ -410,7 +426,7 @@ export const update = (
 
   // Pick the fault to report. If the Incident has none, use the case of another Incident in which its first problem fires.
   const [mainCase] = members
-    .filter((each) => isFaultOfIncident(cause, each))
+    .filter((each) => isFaultOfIncident(lifetime, each))
     .sort((a, b) => weightIn(incident, b) - weightIn(incident, a));
   const firstKey = firstKeyOf(incident);
   const caseOfFirstProblem = lookup.isInLaterFault(firstKey) ? undefined : lookup.caseOf(firstKey);
@@ -422,18 +438,20 @@ export const update = (
   );
   return {
     incident,
-    before: cause,
+    before: lifetime,
     incidentCase: mainCase ?? caseOfFirstProblem ?? null,
     isCauseOutdated:
       mainCase !== undefined &&
-      localCases.some((each) => outlastsDiagnosis(each, cause, seen.nowMs)),
-    coinciding: localCases.filter((each) => !isFaultOfIncident(cause, each) && isUnexplained(each)),
+      localCases.some((each) => outlastsDiagnosis(each, lifetime, seen.nowMs)),
+    coinciding: localCases.filter(
+      (each) => !isFaultOfIncident(lifetime, each) && isUnexplained(each),
+    ),
     problems,
     availability: problems.flatMap((each) =>
       evidenceFor(incident, problemKey({ ...each, detector: UNAVAILABLE }), seen),
     ),
     clearedMs: lastTransitionMs || seen.nowMs,
-    recovery: unlessActive(recoveryOf(cause, problems, seen), [...symptoms, ...unassigned]),
+    recovery: unlessActive(recoveryOf(lifetime, problems, seen), [...symptoms, ...unassigned]),
   };
 };
 

@@ -21,7 +21,9 @@ import { type FiringRun, isLiveFix, type LeakState } from './recovery.ts';
 
 type ExpectedKill = IncidentStatus['expectedKill'];
 
-/** What keeps a pod from being replaced. `forMs` is how long it has done so. */
+/**
+ * What keeps a pod from being replaced. `forMs` is how long it has done so, and `until` is when it will end, if known.
+ */
 type Delay = Pick<Refusal, 'message' | 'until'> & {
   readonly reason?: string;
   readonly forMs: number;
@@ -55,9 +57,13 @@ export const warningMs = ({
 
 const isOpenFix = (action: HealingAction): boolean => isLiveFix(action) && isOpen(action);
 
-/** Returns whether the leaking pod is kept on purpose beside its Ready replacement, to test whether its growth levels off. */
+/**
+ * Returns whether the leaking pod is kept on purpose beside its Ready replacement, to test whether its growth levels
+ * off. The measure `untested` marks growth that may still do so.
+ */
 const isBesideSpare = ({ spec, status }: HealingAction, runs: LeakState['runs']): boolean => {
-  if (spec.cause.measures['untested'] === undefined) return false;
+  const mayLevelOff = spec.cause.measures['untested'] !== undefined;
+  if (!mayLevelOff) return false;
   const hasFailedStep = status?.steps?.some(
     ({ seq, httpStatus = 0 }) => seq > 0 && httpStatus >= 400,
   );
@@ -72,11 +78,14 @@ const delayOf = (
   refusalOf: ExpectedRefusal,
 ): Delay | null => {
   const { workload } = evidence.subject;
+  // Homeostat never replaces the pods of this kind of workload, so waiting is pointless, and the page goes out at once.
   if (workload && isOnlyWatched(workload))
     return { message: whyOnlyWatched(workload), forMs: Infinity };
   const ageOf = ({ metadata, status }: HealingAction): number =>
     nowMs - Date.parse(status?.admittedAt ?? metadata.creationTimestamp);
   const open = actions.filter(isOpenFix);
+  // Pods are replaced one by one, so a replacement of any pod holds this one up. Only the time beyond the usual
+  // duration of a replacement counts as a delay.
   const acting = open.find((each) => !isAwaitingApproval(each) && phaseOf(each) !== 'Verifying');
   if (acting !== undefined) {
     if (isBesideSpare(acting, runs)) return null;
@@ -108,6 +117,7 @@ const killOfFiringRun = (
   const delay = delayOf(run, leak, refusalOf);
   // Whoever has rejected the restart knows of the kill.
   if (delay === null || delay.reason === 'Rejected') return undefined;
+  // False for a delay without a known end, because any comparison with NaN is false.
   const endsInTime = Date.parse(delay.until ?? '') + replacementMs < leak.nowMs + leftMs;
   const patienceMs = isPaged ? 0 : Math.min(MAX_PATIENCE_MS, PATIENCE_SHARE * leftMs);
   if (endsInTime || delay.forMs < patienceMs) return undefined;
@@ -151,10 +161,12 @@ const killByLastForecast = ({ status, runs, nowMs }: LeakState): ExpectedKill =>
   const { ttoMedianTimeToOomMs: medianMs = Number.NaN, limitBytes = 0 } = forecast;
   const { lower80TimeToOomMs: soonestMs = medianMs } = forecast;
   const passedMs = nowMs - Date.parse(row?.observedAt ?? '');
+  // A forecast expires at twice its time to the kill. A missing one gives NaN, which fails this test too.
   const isForecastUsable = passedMs < 2 * medianMs;
   if (!isForecastUsable) return undefined;
 
-  // The detector gets half of the time to find the leak again.
+  // Before a page, the detector gets about half of the time until the kill to find the leak again. A page that has
+  // already begun goes on.
   const searchMs = Math.max(soonestMs / 2, Math.min(medianMs / 2, WARNING.leastMs));
   const isDue = passedMs > Math.max(searchMs, soonestMs - warningMs(forecast));
   if (!isDue && !status.expectedKill) return undefined;
@@ -174,6 +186,7 @@ const killByLastForecast = ({ status, runs, nowMs }: LeakState): ExpectedKill =>
   return run && { pod: run.pod.name, time: timeText(nowMs - passedMs + soonestMs), message };
 };
 
+/** Returns the kill to page for: that of the most urgent firing run or, if none fires, one from the stored forecast. */
 export const expectedKillOf = (leak: LeakState, refusalOf: ExpectedRefusal): ExpectedKill =>
   leak.firing.length === 0
     ? killByLastForecast(leak)

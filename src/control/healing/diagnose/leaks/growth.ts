@@ -47,7 +47,10 @@ export const probationMs = (status: IncidentStatus): number =>
 const isLeakClass = (evidence: Evidence | null): boolean =>
   (LEAK_CLASSES as ReadonlySet<string>).has(evidence?.classification ?? '');
 
-/** Returns whether a run surely grows about as fast as the recorded leak, or leaks at a comparable rate. */
+/**
+ * Returns whether a run surely grows like the recorded leak: even the lower bound of its slope reaches a share of the
+ * recorded slope. A smaller share is enough if the detector already calls the growth a leak.
+ */
 export const growsLike = (recorded: RecordedLeak, now: Evidence | null): boolean => {
   if (now === null) return false;
   const shareOfRecordedSlope = isLeakClass(now)
@@ -84,6 +87,8 @@ const isFlat = (
   const hasGrownAsExpected = shareOfExpectedGrowth > 0.5 && shareOfExpectedGrowth < 1.5;
   if (isNewRun && hasGrownAsExpected) return false;
 
+  // The slope must be low even at its upper bound. That counts after a long enough watch, or at once if the run that
+  // leaked has given back more than half of its growth.
   const growsSlowly = slopeHighBytesPerSecond < slopeOf(recorded) / 2;
   const isRecordedRun =
     now.measures['restartCount'] === then['restartCount'] && startedMs < recordedMs;
@@ -93,7 +98,10 @@ const isFlat = (
   return growsSlowly && (hasGivenMemoryBack || isWatchedLongEnough);
 };
 
-/** Returns whether a run does not have the recorded leak: it is flat, or has lasted longer than the leak would allow. */
+/**
+ * Returns whether a run does not have the recorded leak: it is flat, or has lasted longer than the leak would allow.
+ * The detector must have cleared it first. Without a recorded leak to compare with, that verdict is enough.
+ */
 export const isFreeOf = (
   recorded: RecordedLeak,
   now: Evidence | null,

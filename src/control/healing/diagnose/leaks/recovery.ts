@@ -92,7 +92,9 @@ export const lastTried = ({
     if (!isLiveFix(action) || !FINISHED_PHASES.has(phaseOf(action))) return false;
     // A rollout, or the next restart, took the replacement away. Its successor will show how the leak goes on.
     if (reason === 'ReplacementLost') return false;
+    // The restart was called off because the leak no longer showed, so nothing was tried.
     if (phaseOf(action) === 'Undone' && reason === 'SignalCleared') return false;
+    // These timestamps have one format, so they can be compared as strings.
     return finishedAt >= (status.occurrences.lastOccurredAt ?? '');
   });
 
@@ -112,11 +114,13 @@ const hasReturned = (
   if (mayLevelOff && replacements <= desiredReplicas) return false;
 
   const replacementUids = new Set(actions.map(({ status }) => status?.replacement?.uid));
+  // A replacement that is itself being replaced has leaked too.
   const isReplacingAgain = actions.some(
     (each) => isOpen(each) && replacementUids.has(each.spec.target.uid),
   );
   if (isReplacingAgain) return true;
 
+  // So has a pod that was created since the Incident opened, and is counted with a leaking `run`.
   const hasLeaked = ({ pod }: Run): boolean =>
     containers.some(({ podUid, run }) => podUid === pod.uid && run !== undefined);
   const newRuns = runs.filter(({ pod }) => pod.createdAtMs >= openedMs - TIMESTAMP_SLACK_MS);
@@ -158,6 +162,7 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
     openedMs,
   );
   const hasPlateau = Boolean(plateauIn(runs));
+  // Later fields override earlier ones. The first two are defaults for an Incident that has no status yet.
   const status: LeakState['status'] = {
     state: 'Open',
     openedAt: timeText(openedMs),
@@ -220,10 +225,12 @@ const isTooEarlyToClear = (recorded: RecordedLeak | undefined, now: Evidence | n
     slopeBytesPerSecond = 0,
   } = recordedMeasures;
   const { ageMs: watchedMs = Infinity, floorBytes: nowBytes, restartCount } = now.measures;
+  // The recorded trend says nothing about another run of the container.
   if (restartCount !== recordedMeasures['restartCount']) return false;
 
   const sinceMs = now.newestSampleMs - Date.parse(recorded.observedAt);
-  // The detector has missed the recorded trend and sees the growth go on, but is not sure of it yet.
+  // The detector began to watch too late to have seen the recorded trend, as after a restart of the operator. It sees
+  // the growth go on, but is not sure enough to fire yet.
   const isRelearning =
     watchedMs < sinceMs + (1 - MIN_TREND_SHARE) * trendAgeMs &&
     (LEAK_CLASSES as ReadonlySet<string>).has(now.classification);
@@ -246,9 +253,11 @@ const provesRecovery = (run: Run, leak: LeakState): boolean => {
   const { startedAtMs, restartCount } = run.container;
   const leakedAtRestart = restartCountAtLeak(run, leak);
   if (startedAtMs === null) return false;
+  // `status.current` is the pod in which the leak was last seen, so the recorded trend is that pod's.
   if (status.current?.pod.uid === run.pod.uid && isTooEarlyToClear(recorded, run.evidence))
     return false;
-  // A leak that has recurred, or was ended by a kill, may begin at any time in the next run.
+  // A leak that has recurred, or was ended by a kill, may begin at any time in the next run of the same program. Such a
+  // run proves nothing until the probation is over. More leaking runs than pods mean that some pod has leaked twice.
   const hasRecurred =
     status.occurrences.count > status.occurrences.pods || status.needsCodeFixSince !== undefined;
   const isNextRunOfProgram = leakedAtRestart !== restartCount && hasLeakingTemplate(run, leak);
@@ -257,7 +266,10 @@ const provesRecovery = (run: Run, leak: LeakState): boolean => {
   return isFreeOf(recorded, run.evidence, { startedMs: startedAtMs, nowMs });
 };
 
-/** A run that is too young for a verdict may have the leak, unless it is the replacement that was verified. */
+/**
+ * Returns whether a run may have the leak: its best estimate grows like the leak, or it is too young for a verdict. The
+ * replacement that was verified is not suspected for its age alone.
+ */
 const mayLeak = (run: Run, { status, cure, nowMs }: LeakState): boolean => {
   const [recorded] = status.evidence ?? [];
   if (mayGrowLike(recorded, run.evidence)) return true;
@@ -292,6 +304,9 @@ const unconfirmed = (waiting: Run | undefined, leak: LeakState): Recovery => {
 /** Says what shows that a leak is over, once no run is in doubt. */
 const provenBy = (witness: Run | undefined, leak: LeakState): Recovery => {
   const { status, runs, desiredReplicas, nowMs } = leak;
+  // No pod can be a witness: those that leaked are gone, and no successor has come. With all replicas there, the leak
+  // is over. But if no run has a verdict and Homeostat did not remove the pod, nobody has seen that, so it is only
+  // `Gone`.
   if (witness === undefined) {
     if (runs.length < desiredReplicas) return unconfirmed(undefined, leak);
     const isUnseen = runs.every(hasNoVerdict) && status.occurrences.removedBy !== 'Homeostat';
@@ -331,8 +346,8 @@ export const recoveryOfLeak = (leak: LeakState): Recovery => {
   const growing = runs.filter(({ evidence }) => growsLike(recorded, evidence));
   const suspected = runs.filter((run) => !leaked.includes(run) && mayLeak(run, leak));
 
-  // The first verified restart ends the Incident at once, unless another run is in doubt. During a rollout the
-  // replacements leave before they have shown anything.
+  // The first verified restart ends the Incident at once, unless another run is in doubt. A rollout, which shows as
+  // pods of several templates, is a doubt too, because it removes the replacements before they have shown anything.
   const isRollingOut = new Set(runs.flatMap(({ pod }) => pod.templateHash || [])).size > 1;
   const isInDoubt = growing.length > 0 || suspected.length > 0 || isRollingOut;
   const isFirstCure = cure !== undefined && status.needsCodeFixSince === undefined;

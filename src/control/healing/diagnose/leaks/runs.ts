@@ -24,11 +24,15 @@ export interface LeakingRun {
   readonly pod: PodFacts;
 }
 
-/** Evidence counts only once the API server reports the same container run. */
+/**
+ * Returns whether evidence is about the run that the API server reports now. Evidence counts only then, because around
+ * a restart either may be ahead of the other. Evidence without a restart count matches any run.
+ */
 const matchesContainerRun = ({ measures }: Evidence, restartCount: number): boolean =>
   (measures['restartCount'] ?? restartCount) === restartCount;
 
 const findRuns = (store: EvidenceStore, { policy, targets }: WatchedPolicy): LeakingRun[] => {
+  // Only the evidence of a leak lacks `symptom`.
   const firing = store
     .firing(policy.metadata.uid)
     .filter((evidence) => evidence.symptom === undefined && hasTriggerFor(policy, evidence));
@@ -76,7 +80,10 @@ const containerKeys = oncePer((keys: readonly string[]) => new Set(keys));
 const byMode = ({ policy: { spec: a } }: WatchedPolicy, { policy: { spec: b } }: WatchedPolicy) =>
   MODES.indexOf(b.mode) - MODES.indexOf(a.mode) || b.priority - a.priority;
 
-/** @param policies the policies of the Incident's namespace, any of which may look for the leak */
+/**
+ * Gathers the runs of the leaking container with their newest evidence, and the actions on its workload.
+ * @param policies the policies of the Incident's namespace, any of which may look for the leak
+ */
 export const leakFactsOf = (
   state: ClusterState,
   store: EvidenceStore,
@@ -109,6 +116,7 @@ export const leakFactsOf = (
 
   const selectsContainer = ({ targets }: WatchedPolicy): boolean => {
     const hasPods = targets.pods.some((each) => each.workload.ref.uid === uid);
+    // Without pods there is no container to match, so it is enough that the policy selects the workload.
     if (!hasPods) return targets.workloads.some(({ ref }) => ref.uid === uid);
     return runs.some(({ key }) => containerKeys(targets.containers).has(key));
   };

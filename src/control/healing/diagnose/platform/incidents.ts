@@ -52,10 +52,15 @@ export class PlatformIncidents {
     this.#writer = new IncidentWriter(ports);
   }
 
-  /** Lists the writes that open, update and resolve the Incidents. */
+  /**
+   * Lists the writes that open, update and resolve the Incidents. Each call also updates since when the fault of each
+   * Incident has been absent.
+   */
   tasks(): readonly Task[] {
     const incidents = this.#ports.state
       .violations()
+      // Only the Incidents of platform objects have `objectRef`. Oldest first, so that the last of an object is its
+      // newest.
       .filter(({ spec }) => 'objectRef' in spec)
       .sort((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp));
     const byKey = Map.groupBy(incidents, keyOf);
@@ -105,7 +110,10 @@ export class PlatformIncidents {
     return isShared(finding) ? this.#operatorNamespace : finding.object.namespace;
   }
 
-  /** An administrator's policy comes first, and then the oldest, so that a new tenant changes nothing. */
+  /**
+   * Picks the policy that an Incident in this namespace is attributed to. A cluster-wide policy comes first, and then
+   * the oldest, so that the choice does not change when a new tenant adds a policy.
+   */
   #policyFor(namespace: string, reason: string | undefined) {
     const policies = this.#watch
       .policiesFor(reason)
@@ -154,7 +162,11 @@ export class PlatformIncidents {
     return cleared.filter(({ sinceMs }) => nowMs - sinceMs >= CALM_MS);
   }
 
-  /** Returns `undefined` if the Incident's object could not be read, which is no recovery. */
+  /**
+   * Returns the report that resolves an Incident whose fault is not found now. An object that may not be read, or that
+   * no policy covers, ends it as no longer watched. Returns `undefined` if the read has only failed, which is no
+   * recovery.
+   */
   #endOf({ metadata, spec, status }: Violation): IncidentReport | undefined {
     const reason = status?.platform?.reason;
     const state = this.#watch.readingOf(spec.subject.workload, reason)?.state ?? 'Denied';

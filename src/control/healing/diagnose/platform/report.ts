@@ -38,12 +38,14 @@ export const faultsOf = (
   const roots = rootCauses(findings);
   const groups = Map.groupBy(findings, (each) => {
     const root = roots.get(each);
+    // A finding joins its root cause only in the same place, and only if it has no Incident yet.
     return root && placeOf(root) === placeOf(each) && !isOpen(each) ? root : each;
   });
   return [...groups]
     .map(([finding, findingsOfFault]) => {
       const root = roots.get(finding);
-      // A reference must not reveal the state of another tenant's object.
+      // A cause elsewhere is mentioned only if it is a shared object. Otherwise an object that refers to one of another
+      // tenant would reveal the state of that object.
       return {
         finding,
         effects: findingsOfFault.filter((each) => each !== finding),
@@ -68,6 +70,7 @@ const workloadsOf = (
   const formerVictims = before
     .filter(({ role }) => role !== 'Backend')
     .map((each) => ({ ...each, role: 'FormerVictim' as const }));
+  // The first row of each workload wins, so a current role comes before `FormerVictim`.
   return [...Map.groupBy([...current, ...formerVictims], ({ uid }) => uid).values()]
     .flatMap((rows) => rows.slice(0, 1))
     .map(({ kind, namespace, name, uid, role }) => ({ kind, namespace, name, uid, role }));
@@ -77,6 +80,7 @@ const workloadsOf = (
 const sentenceOf = (...clauses: readonly (string | null | undefined)[]): string =>
   truncated(clauses.filter(Boolean).join('; '));
 
+/** Builds the status of a fault's Incident. It keeps the onset, the worst impact and the victims from `before`. */
 export const reportOn = (
   { finding, effects, causeKind }: PlatformFault,
   before: IncidentPlatform | undefined,
