@@ -31,9 +31,8 @@ export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unf
   if (unsent.some(({ verb }) => verb === 'handBack'))
     consequences.push('its next server-side apply or Helm 4 upgrade needs --force-conflicts');
   if (consequences.length === 0) return null;
-  const change = spec.raisedLimit ? 'change of the template' : 'rollback';
   return {
-    problem: `the ${change} of ${kind} ${namespace}/${name} (HealingAction ${metadata.name}) is unfinished: ${consequences.join(', and ')}`,
+    problem: `the ${spec.raisedLimit ? 'change of the template' : 'rollback'} of ${kind} ${namespace}/${name} (HealingAction ${metadata.name}) is unfinished: ${consequences.join(', and ')}`,
     commands: [
       ...unsent
         .filter(({ verb }) => verb === 'evict')

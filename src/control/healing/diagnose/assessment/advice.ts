@@ -226,12 +226,12 @@ const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
     return withCommand({ check, fix: step.check }, verb, workload);
   }
 
-  const ownSymptoms = symptoms.filter((each) => subjectKey(each) === workload.uid);
-  if (kind === 'Silent' && ownSymptoms.some(isRefusedToCallers))
+  const isAboutSuspect = (symptom: Evidence): boolean => subjectKey(symptom) === workload.uid;
+  if (kind === 'Silent' && symptoms.filter(isRefusedToCallers).some(isAboutSuspect))
     return withCommand(REFUSED_CALLS_STEP, verb, workload);
   if (kind !== 'Upstream') return withCommand(step, verb, workload);
-  const reportsErrorsItself = ownSymptoms.some(
-    (each) => each.detector === 'ErrorRate' && !isReportedByCallers(each),
+  const reportsErrorsItself = symptoms.some(
+    (each) => each.detector === 'ErrorRate' && isAboutSuspect(each) && !isReportedByCallers(each),
   );
   return reportsErrorsItself
     ? withCommand(FAILING_CALLER_STEP, 'logs', workload)
