@@ -77,7 +77,9 @@ export type CauseCheck = keyof typeof CAUSE_CHECKS;
 export type BackendCheck = keyof typeof BACKEND_CHECKS;
 export type LeadCheck = keyof typeof LEAD_CHECKS;
 
+/** Returns whether a check blames a backend because of what its pods show. False if no check is given. */
 export const blamesBackend = (check = ''): boolean => check in BACKEND_CHECKS;
+/** Returns whether a check follows a lead, and so cannot confirm a cause. False if no check is given. */
 export const restsOnLead = (check = ''): boolean => check in LEAD_CHECKS;
 
 /** The checks that rule out a restart for now (`Wait`) or for good (`CannotHelp`), each with what it has found. */

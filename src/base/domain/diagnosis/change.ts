@@ -105,11 +105,17 @@ export const isEdit = ({ operation, fields }: ObservedChange): boolean =>
 export const isRestartField = (field: string): boolean =>
   /^(spec\.template\.)?metadata\.annotations\.\S*(restart|rollme|redeploy)/i.test(field);
 
-/** The fields that charts and Reloader write to replace the pods after their settings have changed. */
+/**
+ * The fields that are written to replace the pods after their settings have changed: a chart's annotation such as
+ * `checksum/config`, or Reloader's variable `STAKATER_...`.
+ */
 const RELOAD_FIELD =
   /^spec\.template\.metadata\.annotations\..*(checksum|hash|reload)|\.env\.STAKATER_/i;
 
-/** Returns whether a new pod template only replaces the pods, and is no release. */
+/**
+ * Returns whether a new pod template only replaces the pods, and is no release. Without fields, a recreated workload is
+ * an identical copy and counts, whereas an update has unknown contents and does not.
+ */
 export const isRestartOnly = ({ kind, operation, fields }: ObservedChange): boolean =>
   kind === 'Template' &&
   (operation === 'Recreated' || fields.length > 0) &&
@@ -147,6 +153,8 @@ export const fieldText = ({ path, how, from, to }: ChangedField): string => {
 
 /** Reads the notation of {@link fieldText}, which is how `status.changes` stores a field. */
 export const parseField = (stored: string): ChangedField => {
+  // The forms are `PATH`, `PATH added`, `PATH removed`, `PATH from A to B` and `PATH set to B`. Any other text is taken
+  // as a path.
   const [, path = stored, how, from, to] =
     /^(\S+)(?: (added|removed)| (?:from (.*?)|set) to (.*))?$/s.exec(stored) ?? [];
   return { path, from, to, ...((how === 'added' || how === 'removed') && { how }) };

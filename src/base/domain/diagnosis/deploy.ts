@@ -36,8 +36,9 @@ export interface ServingHistory {
 }
 
 /**
- * Returns whether a field manager may write several objects as one deploy. The HPA and these kubectl commands change
- * one object at a time, and an unknown (empty) manager links nothing.
+ * Returns whether a field manager may write several objects as one deploy. The HPA, which writes as
+ * `kube-controller-manager`, and these kubectl commands change one object at a time. The final `?` also matches the
+ * empty name of an unknown manager, which links nothing.
  */
 export const isDeployTool = (manager: string): boolean =>
   !/^(kubectl-(edit|patch|set|rollout)|kube-controller-manager)?$/.test(manager);
@@ -59,7 +60,10 @@ export const isDuring = (
   { fromMs, toMs }: DeploySpan,
 ): boolean => atMs >= fromMs - DEPLOY_MS.usual && earliestMs <= toMs + DEPLOY_MS.usual;
 
-/** Returns whether someone has deployed again since the deploy that ended an action at `endMs`. */
+/**
+ * Returns whether someone has deployed after an action that ended at `endMs`. Writes in the first seconds do not count,
+ * because they may still belong to the deploy that ended the action. Nor do restarts and Homeostat's own writes.
+ */
 export const isDeployedAfter = (changes: readonly ObservedChange[], endMs: UnixMs): boolean =>
   changes.some(
     (change) =>
@@ -70,6 +74,7 @@ export const isDeployedAfter = (changes: readonly ObservedChange[], endMs: UnixM
       !isRestartOnly(change),
   );
 
+/** Returns whether two changes are to the same aspect of one object, such as the template of a Deployment. */
 export const changesSamePart = (a: ObservedChange, b: ObservedChange): boolean =>
   a.kind === b.kind && a.object.kind === b.object.kind && a.object.name === b.object.name;
 
@@ -78,7 +83,7 @@ const writeSameObject = (a: Deploy, b: Deploy): boolean =>
 
 /**
  * Appends each part to the previous deploy of the same deployer, if the pause between them is short enough. A deploy
- * writes each object only once, so a part that writes an object again starts a new deploy.
+ * writes each object only once, so a part that writes an object again starts a new deploy. `parts` are oldest first.
  */
 const joinParts = (
   parts: readonly Deploy[],
@@ -127,7 +132,8 @@ export const deploysIn = (
     earlier.changes.some(isEdit) &&
     earlier.changes.filter(isEdit).every((edit) => history?.hasServed(edit, fromMs));
   const deploys = joinParts(waves, (earlier, later) => {
-    // Only a named release is known to be the same after a pause. A Kustomization has no hooks or waves.
+    // A pause of 0 keeps the waves apart. Only labels that name the release show that two waves belong together, and a
+    // Kustomization never pauses, because it has no hooks or waves.
     if (!earlier.origin || !later.origin || earlier.origin.kind === 'Kustomization') return 0;
     return hasEndedBefore(earlier, later) ? 0 : DEPLOY_MS.slow;
   });

@@ -147,6 +147,7 @@ const withheldText = ({ namespace }: Quote): string =>
  * from another namespace. Whatever is written into an object, an Event or a notification must pass through this.
  */
 export const visibleIn = (namespace: string, disturbance: Disturbance): Disturbance => {
+  // `release` and `flag` are taken out, and put back only for a suspect in this namespace.
   const visibleSuspect = ({ release, flag, ...suspect }: Suspect): Suspect => ({
     ...suspect,
     ...(release && suspect.party.workload?.namespace === namespace && { release }),

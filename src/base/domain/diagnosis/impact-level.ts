@@ -32,8 +32,9 @@ export const outageLevel = (
     readonly doubt?: string | undefined;
   },
 ): ImpactLevel => {
-  // A Job has no replicas, and serves no requests.
-  if (outage.desired === 0 && outage.service === undefined) return 'Degraded';
+  // A Job has no replicas and no Service. It serves no requests, so its failure is no outage for users.
+  const isJob = outage.desired === 0 && outage.service === undefined;
+  if (isJob) return 'Degraded';
   if (outage.reason === RESPONSES_STOPPED) return 'Outage';
   const isCertain = outage.doubt === undefined;
   const mayStillServe = outage.ready > 0 && !isCertain;

@@ -19,6 +19,7 @@ export interface SeenJob {
 /** How long before a deploy writes its workloads one of its hooks may have ended. */
 export const JOB_LEAD_MS = 900_000;
 
+/** Returns whether a Job still runs, or ended no earlier than `JOB_LEAD_MS` before a time. */
 export const isRecentAt = ({ endedMs = Infinity }: SeenJob, atMs: UnixMs): boolean =>
   endedMs >= atMs - JOB_LEAD_MS;
 
@@ -37,7 +38,10 @@ const firstHookMs = (jobs: readonly SeenJob[], fromMs: UnixMs, release = ''): Un
   return beganMs;
 };
 
-/** Reduces an image to its registry path and tag, which one build shares, as in `shop/web:4f2a` and `shop/migrations:4f2a`. */
+/**
+ * Drops the last name and the digest of an image, which leaves what the images of one build share. For example,
+ * `shop/web:4f2a` and `shop/migrations:4f2a` both become `shop/:4f2a`.
+ */
 export const buildOf = (image: string): string =>
   image.replace(/\/[^/:@]+:([^/@]+)(@.*)?$/, '/:$1');
 
@@ -69,7 +73,10 @@ export const migrationAmong = (
     const sharesBuildWith = (others: readonly string[]): boolean =>
       images.some((image) => others.map(buildOf).includes(buildOf(image)));
     if (!hasMigrationName && TEST_JOB_NAME.test(name)) return false;
+    // A migration of the new build counts however long ago it ran, because the data stays migrated.
     if (sharesBuildWith(newImages)) return hasMigrationName || isRecentAt(job, beganMs);
+    // The Job runs another image, such as Flyway's. It does not count if it is from another release or the previous
+    // build.
     const belongsToOtherRelease =
       release !== undefined && releases.length > 0 && !releases.includes(release);
     return (

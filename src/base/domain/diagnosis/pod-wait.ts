@@ -19,7 +19,9 @@ export const externalWaitOf = ({
 }: Pick<PodFacts, 'phase' | 'nodeName' | 'closedGates'>): ExternalWait | null => {
   if (phase === 'Pending' && nodeName === null)
     return { for: 'Node', text: 'is waiting for a node' };
-  if (closedGates === undefined) return null;
+  // `closedGates` is set only if the containers are Ready, so they are not what the pod waits for.
+  const waitsForGate = closedGates !== undefined;
+  if (!waitsForGate) return null;
   const gates =
     closedGates.length === 0 ? 'a readiness gate' : `readiness gate ${closedGates.join(' and ')}`;
   return { for: 'ReadinessGate', text: `has Ready containers and is waiting for ${gates}` };

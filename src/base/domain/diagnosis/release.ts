@@ -12,7 +12,7 @@ import type { UnixMs } from '../runtime/clock.ts';
 import { type Disturbance, isSure } from './disturbance.ts';
 import type { ReleaseEvidence } from './fault.ts';
 
-/** A verdict can only be replaced by a later one in this list. */
+/** A verdict can only be replaced by a later one in this list. `Pending` can also be replaced by itself. */
 export const VERDICT_ORDER = ['Pending', 'Inconclusive', 'Good', 'Bad'] as const;
 
 type Verdict = (typeof VERDICT_ORDER)[number];
@@ -75,7 +75,8 @@ export interface ReleaseSuspicion extends Pick<Evidence, 'measures'> {
 
 /**
  * Returns the evidence against the last release of a confirmed root cause. Like the plan of a rollback, it picks the
- * workload's oldest symptom, and prefers one that a warm-up does not explain.
+ * workload's oldest symptom, and prefers one that a warm-up does not explain. Outages and what callers report are left
+ * out. If no symptom remains, the suspicion has the onset of the disturbance and no measures.
  */
 export const suspicionOf = (
   disturbance: Disturbance | null | undefined,

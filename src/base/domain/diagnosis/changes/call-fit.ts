@@ -24,13 +24,16 @@ export const failsToConnect = (fault: FaultFacts): boolean => {
   const { outage, detectors = [] } = fault;
   if (outage !== undefined) return false;
   if (isKind(fault, 'Database')) return hasError(fault, 'Unreachable');
-  // Calls that are only slow have these kinds too, so there must also be errors.
+  // The kinds Upstream and Network also cover calls that are only slow, so there must be errors as well.
   if (isKind(fault, 'Upstream', 'Network'))
     return hasError(fault, 'Unreachable') || detectors.includes('ErrorRate');
   return isKind(fault, 'Silent', 'Dns');
 };
 
-/** The program fails and nothing shows why, so the cause may be a call that has no span. */
+/**
+ * The program fails and nothing shows why, so the cause may be a call that has no span. An OOM kill explains itself.
+ * Any other outage, an unconfirmed fault, and the kinds that only say how a program fails, do not.
+ */
 export const isUnexplained = (fault: FaultFacts): boolean => {
   if (fault.outage?.reason === 'OOMKilled') return false;
   if (!fault.isConfirmed || fault.outage !== undefined) return true;
@@ -50,7 +53,10 @@ const mayBeAnywhere = ({ isConfirmed, outage }: FaultFacts): boolean =>
 export const mayMisdial = ({ role, fault }: ChangeCheckInput): boolean =>
   role === 'caller' && (failsToConnect(fault) || hasError(fault, 'LoginRefused'));
 
-/** The failing calls go to the changed object. Calls do not say which Service of a workload they used, so its name must match. */
+/**
+ * The failing calls go to the changed object. For the cause, calls do not say which of its Services they used, so only
+ * an object with the workload's own name counts. Objects of callers are not on the way of those calls.
+ */
 const isCalled = ({
   change,
   role,
@@ -118,7 +124,10 @@ export const stopsDependency = (input: ChangeCheckInput): boolean => {
   return isDependency && mayBeInDependency && beganWithChange;
 };
 
-/** The change reroutes the very calls that fail. */
+/**
+ * The change reroutes the very calls that fail: those to the cause, or those that the cause makes to another workload.
+ * The latter may have no span, so a fault that nothing else explains is enough there.
+ */
 export const cutsOffCalls = (input: ChangeCheckInput): boolean => {
   if (!reroutes(input)) return false;
   if (input.role === 'cause')
@@ -131,6 +140,8 @@ export const precedesCutOff = (input: ChangeCheckInput): boolean => {
   const { change, role, fault, recent } = input;
   const isSetting = change.kind === 'ConfigMap' || change.kind === 'Flag';
   if (role !== 'cause' || !isSetting || !blamesCallerSetting(fault)) return false;
+  // A wrong address in the setting would have made calls fail by this time. So if the fault began with a later change,
+  // the setting had worked.
   const workedUntilMs = (change.loadedMs ?? change.atMs) + AT_ONCE_MS;
   return recent
     .filter((other) => other.role !== 'cause' && other.change.atMs > workedUntilMs)
@@ -143,6 +154,11 @@ const wasOnlySlowBefore = ({ change, fault }: ChangeCheckInput): boolean =>
   fault.detectors?.every((detector) => detector === 'Latency') === true &&
   (change.earliestMs ?? change.atMs) > fault.onsetMs + AFTER_MS.steps;
 
+/**
+ * A weaker form of `cutsOffCalls`: the change reroutes calls, but nothing shows that those are the calls that fail. A
+ * change to the cause counts while the fault is unconfirmed, one to a callee if calls to it may fail, and one to any
+ * other workload only if the fault may be anywhere. A change to a caller never counts.
+ */
 export const mayCutOffCalls = (input: ChangeCheckInput): boolean => {
   const { role, fault } = input;
   if (!reroutes(input) || role === 'caller') return false;
@@ -159,6 +175,10 @@ export const blocksCalls = ({ change, role, fault }: ChangeCheckInput): boolean 
   failsToConnect(fault) &&
   change.atMs >= fault.onsetMs - BEFORE_MS.usual;
 
+/**
+ * A weaker form of `blocksCalls`. Any NetworkPolicy counts if the fault may be anywhere. Otherwise it must apply to the
+ * cause or a direct neighbor, and the fault must look like calls that fail or wait.
+ */
 export const mayBlockCalls = ({ change, role, fault }: ChangeCheckInput): boolean => {
   if (change.kind !== 'NetworkPolicy') return false;
   if (mayBeAnywhere(fault)) return true;
@@ -170,7 +190,10 @@ export const mayBlockCalls = ({ change, role, fault }: ChangeCheckInput): boolea
   return isNearCause && showsInCalls;
 };
 
-/** An edited Ingress or HTTPRoute may send requests to the wrong place. */
+/**
+ * An edited Ingress or HTTPRoute may send requests to the wrong place. Once the fault is confirmed, the route must lead
+ * to a workload that is connected to it, and requests must have gone missing.
+ */
 export const mayMisroute = ({ change, role, fault }: ChangeCheckInput): boolean => {
   if (change.kind !== 'Route' || !isEdit(change) || fault.outage !== undefined) return false;
   if (!fault.isConfirmed) return true;

@@ -64,7 +64,10 @@ export type Role = 'cause' | 'caller' | 'callee' | 'affected' | 'other';
 export interface Candidate {
   readonly change: WorkloadChange;
   readonly role: Role;
-  /** What a comparison of failing and healthy pods says about the change ("it"). Missing if nothing is known. */
+  /**
+   * What a comparison of failing and healthy pods says about the change ("it"). Missing if nothing is known.
+   * `ServedWell`: the pods with it worked before the fault began. `FailedAtOnce`: they failed from the start.
+   */
   readonly pods?:
     | 'FailingLackIt'
     | 'HealthyHaveIt'

@@ -19,7 +19,7 @@ type Explains = ((change: WorkloadChange, fault: FaultFacts) => boolean) & {
   readonly paths?: RegExp;
 };
 
-/** The pod template changed in one of these fields. */
+/** Tests whether the pod template changed in one of these fields. The test carries `paths` for `isFieldOfReason`. */
 const template = (paths: RegExp): Explains =>
   Object.assign((change: WorkloadChange) => change.kind === 'Template' && touches(change, paths), {
     paths,
@@ -36,14 +36,17 @@ const quota: Explains = ({ kind, operation, object }, { outage }) => {
   if (kind !== 'Quota' || operation === 'Deleted') return false;
   if (object.kind === 'LimitRange') return outage?.reason !== 'QuotaExceeded';
   if (outage?.reason !== 'QuotaExceeded') return false;
+  // If the outage names the quota that was exceeded, only that one counts.
   return outage.object === undefined || outage.object.name === object.name;
 };
 
 const scaledUp: Explains = (change) => change.kind === 'Replicas' && addedReplicas(change) > 0;
 
+/** The Service that the outage names was edited or deleted. */
 const service: Explains = (change, { outage }) =>
   change.kind === 'Service' && change.object.name === outage?.service && isEdit(change);
 
+/** The change may have removed a ConfigMap or a key that a container needs to start. */
 const missingConfigMap: Explains = (change, { outage }) => {
   if (change.kind !== 'ConfigMap' || !isEdit(change)) return false;
   if (outage?.object !== undefined)
@@ -64,7 +67,7 @@ const placement = template(
   /nodeSelector|nodeName|affinity|tolerations|topology|scheduler|resources|ports|volumes/,
 );
 
-/** What can lead to each reason that Kubernetes gives for an outage. */
+/** What can lead to each reason that Kubernetes gives for an outage. One match is enough. `/./` matches any field. */
 const EXPLANATIONS_BY_OUTAGE: Readonly<Record<string, readonly Explains[]>> = {
   QuotaExceeded: [quota, template(/resources/), scaledUp],
   ServiceAccountMissing: [template(/serviceAccount/)],

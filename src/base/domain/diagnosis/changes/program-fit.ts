@@ -57,7 +57,10 @@ const templatesWithin = (ms: number, { all, fault }: ChangeCheckInput) =>
     .map(({ change }) => change)
     .filter(({ atMs }) => atMs >= fault.onsetMs - ms);
 
-/** Someone has restarted the pods to fix the fault, so the restart does not count as another release. */
+/**
+ * Someone has restarted the pods to fix the fault, so the restart does not count as another release. That is assumed if
+ * the restart came after both the release that is being judged and the onset.
+ */
 const isRestartAttempt = (
   restart: ObservedChange,
   { change, fault }: ChangeCheckInput,
@@ -65,12 +68,16 @@ const isRestartAttempt = (
   if (!isRestartOnly(restart)) return false;
   const followsFault = restart.atMs > Math.max(change.atMs, fault.onsetMs - AFTER_MS.clocks);
   const faultCameWithRelease = fault.onsetMs - change.atMs <= AFTER_MS.reported;
-  // If the fault came well after the release, the restart counts only once it has not helped.
+  // If the fault came well after the release, the release is a weak suspect. The restart is then set aside only once
+  // the fault has outlasted it.
   const hasNotHelped = restart.atMs < (fault.outlastedMs ?? 0);
   return followsFault && (faultCameWithRelease || hasNotHelped);
 };
 
-/** A pipeline may restart what it has just deployed, before telemetry shows the fault. */
+/**
+ * A pipeline may restart what it has just deployed, before telemetry shows the fault. A restart right after the release
+ * is therefore part of it, provided that the fault followed soon too.
+ */
 const isPipelineRestart = (restart: ObservedChange, { change, fault }: ChangeCheckInput): boolean =>
   isRestartOnly(restart) &&
   restart.atMs > change.atMs &&
@@ -94,6 +101,7 @@ export const isRestartForEdit = (input: ChangeCheckInput): boolean => {
   if (!input.fault.isRolledOut || !isOwnTemplate(input)) return false;
   const templates = templatesWithin(BEFORE_MS.connections, input);
   if (!templates.every(isRestartOnly)) return false;
+  // The restart counts as one for an edit if a container first loaded that edit when the restart began, or later.
   const restartedMs = (templates[0]?.atMs ?? Infinity) - POD_CLOCK_MS;
   return input.all
     .filter((other) => other.role === 'cause' && isConfigMapEdit(other) && !isClearedByPods(other))
@@ -127,7 +135,9 @@ export const isOneOfReleases = (input: ChangeCheckInput): boolean => {
     .filter((other) => !isRestartOnly(other) || isRestartAttempt(other, input))
     .filter((other) => !isInverse(other, change));
   return otherReleases.some(({ atMs }) => {
+    // The other release came after both this one and the onset, so the fault began under this one.
     if (atMs > Math.max(change.atMs, fault.onsetMs)) return true;
+    // Otherwise the two must have come together, and requests must have begun to fail with this release's pods.
     const isBackToBack = Math.abs(atMs - change.atMs) <= AFTER_MS.reported;
     return !isCrash && isBackToBack && beganWithPods(input, fault);
   });
@@ -137,7 +147,10 @@ export const isOneOfReleases = (input: ChangeCheckInput): boolean => {
 const displacesWeakLink = (candidate: Candidate): boolean =>
   isRemoval(candidate.change) || (competes(candidate) && candidate.change.kind !== 'Replicas');
 
-/** The changed workload seems to be a backend of the cause, although no trace shows the calls. */
+/**
+ * The changed workload seems to be a backend of the cause, although no trace shows the calls. An address in the cause's
+ * settings is enough for that. A weaker link counts only if no recent change explains the fault better.
+ */
 const isUntracedBackend = ({ role, isAddressed, isLinked, recent }: ChangeCheckInput): boolean => {
   if (role !== 'other') return false;
   return isAddressed === true || (isLinked === true && !recent.some(displacesWeakLink));
@@ -160,7 +173,8 @@ const beganInRollout = ({ change, fault, servingMs = Infinity }: ChangeCheckInpu
 
 /** The cause has a recent change of its own that explains the fault at least as well as its backend's change. */
 const hasOwnExplanation = ({ change, fault, all, recent }: ChangeCheckInput): boolean => {
-  // The analysis has cleared the cause's part of the same deploy only if that is still its newest template.
+  // If the cause and its backend were deployed together, the analysis has already judged the cause's part, so that part
+  // does not compete. But the analysis judges only the newest template, so it competes again once a newer one exists.
   const hasNewerTemplate = all.some(
     (other) => isOwnTemplate(other) && other.change.atMs > change.atMs + DEPLOY_MS.usual,
   );
@@ -187,7 +201,10 @@ export const mayChangeResponses = (input: ChangeCheckInput): boolean => {
 export const hasBadStatements = (fault: FaultFacts): boolean =>
   isKind(fault, 'Database') && hasError(fault, 'BadStatement');
 
-/** The database works, but rejects the statements of its caller's new pods. */
+/**
+ * The database works, but rejects its caller's statements, at the latest since shortly after the caller's first pod
+ * with this release or setting became Ready.
+ */
 export const sendsBadStatements = (input: ChangeCheckInput): boolean => {
   const { role, fault, servingMs = Infinity } = input;
   if (role !== 'caller' || !hasBadStatements(fault)) return false;
@@ -223,12 +240,15 @@ export const cameWithMigration = (input: ChangeCheckInput): boolean =>
 export const failsSinceMigration = (input: ChangeCheckInput): boolean => {
   const { change, fault } = input;
   if (!isOwnTemplate(input) || !isKind(fault, 'Code') || !fault.isConfirmed) return false;
+  // A migration would break every pod. A release that is a suspect already, or was undone, is left to the other checks.
   if (fault.affectsOnePod || fault.release !== undefined || input.undoneMs !== undefined)
     return false;
+  // Each error must be of a class that migrated data can cause.
   if (fault.errors?.some((error) => !errorHas(error, 'mayFollowMigration'))) return false;
   const job = migrationOf(input, fault);
   if (job === undefined) return false;
   const { endedMs = Infinity } = job;
+  // The fault began while the Job ran or just after it, and the release followed the Job closely.
   return fault.onsetMs <= endedMs + AFTER_MS.reported && change.atMs <= endedMs + BEFORE_MS.usual;
 };
 
@@ -253,10 +273,14 @@ export const mayBeBadRelease = (input: ChangeCheckInput): boolean => {
   const { change, role, fault } = input;
   // A rollback returns to what has worked.
   if (!isRelease(input) || isRollback(input)) return false;
+  // The release of a caller counts if it may have changed where or how the caller connects.
   if (role !== 'cause')
     return mayMisdial(input) && touches(change, /\.env|args|command|dns|host|labels/);
+  // The workload was deleted and created again, so there are no previous pods to compare with.
   if (change.operation === 'Recreated') return true;
   if (failsToConnect(fault) && touches(change, /\.env|args|dns|host|ports/)) return true;
+  // The remaining guess is too weak once the fault is confirmed. Until then any release counts, except that slowness
+  // needs a change of resources or variables.
   if (fault.isConfirmed) return false;
   return !isKind(fault, 'Slow') || touches(change, /resources|\.env/);
 };
@@ -264,12 +288,15 @@ export const mayBeBadRelease = (input: ChangeCheckInput): boolean => {
 /** Clears a client's changed setting, because the state of its server explains the errors. */
 export const isExplainedByServer = ({ change, role, pods, fault }: ChangeCheckInput): boolean => {
   if (change.kind !== 'ConfigMap' && change.kind !== 'Flag') return false;
+  // If the diagnosis blames the server itself, the client is its caller. Otherwise the client is the blamed workload.
   const clientRole = isKnownOnlyByCalls(fault) ? 'caller' : 'cause';
   if (role !== clientRole || isKind(fault, 'Rollout', 'Configuration')) return false;
   // A setting that leads to the wrong server gets the same errors, but from the first request on.
   if (pods === 'FailedAtOnce') return false;
+  // Clients can get text into logs, so an error that only logs show clears nothing.
   if (hasError(fault, 'ServerState') && !fault.loggedErrors?.includes('ServerState')) return true;
-  // A wrong port is refused too, but a running program seldom reads the address of its database again.
+  // Refused connections could also come from a wrong port in the edit. But a running program seldom reads the address
+  // of its database again, so the edit is cleared if no container has started with it.
   const isNotLoaded = change.kind === 'ConfigMap' && change.loadedMs === undefined;
   return hasError(fault, 'StoppedListening') && isNotLoaded;
 };
@@ -305,9 +332,14 @@ export const mayBeBadSetting = (input: ChangeCheckInput): boolean => {
   const { role, fault, recent } = input;
   const isNamedFlag = ({ change }: Candidate): boolean =>
     change.kind === 'Flag' && change.object.name === fault.flag;
+  // Apart from edits of ConfigMaps, only the flag that changed at the onset counts.
   if (!isConfigMapEdit(input)) return isNamedFlag(input);
   if (role === 'cause') return isUnexplained(fault) || isKind(fault, 'Rollout');
+  // The ConfigMap belongs to another workload. The file of a flag server can affect every workload that reads its
+  // flags.
   if (isFlagFile(input))
     return role === 'callee' || isUnexplained(fault) || recent.some(isNamedFlag);
+  // Any other file counts if it may give a caller a wrong address or password, or if its workload is connected to a
+  // fault whose place is still open.
   return mayMisdial(input) || (role !== 'other' && !fault.isConfirmed);
 };

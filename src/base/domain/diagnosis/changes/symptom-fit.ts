@@ -17,6 +17,7 @@ const CHANGE_KINDS_BY_SYMPTOM: Readonly<Record<string, readonly ChangeKind[]>> =
   latency: [...NETWORK_CHANGE_KINDS, 'Route'],
 };
 
+/** Returns false only if the change cannot cause the symptom. An unknown or unlisted symptom rules nothing out. */
 export const canCauseSymptom = ({
   change,
   role,
@@ -29,6 +30,7 @@ export const canCauseSymptom = ({
     return false;
   // A change of the program cannot cause a fault outside of it, or slow down calls in transit.
   if (PROGRAM_CHANGE_KINDS.includes(kind)) return ![...FROM_OUTSIDE, 'transit'].includes(symptom);
+  // A change to another workload reaches the cause only by keeping calls from arriving.
   if (role !== 'cause') return NETWORK_CHANGE_KINDS.includes(kind) || isRemoval(change);
   // Too few pods make requests queue, which also shows as transit time.
   if (kind === 'Replicas') return [...LOAD_FAULT_KINDS, 'Unavailable', 'transit'].includes(symptom);

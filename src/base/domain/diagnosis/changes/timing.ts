@@ -33,12 +33,16 @@ export const AT_ONCE_MS = 10_000;
 /** The timestamps of pods are whole seconds, so a pod may seem older than its template. */
 export const POD_CLOCK_MS = 2_000;
 
-/** The latest time at which a change counts as made before a detected fault. */
+/**
+ * The latest time at which a change counts as made before a detected fault. The estimated onset may be too early, so
+ * some time is added, but never past the detection: by then the fault certainly existed.
+ */
 export const latestMs = (
   onsetMs: UnixMs,
   detectedMs: UnixMs,
   detectors: readonly string[],
 ): UnixMs => {
+  // The detection is older than the onset, and so cannot bound it. Only a difference of clocks is allowed for.
   if (detectedMs < onsetMs) return onsetMs + AFTER_MS.clocks;
   const isCounted = detectors.every(
     (detector) => detector === 'ErrorRate' || detector === 'Latency',
@@ -56,6 +60,9 @@ export const earliestOf = (
   return onsetMs - (keepsConnections ? BEFORE_MS.connections : BEFORE_MS.usual);
 };
 
+/**
+ * The change was certainly made after the fault began. For one that was seen late, its earliest possible time counts.
+ */
 export const isAfterOnset = (
   { atMs, earliestMs = atMs }: WorkloadChange,
   fault: FaultFacts,
@@ -71,12 +78,17 @@ export const isLoadedJustBefore = (change: WorkloadChange, fault: FaultFacts): b
 export const isJustBefore = (change: WorkloadChange, fault: FaultFacts): boolean => {
   if (isLoadedJustBefore(change, fault)) return true;
   const { kind, atMs, lagMs } = change;
-  // A ConfigMap without a lag is not mounted, so it takes effect only when a container starts.
-  if (kind === 'ConfigMap' && lagMs === undefined) return false;
+  // A mounted ConfigMap has a lag, which is the time until the kubelet updates the file. Any other takes effect only
+  // when a container starts, and that was checked above.
+  const isUnmountedConfigMap = kind === 'ConfigMap' && lagMs === undefined;
+  if (isUnmountedConfigMap) return false;
   return atMs + (lagMs ?? 0) >= earliestOf(change, fault);
 };
 
-/** The fault began when the pods with the change took their first requests. Pooled connections move to new pods late. */
+/**
+ * The fault began about when the pods with the change took their first requests. It may begin up to a minute later,
+ * because pooled connections move to new pods late.
+ */
 export const beganWithPods = (
   { servingMs = Infinity }: Candidate,
   { onsetMs }: FaultFacts,
@@ -103,9 +115,11 @@ const replaces = (later: WorkloadChange, earlier: WorkloadChange): boolean => {
     later.object.kind === earlier.object.kind &&
     later.object.name === earlier.object.name;
   if (!isSameObject) return false;
+  // An object that was created is still there after an edit, so only its deletion takes the creation back.
   if (earlier.operation === 'Created' && later.operation !== 'Deleted') return false;
   // A release that has served for a while is replaced by the next, whatever their fields.
   if (earlier.kind === 'Template' && later.atMs - earlier.atMs > BEFORE_MS.usual) return true;
+  // Otherwise the later change must have written every field of the earlier one again.
   return earlier.fields.every(({ path }) => later.fields.some((field) => field.path === path));
 };
 

@@ -70,8 +70,9 @@ const isStartFromZero = ({ change, role, fault }: ChangeCheckInput): boolean =>
   fault.outage === undefined;
 
 /**
- * The change is too old to matter. There are exceptions, because a quota or a taint does nothing until a pod is
- * replaced, and the fault of a release may build up slowly.
+ * The change is too old to matter. An old change stays a candidate if only the failing pods have it, if it is a
+ * suspected release, whose fault may build up slowly, or if it leads to the reason of an outage: a quota or a taint
+ * does nothing until a pod is replaced. An old change of replicas gets no such exception for an outage.
  */
 const isLongBefore = (input: ChangeCheckInput): boolean =>
   !isJustBefore(input.change, input.fault) &&
@@ -79,7 +80,11 @@ const isLongBefore = (input: ChangeCheckInput): boolean =>
   !isSuspectedRelease(input) &&
   !(leadsToReason(input) && input.change.kind !== 'Replicas');
 
-/** A change of replicas without a field comes from counting pods, whose number varies during a rollout. */
+/**
+ * The change of replicas is only a side effect of a recent release. A change of replicas without a field comes from
+ * counting pods, whose number varies during a rollout. It is kept if calls are slow in transit, which too few pods can
+ * cause.
+ */
 const isPartOfRollout = ({ change, recent, fault }: ChangeCheckInput): boolean =>
   change.kind === 'Replicas' &&
   change.fields.length === 0 &&
@@ -127,12 +132,19 @@ interface ChangeCheck {
   readonly applies: (input: ChangeCheckInput) => boolean;
 }
 
-/** The first check that applies decides. If none does, the verdict is `Unproven`, by `OnlyTime`. */
+/**
+ * The first check that applies decides. If none does, the verdict is `Unproven`, by `OnlyTime`. The order is:
+ * exceptions, what clears a change, what leaves it unproven, evidence from pods and outages, and finally guesses.
+ */
 const CHECKS = [
+  // First, so that no check below clears it.
   { name: 'StartFromZero', verdict: 'Unproven', applies: isStartFromZero },
   { name: 'OwnChange', verdict: 'Cleared', applies: ({ change }) => isHomeostatChange(change) },
+  // A migration runs before its release is written, and can break the previous pods too. So these two come before the
+  // checks that would clear the release by its time or by a comparison of pods.
   { name: 'BadStatements', verdict: 'Likely', applies: cameWithMigration },
   { name: 'SinceMigration', verdict: 'Likely', applies: failsSinceMigration },
+  // The time, the symptom or other evidence rules the change out.
   {
     name: 'AfterOnset',
     verdict: 'Cleared',
@@ -150,6 +162,7 @@ const CHECKS = [
   { name: 'OutsideDeploy', verdict: 'Cleared', applies: isOutsideDeploy },
   { name: 'ServerState', verdict: 'Cleared', applies: isExplainedByServer },
   { name: 'PrecedesCutOff', verdict: 'Cleared', applies: precedesCutOff },
+  // The change is not ruled out, but something else explains the fault better.
   {
     name: 'Superseded',
     verdict: 'Unproven',
@@ -162,6 +175,7 @@ const CHECKS = [
       isKind(fault, 'Node', 'Zone', 'Surge') || fault.outage?.reason === 'NodeLost',
   },
   { name: 'RestartForEdit', verdict: 'Unproven', applies: isRestartForEdit },
+  // Comparing old and new pods has shown the release to be the cause. Without that proof, a mere restart is no suspect.
   {
     name: 'ReleaseContrast',
     verdict: 'Certain',
@@ -190,9 +204,12 @@ const CHECKS = [
     applies: (input) =>
       isSuspectedRelease(input) && (leadsToReason(input) || !hasExactReason(input.fault)),
   },
+  // What the three checks above have left: an older change that leads to the reason, a suspected release that does not
+  // lead to it, and any other change while Kubernetes gives an exact reason.
   { name: 'LedToReasonEarlier', verdict: 'Possible', applies: leadsToReason },
   { name: 'ReleaseMetReason', verdict: 'Possible', applies: isSuspectedRelease },
   { name: 'OtherReason', verdict: 'Unproven', applies: ({ fault }) => hasExactReason(fault) },
+  // From here on, Kubernetes gives no exact reason, so a change is judged by how well it fits the failures.
   { name: 'RemovesCallee', verdict: 'Certain', applies: removesCallee },
   {
     name: 'CutsOffCalls',
@@ -207,6 +224,8 @@ const CHECKS = [
   { name: 'HoldsOwnFlag', verdict: 'Likely', applies: holdsOwnFlag },
   { name: 'BadStatements', verdict: 'Likely', applies: sendsBadStatements },
   { name: 'CalleeChanged', verdict: 'Likely', applies: mayChangeResponses },
+  // Keeps the weak guesses below from blaming a workload that the failing ones do not call. ConfigMaps and flags are
+  // exempt, because a setting can reach a workload without a traced call, as from a flag server.
   {
     name: 'NotCalled',
     verdict: 'Unproven',
@@ -266,7 +285,9 @@ export const isRefuted = ({ check }: ChangeVerdict): boolean =>
 export const isUndone = ({ check }: ChangeVerdict): boolean =>
   check === 'Superseded' || check === 'OwnChange';
 
-/** Returns the changes with the strongest verdict, one for each object, the nearest to the onset first. */
+/**
+ * Returns up to `MAX_SUSPECTS` changes with the strongest verdict, one for each object, the nearest to the onset first.
+ */
 export const suspectsAmong = <Own extends Candidate & ChangeVerdict>(
   weighed: readonly Own[],
   { onsetMs }: FaultFacts,

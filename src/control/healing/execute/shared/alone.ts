@@ -28,6 +28,7 @@ export const rolloutRisks = (facts: ActionFacts, states: readonly PredictedState
   const { workload, peers, minHealthy = 1 } = facts;
   const [readyNow = 0, readyAtWorst = 0] = states.map(readyReplicasIn);
   const minReady = Math.max(1, healthyFloor(minHealthy, workload.desiredReplicas));
+  // A workload that is below its minimum already must only not lose further Ready pods.
   const keepsEnoughReady = readyAtWorst >= Math.min(readyNow, minReady);
   return [
     because(
@@ -38,6 +39,7 @@ export const rolloutRisks = (facts: ActionFacts, states: readonly PredictedState
     because('DataAtRisk', peers.some(whyStateful) ? 'the pods may hold data' : emptiedStore(facts)),
     because(
       'NodeAgent',
+      // Nobody approves this action, so a critical DaemonSet counts as a risk whatever the policy says about it.
       nodeAtRisk({ ...facts, policyParams: { criticalDaemonSets: 'RequireApproval' } }),
     ),
   ];

@@ -14,6 +14,7 @@ import type { ActionFacts, Precondition } from '../action.ts';
 const IDLE_CORES = 0.01;
 /** An older CPU reading is ignored. This is more than two of the longest usual intervals of metrics-server. */
 const STALE_MS = 150_000;
+/** The name of a port that serves only metrics or probes. */
 const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|telemetry/;
 /** A probe command that calls the pod over the network, which shows that the pod is a server. */
 const NETWORK_CLIENT = /curl|wget|grpc|http|fcgi/;
@@ -33,7 +34,8 @@ export const unreadyActivity = (facts: ActionFacts): Activity | null => {
     .flatMap((list) => listAt(rawTarget, 'status', list))
     .filter((status) => at(status, 'ready') === true)
     .map((status) => textAt(status, 'name'));
-  // A job may alternate between computing and waiting, so an earlier busy reading counts too.
+  // A job may alternate between computing and waiting. So a container also counts as busy if it last was (`busyMs`)
+  // recently, and after the pod stopped being Ready.
   const sinceMs = Math.max(nowMs - STALE_MS, target.notReadySinceMs ?? 0);
   const levels = target.containers
     .filter(({ name }) => !readyNames.includes(name))
@@ -70,7 +72,10 @@ export const isServer = (facts: ActionFacts): boolean => {
   return hasService(facts) && !isOnlyMonitored && !isProbedLocally;
 };
 
-/** True if the pod is an unready worker whose CPU usage leaves open whether it has a job. */
+/**
+ * True if the pod is an unready worker whose CPU usage leaves open whether it has a job. Without a CPU reading, only a
+ * pod that no Service selects is taken for such a worker.
+ */
 export const mayBeWorking = (facts: ActionFacts): boolean => {
   const activity = unreadyActivity(facts);
   if (activity === 'Low') return !isServer(facts);

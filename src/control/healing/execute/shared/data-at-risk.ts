@@ -5,6 +5,7 @@ import { runsDataStore } from '../../../../kubernetes/objects/store-image.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';
 
+/** Mount paths for temporary files and logs, such as `/tmp` or `/var/run`, whose loss does no harm. */
 const SCRATCH_PATH = /\b(tmp|run|cache|shm|pid|var\/log)\b/;
 
 /** Names an emptyDir or hostPath volume in which the container may keep data. */
@@ -34,7 +35,10 @@ export const dataAtRisk = (facts: ActionFacts): string | null => {
   return why && `pod ${target.name} ${why}, so a restart may lose data or interrupt writes`;
 };
 
-/** Programs that keep nothing worth saving, although charts give them writable volumes or a StatefulSet. */
+/**
+ * Images of programs that keep nothing worth saving, although charts give them writable volumes or a StatefulSet. The
+ * name must come last before the tag or digest, as in `bitnami/pgbouncer:1.23`, so `haproxy-exporter` does not match.
+ */
 const WITHOUT_DATA =
   /(?:^|[/-])(?:pgbouncer|pgpool|pgcat|odyssey|maxscale|mysql-router|haproxy|envoy|twemproxy|cloud-sql-proxy|memcached)(?:[:@][^/]*)?$/;
 

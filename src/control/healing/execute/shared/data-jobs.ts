@@ -39,6 +39,7 @@ interface JobUsingStore {
   readonly createdAtMs: UnixMs;
 }
 
+/** Whether Jobs may depend on the target: it is restarted as the backend of a failing client, or may hold data. */
 const isStoreOrBackend = (facts: ActionFacts): boolean =>
   facts.trial?.client !== undefined ||
   whyStateful(facts.target) !== null ||
@@ -110,9 +111,10 @@ const servicesOf = ({ surroundings, peers }: ActionFacts) => {
 
 /** Matches `db`, `db.shop.svc` and `db-0.db`, but not the `db` of another namespace or domain. */
 const isHostOf = ({ name }: Service, host: string, { target, peers }: ActionFacts): boolean => {
-  const labels = host.split('.');
-  const startsWithPod = labels.length > 1 && peers.some((pod) => pod.name === labels[0]);
-  const [service, namespace = target.namespace] = labels.slice(startsWithPod ? 1 : 0);
+  const parts = host.split('.');
+  const startsWithPod = parts.length > 1 && peers.some((pod) => pod.name === parts[0]);
+  // A host without a namespace resolves in the Job's own, which is that of the store.
+  const [service, namespace = target.namespace] = parts.slice(startsWithPod ? 1 : 0);
   return service === name && namespace === target.namespace;
 };
 
@@ -158,7 +160,8 @@ const mayUseStore = (facts: ActionFacts, pod: unknown, settings: Settings): bool
 const jobsUsingStore = (facts: ActionFacts): readonly JobUsingStore[] =>
   runningTasks(facts).flatMap((listed) => {
     const pod = wholePod(facts, listed);
-    if (pod === null) return [];
+    const isGone = pod === null;
+    if (isGone) return [];
     const settings = settingsOfPod(facts, pod);
     const isCertain = usesStore(facts, listed, settings);
     if (!isCertain && !mayUseStore(facts, pod, settings)) return [];
@@ -171,8 +174,8 @@ const jobsUsingStore = (facts: ActionFacts): readonly JobUsingStore[] =>
   });
 
 /**
- * The objects to read. It is called again with each result: first for the pods of the namespace, then for the whole
- * pods of Jobs, then for their ConfigMaps.
+ * The objects to read. It is called again with each result, and so asks for more each time: first for the list of pods,
+ * then for the whole pods of Jobs, then for their ConfigMaps and the pods that they call.
  */
 export const jobReads = (facts: ActionFacts): Readonly<Record<string, Place>> => {
   if (!isStoreOrBackend(facts)) return {};
@@ -218,7 +221,10 @@ export const jobsAtRisk = (facts: ActionFacts): Clause | null => {
 /** A Job's name without the scheduled time at its end, so that all Jobs of a CronJob have the same series. */
 const seriesOf = ({ name }: JobUsingStore): string => name.replace(/-\d{8,}$/, '');
 
-/** The Jobs that have begun to use the store since the request was made. */
+/**
+ * The Jobs that have begun to use the store since approval was requested. There are none if the action is no request,
+ * or if another pod than the one in the request is being checked.
+ */
 const jobsSinceRequest = (facts: ActionFacts): readonly JobUsingStore[] => {
   const { record, history } = facts;
   const askedAtMs = history.find(({ name }) => name === record.name)?.createdAtMs;
@@ -234,7 +240,11 @@ const jobsSinceRequest = (facts: ActionFacts): readonly JobUsingStore[] => {
 const newJobText = (job: JobUsingStore | undefined, { workload }: ActionFacts): string | null =>
   job ? `${job.name} has begun to use ${workload.ref.name} since the request was made` : null;
 
-/** An approval covers only the Jobs that its request has named. */
+/**
+ * An approval covers only the Jobs that its request has named. A new Job first only delays the action (`TargetBusy`),
+ * since it may end soon. Once it has run for longer, the request ends (`TargetChanged`), so that a new one can name the
+ * Job. The second row matches every new Job, and must therefore stay last.
+ */
 export const jobPreconditions: readonly Precondition[] = [
   {
     title: 'For a store: does the request name each Job that has used it for 30 s or more?',

@@ -11,10 +11,10 @@ const claimInUse = ({ claimUsers = [], peers, workload }: ActionFacts): string |
     const isRunning = endMs === Infinity;
     if (!isRunning) return false;
     const mounting = peers.filter(({ claims, deleting }) => claims.includes(claim) && !deleting);
-    // A long-running pod blocks only a workload that does not share the claim with it already.
+    // The user is a long-running pod. If pods of the workload mount the claim too, the two share it by design.
     if (!isTask) return mounting.length === 0;
-    // A backup that already runs beside several writers is not disturbed by another. A
-    // Job that writes may be a restore.
+    // A Job that only reads is taken for a backup. If it already runs beside several pods of the workload, one more pod
+    // does not disturb it. A Job that writes may be a restore, and always blocks.
     const isHarmlessBackup = !writes && mounting.length > 1 && mounting.some(({ ready }) => ready);
     return !isHarmlessBackup;
   });
@@ -40,13 +40,15 @@ export const dataPreconditions = <Params>(
   stopped: (facts: ActionFacts<Params>) => readonly PodFacts[],
 ): readonly Precondition<Params>[] => [
   {
-    // This ends the request, so that its approval does not take effect the moment that a conversion or a restore ends.
-    // Crash loops, and Jobs beside running pods, are left out, because they would end one request after the other.
+    // The two rows below only delay an action. This one comes first and ends a request that exists already, so that its
+    // approval does not take effect the moment that a conversion or a restore ends. Crash loops, and Jobs beside
+    // running pods, are left to the rows below, because they would end one request after the other.
     title:
       'Since it was planned, has no pod with data begun to start, and no Job taken the volume of a stopped workload?',
     reason: 'TargetChanged',
     objection: (facts) => {
-      if (facts.record.spec === undefined) return null;
+      const isRecorded = facts.record.spec !== undefined;
+      if (!isRecorded) return null;
       const starting = startingWithData(stopped(facts).filter(isInFirstRun), facts.nowMs);
       if (starting !== null) return starting;
       return facts.workload.desiredReplicas === 0 ? claimInUse(facts) : null;

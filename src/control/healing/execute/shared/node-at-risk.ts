@@ -32,6 +32,7 @@ export const nodeAtRisk = ({
   const { kind, name } = workload.ref;
   if (!isOnEachNode(kind)) return null;
   const spec = at(rawTarget, 'spec');
+  // A pod whose spec is unknown is assumed to have access to the host.
   if (spec === undefined || hasHostAccess(spec))
     return `the pods of ${kind} ${name} are privileged or use the host's network, so other pods of their nodes may depend on them`;
   return protectsCritical(policyParams) && (workload.isCritical || isCritical(spec))

@@ -18,6 +18,7 @@ const CRASHES = 3;
 export const keepsCrashing = ({ facts }: ObservedPod): boolean =>
   facts.containers.some(({ restartCount }) => restartCount >= CRASHES);
 
+/** Says what a Pending pod waits for, as a clause; `undefined` if it does not wait, or if it is itself to blame. */
 const pendingText = (pod: ObservedPod): string | undefined => {
   const { facts, obstacle } = pod;
   if (facts.phase !== 'Pending' || facts.ready || keepsCrashing(pod)) return undefined;
@@ -48,6 +49,7 @@ export const startedAtMs = (pod: ObservedPod): UnixMs => {
   const scheduledAtMs = pod.facts.scheduledAtMs ?? 0;
   // The restarts of a crash loop must not move the time forward again and again.
   if (keepsCrashing(pod)) return scheduledAtMs;
+  // For a container that has restarted, the start of its previous run counts, so that a restart gives no extra time.
   const startsMs = pod.facts.containers.map(
     ({ startedAtMs: runningSinceMs, lastTermination: end }) =>
       end ? end.finishedAtMs - (end.ranMs ?? 0) : (runningSinceMs ?? 0),
@@ -86,7 +88,8 @@ export const podWaitOf = (record: HealingAction, seen: SeenPods): PodWait => {
   const timeoutMs = durationMs(spec.limits.timeout);
   const minReadyMs = 1_000 * (seen.workload?.rollout?.minReadySeconds ?? 0);
   const pods = awaitedPods(record, seen);
-  // When a pod last became Ready. The time is capped, because a probe that flaps is no progress.
+  // When a new pod last became available. Its time of becoming Ready counts only up to `timeout` after its creation.
+  // Otherwise a probe that flaps would look like progress, and extend the wait forever.
   const progressMs = pods.reduce(
     (ms, { readySinceMs, facts }) =>
       Math.max(ms, Math.min(readySinceMs ?? 0, facts.createdAtMs + timeoutMs) + minReadyMs),
@@ -96,6 +99,8 @@ export const podWaitOf = (record: HealingAction, seen: SeenPods): PodWait => {
   const lastWriteAt =
     status?.doneAt?.slice(1).at(-1) ?? status?.admittedAt ?? metadata.creationTimestamp;
   const unready = pods.filter(({ facts }) => !facts.ready);
+  // A pod that keeps crashing gets no more time. One that something else holds up gets `timeout` from its creation. Any
+  // other gets `settle` from its start, or longer if its manifest allows a slow start.
   const deadlineOf = (pod: ObservedPod): UnixMs => {
     if (keepsCrashing(pod)) return 0;
     return startObstacle(pod) === null

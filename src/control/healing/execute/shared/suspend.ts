@@ -74,7 +74,8 @@ const argocdNamespace = ({ argocd }: SuspendFacts): string => argocd?.namespace 
 /** Returns where the application may be and, once that is read, its parent. */
 export const suspensionReads = (subject: Suspendable): Readonly<Record<string, Place>> => {
   const application = applicationFor(subject);
-  if (application === null) return {};
+  const isWanted = application !== null;
+  if (!isWanted) return {};
   const namespace = argocdNamespace(subject.facts);
   const isArgo = typeof application !== 'string' && application.kind === 'Application';
   return {
@@ -97,15 +98,18 @@ const commonFields = ({ facts, badTemplate }: Suspendable) => ({
   escalateAfter: facts.params.suspendFor ?? SUSPEND_FOR,
 });
 
+/** Plans to switch automated sync off. `previous` keeps the settings that resuming restores. */
 const planForArgo = (application: Application, subject: Suspendable): Suspension | null => {
   const { facts } = subject;
   const { namespace, name, uid, raw } = application;
   const otherHolds = facts.inGit?.holds?.filter(({ action }) => action.name !== facts.record.name);
   const previous = noteFor(raw, facts.workload.ref.namespace, otherHolds ?? []);
   const parent = parentOf(application, facts);
-  if (previous === null) return null;
+  const isSwitchedOffByUser = previous === null;
+  if (isSwitchedOffByUser) return null;
   return {
     object: { kind: 'Application', namespace, name, uid },
+    // A string is the reason why the parent rules a suspension out, which `argoRefusal` reports.
     ...(typeof parent === 'object' && parent && { parent }),
     previous,
     ...commonFields(subject),
@@ -152,9 +156,12 @@ export const parentToWeigh = (subject: Suspendable): string | null => {
 /** Says why an Argo CD Application cannot be suspended, as a clause about the object; `null` if it can. */
 const argoRefusal = (application: Application, subject: Suspendable): string | null => {
   const applicationName = nameOf(application);
+  // Argo CD sets `operation` while a sync runs. This is checked first, because such a sync overwrites the undo even if
+  // automated sync is off and nothing has to be suspended.
   if (at(application.raw, 'operation') !== undefined)
     return `is being synced by ${applicationName}, which would deploy the bad release again: wait for the sync, or terminate it`;
-  if (planSuspension(subject) === null) return null;
+  const needsSuspension = planSuspension(subject) !== null;
+  if (!needsSuspension) return null;
   const advice = 'revert the release in Git';
   if (!isAmong(subject.facts.argocd?.suspendable ?? [], application))
     return `is deployed by ${applicationName}, which is not in the chart value \`gitops.argocd.suspendable\`: ${advice}`;
@@ -173,8 +180,9 @@ export const whyNotSuspended = (subject: Suspendable): string | null => {
 };
 
 /**
- * Refuses a suspension that would never end, because the fix in Git could not be recognized. Returns a clause about
- * the object.
+ * A suspension ends when a fix is recognized in Git, and `baseline.refusal` says why that is not possible for this
+ * release. The action is then refused if the step has `requireRecognizableFix`, or if not even a plain revert of the
+ * release would be noticed. Returns a clause about the object; `null` if the action may go on.
  */
 export const whyUnrecognizable = (
   subject: Suspendable,
@@ -203,7 +211,10 @@ export const baselineMissing = (subject: Suspendable): string | null =>
     ? null
     : 'is not suspended until the operator has read the sources of the bad release';
 
-/** The recorded writes must not take over a suspension that a user has made since, or restore outdated settings. */
+/**
+ * Refuses a recorded action whose suspension would be planned differently now. Its writes could take over a suspension
+ * that a user has made since, or later restore outdated settings.
+ */
 export const suspensionChanged = (subject: Suspendable): string | null => {
   const { spec } = subject.facts.record;
   return spec === undefined || isDeepStrictEqual(spec.suspension ?? null, planSuspension(subject))
@@ -260,12 +271,16 @@ export const suspendRequest = (
  */
 export const probeSuspend = ({ body = '{}' }: Intent, application: unknown): ProbeResult => {
   if (hasParent(application) && at(application, ...AUTOMATED) === undefined) return 'done';
+  // The patch has the shape of an Application, so our own annotation can be read from it in the same way.
   const [ownHold] = holdsOn('Application', JSON.parse(body));
   const holds = holdsOn('Application', application);
   return holds.some(({ action }) => action.name === ownHold?.action.name) ? 'done' : 'notDone';
 };
 
-/** Decides when the next write is sent, once the Application is suspended. */
+/**
+ * Decides when the next write is sent, once the Application is suspended: after Argo CD has had time to see the
+ * suspension. The action is given up if the sync was resumed meanwhile, or if `timeout` has passed since then.
+ */
 export const afterSuspension = (record: SettleInput['record'], nowMs: number): SettleResult => {
   const { spec, status } = record;
   const waitedMs = nowMs - Date.parse(status?.actedAt ?? '');

@@ -19,6 +19,7 @@ import { type FaultRanking, lastingEvidence } from '../../diagnose/causes/rankin
 import type { VerifyInput, VerifyResult } from '../action.ts';
 import { symptomUidOf, triggerOf } from '../protocol/plan-of-record.ts';
 
+/** The number of samples is stored in the status, and is capped to fit a 32-bit integer. */
 const MAX_INT32 = 2 ** 31 - 1;
 
 const inconclusive = (message: string): VerifyResult => ({
@@ -44,7 +45,8 @@ const conclude = (
     kind: 'end',
     measurements: { samples, newestSampleAt: new Date(newestSampleMs).toISOString() },
   } as const;
-  // A regression signal ends with the template that caused it, even if the errors continue.
+  // The trigger alone is not enough: the signal of a regression ends with the template that caused it, even if the
+  // errors continue. So the diagnosis is asked too whether the workload still has the fault.
   const lasting = lastingEvidence(ranking, metadata.namespace, spec.workload.uid);
   if (evidence.firing || lasting !== undefined) {
     const what = evidence.firing ? summary : (lasting?.[0] ?? summary);
@@ -59,6 +61,7 @@ const conclude = (
   const stillSlow = relearned(spec.cause.measures, evidence);
   if (stillSlow !== null)
     return { ...end, phase: 'Failed', reason: 'Ineffective', message: stillSlow };
+  // This comes after the failures: a symptom that persists needs no minimum of samples, and only a success does.
   const { minSamples } = spec.limits.verify;
   if (samples < minSamples)
     return inconclusive(`${samples} samples, \`verify.minSamples\` is ${minSamples}`);
@@ -114,7 +117,7 @@ export const checkSymptom = (check: VerifyInput): VerifyResult => {
     : { kind: 'continue' };
 };
 
-/** Continues with the status of the action's Incident, once that is read. */
+/** Requests the action's Incident if it has not been read yet. Once it has, passes its status to `decide`. */
 const withIncident = (
   { record, answers }: VerifyInput,
   decide: (
@@ -142,11 +145,16 @@ const withIncident = (
   );
 };
 
-/** Keeps a later fault from counting against an action. The Incident has recorded whether a recovery came first. */
+/**
+ * Keeps a later fault from counting against an action. If another Incident has superseded that of the action, the
+ * failure that the verification saw may belong to the new one. The action has then succeeded if its own Incident
+ * recorded a recovery first, and is inconclusive otherwise.
+ */
 export const unlessSuperseded = (check: VerifyInput, result: VerifyResult): VerifyResult => {
   if (result.kind !== 'end' || result.phase === 'Succeeded') return result;
   return withIncident(check, (problems, nextIncident) => {
-    if (nextIncident === '') return result;
+    const isSuperseded = nextIncident !== '';
+    if (!isSuperseded) return result;
     const states = problems.map(({ state }) => state);
     if (states.includes('Firing') || !states.includes('Clear'))
       return inconclusive(
@@ -169,7 +177,8 @@ const problemsFor = (
   const detector = record.spec.cause.type;
   const ofWorkload = stored.filter((problem) => problem.workloadUid === workloadUid);
   const endedMs = symptom?.kind === 'symptom' ? symptom.evidence?.symptom?.endedMs : undefined;
-  // The symptom that led to a revert may be in a caller.
+  // The detector reports no end, so there is nothing to add. If the workload has no problem of its own, all problems
+  // count, because the symptom that led to a revert may be in a caller.
   if (endedMs === undefined) return ofWorkload.length > 0 ? ofWorkload : stored;
   const isEndRecorded = ofWorkload.some(
     (problem) => problem.detector === detector && problem.state === 'Clear',
@@ -179,7 +188,10 @@ const problemsFor = (
   return [...ofWorkload, { workload: '', workloadUid, detector, state: 'Clear', ...times }];
 };
 
-/** Lets a success stand only if the recovery followed the action. A leak needs no such check: its new pod is measured. */
+/**
+ * Lets a success stand only if the recovery followed the action. A cause without `since` is no symptom of the whole
+ * workload, but one such as a leak. It needs no such check, because its new pod is measured.
+ */
 export const ifRecoveryFollowed = (check: VerifyInput, result: VerifyResult): VerifyResult => {
   const { record, elapsedMs, watchedMs } = check;
   const { type: detector, since } = record.spec.cause;

@@ -43,6 +43,7 @@ export const evictedBy = ({ path }: Intent): string => path.split('/').at(-2) ??
  * proves nothing: the API server sets it before it deletes the pod, and may fail in between.
  */
 export const probeEviction = (intent: Intent, pod: unknown): ProbeResult => {
+  // The pod is evicted if it is gone, if another pod has taken its name, or if it is terminating.
   if (pod === null) return 'done';
   const uid = textAt(pod, 'metadata', 'uid');
   if (uid === '') return 'unknown';

@@ -22,8 +22,8 @@ export const servesSinceMs = (pods: readonly ObservedPod[]): UnixMs =>
   );
 
 /**
- * True if a container has started and failed again with the new backend. One that is still in its back-off has not
- * tried yet.
+ * True if a container has started with the new backend and failed again, and the time to reconnect is over. One that is
+ * still in its back-off has not tried yet.
  */
 const hasCrashedAgain = ({ facts }: ObservedPod, { sinceMs, nowMs }: Compared): boolean =>
   nowMs - sinceMs >= RECONNECT_MS &&
@@ -38,7 +38,10 @@ const hadTimeToReconnect = ({ facts }: ObservedPod, { sinceMs, nowMs }: Compared
     ({ startedAtMs }) => nowMs - Math.max(sinceMs, startedAtMs ?? Infinity) >= RECONNECT_MS,
   );
 
-/** `Better` once a pod of the client has become and stayed Ready; `NotBetter` if none has, despite time to reconnect. */
+/**
+ * `Better` once a pod of the client has become and stayed Ready; `NotBetter` if none has, despite time to reconnect.
+ * `OthersRecovered` if all its pods were Ready before the restart, which therefore has cured nothing.
+ */
 export const byClientPods = (input: Compared, pods: readonly ObservedPod[]): Comparison => {
   const { spec, actedMs, sinceMs, nowMs } = input;
   const name = spec.client?.name;

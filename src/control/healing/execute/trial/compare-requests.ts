@@ -115,7 +115,10 @@ interface Design {
   readonly basis: RequestResult['basis'];
   readonly trial: (steps: Steps) => Outcomes;
   readonly control: (steps: Steps) => Outcomes;
-  /** The fraction of the control's share that remains if the remedy works. It is above 0 only for `Mixed`. */
+  /**
+   * The fraction of the control's share that remains if the remedy works. It is above 0 only for `Mixed`: with three
+   * untreated pods, curing the fourth leaves 3/4 of the failures.
+   */
   readonly remaining: number;
   /** The requests that show whether the fault goes on without the remedy. */
   readonly untreated: (steps: Steps) => Outcomes;
@@ -129,6 +132,7 @@ const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
     trial: allOf,
     control: () => allOf(before),
     remaining: 0,
+    // No untreated pod is left to watch, so the last requests before the trial must show that the fault still went on.
     untreated: () => allOf(third(stepsWithRequests, 2)),
   };
   if (otherPods === 0) return againstBefore;
@@ -136,7 +140,8 @@ const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
   const trial = (steps: Steps) => sumOf(steps, 'trial');
   const trialTotal = trial(during).total;
   const others = sumOf(during, 'others');
-  // Pods that hang report nothing, so the calls that got no response are theirs.
+  // Pods that hang report nothing. If the other pods report almost no requests, the unassigned ones, which only a
+  // caller has reported, are therefore counted as theirs.
   const areOthersSilent = others.total < trialTotal / SILENT_TIMES;
   // Too many requests belong to no known pod, so only the sum of all pods can be compared.
   if (!areOthersSilent && sumOf(during, 'unassigned').total > others.bad)
@@ -196,12 +201,16 @@ const isBetter = (steps: Steps, { trial, control, remaining, untreated }: Design
 const failsLikeControl = (steps: Steps, { trial, control, remaining }: Design): boolean => {
   const actual = trial(steps);
   const controlShare = share(control(steps));
+  // What the same number of requests would have shown if the remedy worked.
   const ifCured = { total: actual.total, bad: actual.total * remaining * controlShare };
   const halfway = (1 + remaining) / 2;
   return share(actual) >= halfway * controlShare && isBelow(ifCured, actual, 1, EVIDENCE.hint);
 };
 
-/** Checks in this order: too few requests, clearly worse, too early to say, better, and ended by itself. */
+/**
+ * Checks in this order: too few requests, clearly worse, too early to say, better, ended by itself, and no better than
+ * the control. Only `clearly worse` can decide before the minimum time is over.
+ */
 const verdictOn = (
   input: RequestComparison,
   before: Steps,
@@ -223,6 +232,8 @@ const verdictOn = (
   const isTooShortForMixed = design.remaining > 0 && lengthMs(during) < BEFORE_MS;
   if (!isLongEnough(during, input) || isTooShortForMixed) return 'Unclear';
 
+  // If the control is only the time before the trial, a fault that ends by itself looks like a cure. So the remedy gets
+  // the credit only if the improvement began promptly.
   const early = design.trial(during.filter(({ toMs }) => toMs <= input.sinceMs + PROMPT_MS));
   const improvedPromptly = share(early) < FACTOR.improved * share(control);
   const mayGetCredit = design.basis !== 'Before' || improvedPromptly;
@@ -238,7 +249,8 @@ const verdictOn = (
 /** Splits the steps into those before and during the trial, chooses the control, and gives the verdict. */
 export const compareRequests = (input: RequestComparison): RequestResult => {
   const { steps, actedMs, sinceMs, otherPods } = input;
-  // An evicted pod serves nothing until its replacement does.
+  // If the evicted pod was the only one, nothing served until its replacement was Ready. That gap is no part of the
+  // time before the trial, which then ends with the action.
   const endMs = otherPods === 0 ? actedMs : sinceMs;
   const before = steps.filter(({ fromMs, toMs }) => toMs <= endMs && fromMs >= endMs - BEFORE_MS);
   const during = steps.filter(({ fromMs }) => fromMs >= sinceMs);

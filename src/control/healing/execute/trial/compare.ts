@@ -35,16 +35,23 @@ const MIN_FAILED_REQUESTS = 5;
 /** The sender of telemetry chooses its interval, which must not extend a trial without limit. */
 const MAX_RESOLUTION_MS = 120_000;
 
+/** The pods report no requests themselves, so those that a caller reports are compared. */
+const usesCallerTelemetry = (spec: Compared['spec']): boolean => spec.callerUid !== undefined;
+
 /** Returns whether the trial is judged by requests, rather than by what the kubelet reports. */
 const comparesRequests = ({ spec, others, sinceMs }: Compared): boolean => {
   if (!isByRequests(spec)) return false;
-  // Pods often fail their requests first and then their probes, after which they get no requests to compare.
+  // Pods often fail their requests first and then their probes, after which they get no requests to compare. So at
+  // least one other pod must be Ready, or have been when the comparison began.
   const anyOtherGotRequests = others.some(
     ({ facts }) => (facts.notReadySinceMs ?? Infinity) > sinceMs,
   );
   return others.length === 0 || anyOtherGotRequests;
 };
 
+/**
+ * Counts the failing pods without the remedy. For Survival, one that has restarted counts even if it is Ready again.
+ */
 const failingOthers = ({ spec, others, sinceMs }: Compared): number =>
   others.filter((pod) =>
     spec.measure === 'Survival' ? hasFailedSince(pod, sinceMs) : !pod.facts.ready,
@@ -58,8 +65,8 @@ const rounded = ({ total, bad }: Outcomes): Outcomes => ({
 const ratio = ({ total, bad }: Outcomes): string => `${Math.round(bad)} of ${Math.round(total)}`;
 
 /**
- * True if the trial pod took long to become Ready. Without another pod, only a prompt recovery can be credited to the
- * restart.
+ * True if the trial is for a pod that was not Ready, and the trial pod took long to become Ready, apart from its
+ * readiness gates. Without another pod to compare with, only a prompt recovery can be credited to the restart.
  */
 const wasReadyLate = ({ spec, pod: { facts, readySinceMs, gatedMs = 0 } }: Compared): boolean =>
   spec.suspicion === 'NotReady' &&
@@ -69,24 +76,28 @@ const wasReadyLate = ({ spec, pod: { facts, readySinceMs, gatedMs = 0 } }: Compa
 
 /**
  * True if only the trial pod got no requests. A pod without work stays Ready and needs no memory, with or without a
- * remedy.
+ * remedy, so its health proves nothing. This cannot be told from a caller's telemetry, which names no pods.
  */
 const isOnlyIdlePod = ({ spec, others }: Compared, during: ComparedRequests['steps']): boolean => {
   const { total, bad } = sumOf(during, 'others');
   return (
-    spec.callerUid === undefined &&
+    !usesCallerTelemetry(spec) &&
     spec.suspicion !== 'StuckUpdate' &&
     sumOf(during, 'trial').total === 0 &&
     total - bad >= AMPLE_REQUESTS * others.length
   );
 };
 
-/** Compares by readiness and restarts: the trial pod has stayed Ready, so do the other pods still fail? */
+/**
+ * Compares by readiness and restarts. The trial pod has stayed Ready, so it does better if the other pods still fail,
+ * or if there are none. No verdict is final before the trial's minimum time is over.
+ */
 const byKubelet = (input: Compared): Comparison => {
   const { spec, pod, others, requests, sinceMs, nowMs } = input;
   const isDue = nowMs - sinceMs >= 1_000 * spec.minSeconds;
   const stayed = `pod ${pod.facts.name} stayed Ready for ${humanDuration(nowMs - sinceMs)}`;
-  // Telemetry may be forged, so here it can only speak against the remedy.
+  // Failed requests are checked first, since they overrule a Ready pod. Telemetry may be forged, so here it can only
+  // speak against the remedy, and never for it.
   const during = requests.steps.filter(({ fromMs }) => fromMs >= sinceMs);
   const served = sumOf(during, 'trial');
   if (served.bad >= MIN_FAILED_REQUESTS && served.bad > served.total / 2)
@@ -114,6 +125,7 @@ const byKubelet = (input: Compared): Comparison => {
       summary: `${stayed}, but only other pods served requests`,
       isFinal: false,
     };
+  // For Survival, `OthersRecovered` is not final, because the other pods may still be killed later.
   return isBetter
     ? { verdict: 'Better', summary, isFinal: isDue }
     : { verdict: 'OthersRecovered', summary, isFinal: isDue && spec.measure === 'Readiness' };
@@ -136,7 +148,7 @@ const requestsText = (
  * served it.
  */
 const stepsOf = ({ spec, requests: { steps } }: Compared): ComparedRequests['steps'] =>
-  spec.callerUid === undefined
+  !usesCallerTelemetry(spec)
     ? steps
     : steps.map((step) => ({
         ...step,
@@ -160,6 +172,7 @@ const withRecorded = (steps: ComparedRequests['steps'], { points, actedMs }: Com
   const before = steps.filter(({ toMs }) => toMs <= actedMs);
   const known = allOf(before);
   const stored = allOf(recorded);
+  // Either count can show the loss: the evicted pod may have served few of the requests, but most of the failed ones.
   const hasForgotten = known.total < stored.total / 2 || known.bad < stored.bad / 2;
   return hasForgotten ? [...recorded, ...steps.slice(before.length)] : steps;
 };
@@ -183,11 +196,14 @@ const byRequests = (input: Compared): Comparison => {
   };
 };
 
-/** Judges a trial pod that has stayed Ready. */
+/**
+ * Judges a trial pod that has stayed Ready. A backend is judged by its client: by the client's requests from the time
+ * when it has a Ready pod, if the trial measures requests, and otherwise by the readiness of its pods.
+ */
 export const compare = (input: Compared): Comparison => {
   const { spec, clientPods } = input;
-  if (clientPods === undefined)
-    return comparesRequests(input) ? byRequests(input) : byKubelet(input);
+  const isBackend = clientPods !== undefined;
+  if (!isBackend) return comparesRequests(input) ? byRequests(input) : byKubelet(input);
   const sinceMs = Math.max(input.sinceMs, servesSinceMs(clientPods));
   const isClientReady = sinceMs < Infinity;
   return isByRequests(spec) && isClientReady
@@ -220,6 +236,9 @@ export const requestPoints = ({ steps: all }: ComparedRequests): Points => {
     }));
 };
 
+/**
+ * The points to store. If no requests are compared, there is one point for now, which counts pods instead of requests.
+ */
 const pointsOf = (input: Compared): Points => {
   const { pod, others, clientPods, requests, sinceMs, nowMs } = input;
   if (!comparesRequests(input)) {

@@ -36,10 +36,14 @@ import { ALL_GUARDS } from '../shared/all-guards.ts';
 export const isTargetDown = ({ target }: Pick<GuardInput, 'target'>): boolean =>
   target.kind === 'known' && target.value?.ready === false;
 
-/** Workloads that began to fail together probably share one fault, so only one of them gets a trial at a time. */
+/**
+ * Workloads that began to fail together probably share one fault, so only one of them gets a trial at a time. If no
+ * other has one, an automatic trial must still pass the usual guard `noStorm`.
+ */
 const oneTrialPerFault = (input: GuardInput): Verdict =>
   withFacts({ records: input.records }, ({ records }) => {
     const { plan, recordName } = input;
+    // An action that has no record yet counts as the newest.
     const ownCreatedAtMs = records.find(({ name }) => name === recordName)?.createdAtMs ?? Infinity;
     // Later requests for approval are ignored, so that two requests do not wait for each other.
     const earlier = countedRecords(input, records).filter(
@@ -68,9 +72,12 @@ const oneTrialPerFault = (input: GuardInput): Verdict =>
 const isBeyondRemedy = (cause: Cause, { target, trial }: Plan): boolean => {
   const { kind, followsFlag } = cause;
   const isVictim = !isCauseIn(cause, target.workload.uid);
+  // The release of another workload rules the remedy out even while it is only suspected. Any other cause must be
+  // confirmed.
   if (isVictim && kind === 'Rollout') return true;
   if (!cause.isConfirmed) return false;
   if (isVictim && (isShared(kind) || kind === 'Crash')) return true;
+  // A new pod gets the same feature flag, so its requests would fail in the same way.
   return followsFlag && trial !== undefined && isByRequests(trial);
 };
 
@@ -79,6 +86,8 @@ const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): 
   if (trial === undefined || traitsOf(step.action).effect !== 'Replaced') return null;
   if (restartCheck === 'OutsideOfPods' || restartCheck === 'StoreRecovering')
     return `no restart is requested any more: ${RESTART_CHECKS[restartCheck].description}`;
+  // The diagnosis now suspects a backend or one replica, which is not what this trial was planned for. A trial that
+  // compares afterwards is for a backend or one replica already, and stays.
   const namesOtherPods =
     ['FailsCallers', 'StuckStore', 'OneReplica'].includes(restartCheck) &&
     restartCheck !== trial.suspicion;
@@ -93,6 +102,8 @@ const noBetterExplanation = (input: GuardInput): Verdict => {
   return withFacts({ cause, livelocks, records }, (known) => {
     const { workload } = plan.target;
     const name = workloadText(workload);
+    // A request for a fix with a known cause goes before a trial. One for a leak does not, as it is about another
+    // fault.
     const otherRequest = countedRecords(input, known.records).find(
       (record) =>
         !record.trial &&
@@ -127,6 +138,7 @@ const notRecurring = (input: GuardInput): Verdict =>
   withFacts({ records: input.records, policy: input.policy }, ({ records, policy }) => {
     const { plan, nowMs } = input;
     const { window } = policy.spec.safety.recurrence;
+    // `true` selects the defaults for an action that takes a Ready replica away.
     const max = limitsFor(policy.spec.safety, true).maxInARow ?? Infinity;
     const recent = countedRecords(input, records).filter(
       (record) =>
@@ -143,7 +155,8 @@ const notRecurring = (input: GuardInput): Verdict =>
   });
 
 /**
- * The default cooldown ignores a trial that has ruled out another suspect, so that the next one can be tried at once.
+ * Runs the guard `cooldown`. Unless the policy sets `perAction` itself, a failed trial of another suspect for the same
+ * fault is hidden from that guard, so that the next suspect can be tried at once.
  */
 const cooledDown = (input: GuardInput): Verdict => {
   const { policy, records, plan } = input;

@@ -100,6 +100,7 @@ const conclude = (
 ): TrialMove => {
   const trial = { ...context.trial, verdict, summary: truncate(summary) };
   if (verdict === 'Better')
+    // A trial that compares afterwards has been through Extending already.
     return comparesAfterwards(context.spec)
       ? { kind: 'verify', trial }
       : { kind: 'record', trial: { ...trial, stage: 'Extending' } };
@@ -156,8 +157,9 @@ const hasLasted = (
 ): boolean => nowMs - Date.parse(since) >= durationMs(record.spec.limits[limit]) + moreMs;
 
 /**
- * Returns whether the current pod's turn has exceeded `settle`. With `pod`, the time for which that pod has waited for
- * its start or for a readiness gate does not count.
+ * Returns whether the current pod's turn has exceeded `settle`, plus `minReadySeconds` and a back-off or a grace
+ * period. With `pod`, the time counts from when that pod became Ready, or else from its start, so that a wait for a
+ * node, an image or a readiness gate is left out.
  */
 const isLate = (context: Context, pod?: ObservedPod): boolean => {
   const { spec, pods, current, workload } = context;
@@ -188,7 +190,8 @@ const takeStep = (
   // A late write, for example after a time without a leader, would rely on an outdated decision of the guards.
   if (write === 'apply' && isLate(context))
     return stop(context, 'Timeout', `pod ${name} was not changed in time`);
-  if (httpStatus === undefined) return { kind: 'write', intent: { ...step.intent, seq } };
+  const mayStillSend = httpStatus === undefined;
+  if (mayStillSend) return { kind: 'write', intent: { ...step.intent, seq } };
   const cause = refusalCause(httpStatus, note);
   if (cause !== 'budget' && cause !== 'twoBudgets')
     return stop(context, cause === 'rbac' ? 'RBACDenied' : 'Refused', note);
@@ -211,10 +214,12 @@ const awaitReady = (context: Context, pod: ObservedPod): TrialMove => {
   const { facts } = pod;
   const mayBeStarting =
     nowMs < (facts.startsUntilMs ?? 0) && !hasLasted(context, current.since, 'timeout');
+  // Only the restarts of a new pod count. If the remedy has kept the pod, they may be from before it.
   const crashes = facts.uid !== current.uid && keepsCrashing(pod);
   const obstacle = startObstacle(pod);
   if (obstacle !== null) return awaitExternal(context, obstacle);
   if (!crashes && (mayBeStarting || !isLate(context, pod))) return WAIT;
+  // The time is over, or the pod keeps crashing. A pod that has never run says nothing about the remedy.
   if (facts.phase === 'Pending')
     return stop(context, 'SettleTimeout', `pod ${facts.name} did not start in time`);
   const summary = `pod ${facts.name} did not become Ready`;
@@ -265,10 +270,12 @@ const interruption = (context: Context, pod: ObservedPod, sinceMs: number): Tria
   const obstacle = externalObstacle(pod, sinceMs);
   if (obstacle !== null) return awaitExternal(context, obstacle);
   if (hasFailedSince(pod, sinceMs))
+    // A pod that was recorded as Ready from an outdated status has not failed since. It gets `settle` to become Ready.
     return wasNotReadyAt(pod, sinceMs) && !hasLasted(context, iso(sinceMs), 'settle') ? WAIT : null;
   const { trial, current, nowMs } = context;
   const readyMs = pod.readySinceMs ?? 0;
   const isReadyAgain = readyMs > sinceMs && readyMs <= nowMs;
+  // The comparison begins again only within `timeout`, so that a pod whose readiness flaps cannot extend it forever.
   if (!isReadyAgain || hasLasted(context, current.since, 'timeout')) return null;
   const { name, uid } = pod.facts;
   return { kind: 'record', trial: { ...trial, pod: { name, uid, since: iso(readyMs) } } };
@@ -284,6 +291,7 @@ const comparing = (context: Context): TrialMove => {
   const times = { actedMs: actedAtMs(record), sinceMs: Date.parse(trial.pod.since), nowMs };
   const interrupted = interruption(context, pod, times.sinceMs);
   if (interrupted !== null) return interrupted;
+  // The protocol answers the query, and then calls `nextMove` again with `requests`.
   if (requests === undefined) return queryOf(context, pod.facts.uid);
   const points = trial.points ?? [];
   const clientPods = spec.client && (context.others?.[0]?.pods ?? []);
@@ -319,16 +327,20 @@ const toComparison = (context: Context, trial: TrialStatus, { facts }: ObservedP
 const nextPod = (context: Context, last: ObservedPod): TrialMove => {
   const { remedy, spec, current, admission, nowMs } = context;
   const trial = { ...context.trial, completed: context.trial.completed + 1 };
+  // If the fault is that pods are not Ready, a Ready pod does not have it and is left alone. In the other cases,
+  // readiness does not show which pods need the remedy.
   const includesReadyPods = context.record.spec.rule || spec.client || spec.measure !== 'Readiness';
   const next = remedy.untreated(context).find(({ facts }) => includesReadyPods || !facts.ready);
   if (next === undefined)
     return comparesAfterwards(spec)
       ? toComparison(context, trial, last)
       : { kind: 'verify', trial };
+  // New pods run another image that has not proved to work, so no Ready pod is given up for it.
   const image = context.record.status?.newImage;
   if (image?.verdict === 'Unproven' && next.facts.ready)
     return stop({ ...context, trial }, 'TooFewSamples', image.message);
   const pod = { name: next.facts.name, uid: next.facts.uid };
+  // The protocol runs the guards for that pod, and then calls `nextMove` again with `admission`.
   if (admission === undefined) return { kind: 'admit', pod };
   const turn = { ...trial, current: { ...pod, since: iso(nowMs) } };
   if (admission.kind === 'Pass') return { kind: 'record', trial: turn };
@@ -338,6 +350,7 @@ const nextPod = (context: Context, last: ObservedPod): TrialMove => {
       : ({ reason: 'FactMissing', message: admission.missing } as const);
   const mayClear = reason === 'FactMissing' || TEMPORARY_REFUSALS.has(reason);
   if (mayClear && !hasLasted(context, current.since, 'timeout')) return WAIT;
+  // The turn passes to the refused pod first, so that Stopping does not take the remedy back from the finished one.
   return stop({ ...context, trial: turn, current: turn.current }, reason, message);
 };
 
@@ -390,6 +403,7 @@ const stopping = (context: Context, stopped: Stop): TrialMove => {
   if (step?.kind === 'write' && !lastingRefusal(context, seq))
     return { kind: 'write', intent: { ...step.intent, seq } };
   if (step?.kind === 'wait' && !hasLasted(context, stopped.since, 'settle')) return WAIT;
+  // If a step is still left here, it was refused for too long or has timed out.
   const isPutBack = step === null;
   const phase = finalPhase(context.trial, stopped, isPutBack);
   const message = finalMessage(context, stopped, isPutBack);
@@ -401,8 +415,8 @@ const whyObsolete = ({ workload, templateHash, spec }: Context): string | null =
   if (workload === null) return 'was deleted';
   if (workload.desiredReplicas === 0) return 'was scaled to 0';
   const revision = templateHash ?? workload.update.revision;
-  const isNew = Boolean(revision && spec.revision) && revision !== spec.revision;
-  return isNew || workload.argo?.isUpdating ? 'got another pod template' : null;
+  const hasNewTemplate = Boolean(revision && spec.revision) && revision !== spec.revision;
+  return hasNewTemplate || workload.argo?.isUpdating ? 'got another pod template' : null;
 };
 
 /**
@@ -420,7 +434,8 @@ const stopForImage = (context: Context): TrialMove | null => {
 const firstMove = (input: StageInput, spec: TrialSpec): TrialMove => {
   const { record, requests } = input;
   const { target, rule } = record.spec;
-  // The requests before the trial are recorded while their pod still exists.
+  // The analysis forgets the requests of an evicted pod, so those before the trial are recorded now. There is no trial
+  // pod yet, hence the empty uid.
   if (isByRequests(spec) && requests === undefined) return queryOf({ ...input, spec }, '');
   const points = requests && requestPoints(requests);
   const stage = rule || comparesAfterwards(spec) ? 'Extending' : 'Comparing';
@@ -442,6 +457,7 @@ export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
   if (trial === undefined) return firstMove(input, spec);
 
   const context = { ...input, remedy, spec, trial, current: trial.current };
+  // This comes first: a trial that is stopping finishes its undo, whatever has happened to the workload since.
   if (trial.stop !== undefined) return stopping(context, trial.stop);
   const why = whyObsolete(context);
   if (why !== null) {

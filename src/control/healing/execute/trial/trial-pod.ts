@@ -20,6 +20,9 @@ export const wasNotReadyAt = (pod: ObservedPod, atMs: UnixMs): boolean =>
   !hasEndedSince(pod, atMs) &&
   (pod.facts.notReadySinceMs ?? 0) <= atMs + REPORT_MS;
 
-/** Says what keeps a pod from being Ready, unless one of its containers has terminated since that time. */
+/**
+ * Says what keeps a pod from being Ready, if that is outside its program. `null` if one of its containers has
+ * terminated since that time, because the pod has then failed by itself, whatever else it waits for.
+ */
 export const externalObstacle = (pod: ObservedPod, sinceMs: UnixMs): string | null =>
   hasEndedSince(pod, sinceMs) ? null : startObstacle(pod);

@@ -26,7 +26,8 @@ const checkTrialPod = ({
 }: VerifyInput): VerifyResult => {
   if (elapsedMs < windowMs) return { kind: 'continue' };
   const { name = '', uid, since = '' } = record.status?.trial?.pod ?? {};
-  if (read?.kind !== 'object') {
+  const isPodRead = read?.kind === 'object';
+  if (!isPodRead) {
     const { namespace } = record.metadata;
     const request = {
       verb: 'get',
@@ -71,6 +72,7 @@ export const asTrial = (remedy: TrialRemedy): Pick<Action, 'guards' | 'settle' |
   verify: (check) => {
     const { cause, trial } = check.record.spec;
     if (cause.type !== UNAVAILABLE) return checkSymptom(check);
+    // The cause is an outage. For a backend, the outage is that of its client, so the trial pod cannot show its end.
     return trial?.client ? verifyTrigger(check) : unlessSuperseded(check, checkTrialPod(check));
   },
 });

@@ -48,6 +48,7 @@ const isNewMember = (pod: PodFacts, { isNew, peers }: Undo): boolean => {
       ({ uid, deleting, phase, claims }) =>
         uid !== pod.uid && !deleting && phase === 'Running' && claims.includes(claim),
     );
+  // If the pod has a writable volume but lists no claim, nothing shows that the volume is shared.
   return pod.claims.length === 0 || pod.claims.some((claim) => !isShared(claim));
 };
 
@@ -72,23 +73,34 @@ export const withTimeToUpgrade = (undo: Undo): readonly PodFacts[] => {
   });
 };
 
-/** Whether a container has run for long enough, or come far enough, to have converted its data. */
+/**
+ * Whether a container has run for long enough, or come far enough, to have converted its data. Its last finished run is
+ * judged first, and then the present one.
+ */
 const hasWorked = (pod: PodFacts, spec: unknown, { nowMs, release }: Undo): boolean => {
   const { startedAtMs, lastTermination } = containerStatus(pod, spec) ?? {};
   // A startup probe says how long a start can take. A container that was stopped after that has failed to start.
   const hasStartupProbe = Boolean(at(spec, 'startupProbe'));
   if (lastTermination) {
+    // `isStopped`: the exit code shows that a signal ended the run, as when the kubelet gives up on a probe.
     const failedToStart = lastTermination.isStopped && hasStartupProbe;
     const ranMs = Math.max(lastTermination.ranMs ?? 0, release?.longestRunMs ?? 0);
     if (!failedToStart && ranMs >= MIN_UPGRADE_MS) return true;
   }
-  if (typeof startedAtMs !== 'number') return false;
+  const isRunning = typeof startedAtMs === 'number';
+  if (!isRunning) return false;
   const hasRun = nowMs - startedAtMs >= MIN_UPGRADE_MS;
+  // A pod that has not been Ready yet counts only once its time to start is over. With a startup probe it never does,
+  // because the kubelet stops the container when that time is over.
   if (isNotReadyYet(pod)) return hasRun && !hasStartupProbe && nowMs >= (pod.startsUntilMs ?? 0);
+  // The pod has been Ready in this run. If that took passing a probe, the program has started, however short the run.
   return hasRun || hasStartupProbe || Boolean(at(spec, 'readinessProbe'));
 };
 
-/** Names a pod whose new image has worked on its data. */
+/**
+ * Names a pod whose new image has worked on its data. If a new init container is named for an upgrade, it is enough
+ * that the pod has left the phase Pending, since that container has then finished.
+ */
 export const upgradedMember = (undo: Undo): string | undefined => {
   const writers = newWriters(undo, 'containers');
   const hasUpgradeInitContainer = newWriters(undo, 'initContainers').some((each) =>
@@ -107,6 +119,7 @@ export const upgradedMember = (undo: Undo): string | undefined => {
 export const skippedUpgrade = (undo: Undo): string | undefined =>
   undo.skipped
     ?.map(({ from, fromMs, untilMs }) => {
+      // The undo as if the skipped template were the present one, and all pods created since `ms` had it.
       const undoSince = (ms: number): Undo => ({
         ...undo,
         from,

@@ -30,6 +30,7 @@ export const onlyOfPrevious = ({ from, to }: Templates): readonly Reference[] =>
   return referencesOf(to).filter((each) => !present.has(referenceKey(each)));
 };
 
+/** Identifies the object of a reference, without the key of its data that the reference may name. */
 const objectKey = ({ kind, name }: Reference): string => referenceKey({ kind, name });
 
 /** Returns where to read the objects that only the previous template refers to. */
@@ -54,6 +55,7 @@ const stateOf = (
   reference: Reference,
   facts: ActionFacts,
 ): 'present' | 'missing' | 'unreadable' => {
+  // `undefined`: the object was not read, or reading it is forbidden. `null`: it does not exist.
   const object = at(facts.dependencies, objectKey(reference));
   if (object === undefined) return 'unreadable';
   if (object === null || at(object, 'metadata', 'deletionTimestamp') !== undefined)
@@ -64,16 +66,16 @@ const stateOf = (
   return hasKey ? 'present' : 'missing';
 };
 
-/** Lists the references in a state; keys are omitted if their object is listed itself. */
+/** Lists the references in a state. `key a of ConfigMap b` is left out if `ConfigMap b` is listed itself. */
 const namesOf = (
   state: 'missing' | 'unreadable',
   needed: readonly Reference[],
   facts: ActionFacts,
 ): string => {
   const matching = needed.filter((each) => stateOf(each, facts) === state);
-  const listedKeys = new Set(matching.map(referenceKey));
+  const listedReferences = new Set(matching.map(referenceKey));
   const names = matching
-    .filter((each) => each.key === undefined || !listedKeys.has(objectKey(each)))
+    .filter((each) => each.key === undefined || !listedReferences.has(objectKey(each)))
     .map(({ kind, name, key }) => `${key === undefined ? '' : `key ${key} of `}${kind} ${name}`);
   const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
   return names.slice(0, MAX_NAMED).join(', ') + more;

@@ -4,6 +4,10 @@
  * is moved.
  */
 
+/**
+ * Matches a name that ends like `maintenance`, `MAINTENANCE_MODE` or `maintenance.page.enabled`, but not
+ * `maintenance_window`.
+ */
 const SWITCH = /(^|[._/-])maintenance([._-]?(mode|page|enabled?|active|on))*$/i;
 
 /** Takes the name of a variable, key or flag, or a path that ends with one. */

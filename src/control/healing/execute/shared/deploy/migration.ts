@@ -21,7 +21,11 @@ export const migrates = (container: unknown): boolean =>
     JSON.stringify(['name', 'image', 'command', 'args'].map((each) => at(container, each))),
   );
 
-/** @param isSkipped the deploy lies between the previous template and the present one */
+/**
+ * Names the Job or the init container that may have migrated data in one deploy. A deploy without a new image is taken
+ * to have no migration.
+ * @param isSkipped the deploy lies between the previous template and the present one
+ */
 const migrationInDeploy = (undo: Undo, isSkipped: boolean): string | undefined => {
   const { from, to, fromMs, deploy, peers, raw, rawTarget } = undo;
   const { images, releases } = releaseTraits(raw, from);
@@ -34,11 +38,13 @@ const migrationInDeploy = (undo: Undo, isSkipped: boolean): string | undefined =
     fromMs,
     release: releases[0],
   });
+  // The Job may have been deleted since. Then only the Incident still has its name.
   const job = seenJob?.name ?? deploy?.migration;
   if (job !== undefined) return `Job ${job}`;
   const initContainer = listAt(from, 'spec', 'initContainers').find(
     (each) => newImages.includes(textAt(each, 'image')) && migrates(each),
   );
+  // A pod leaves the phase Pending only once its init containers have finished.
   const hasRun = peers.some(
     ({ createdAtMs, phase }) => createdAtMs > fromMs - ROUNDING_MS && phase !== 'Pending',
   );

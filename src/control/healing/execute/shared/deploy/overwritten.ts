@@ -8,6 +8,7 @@ import { isUndo } from '../../../../../base/domain/actions/action-traits.ts';
 import { isDeployedAfter } from '../../../../../base/domain/diagnosis/deploy.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
 
+/** Returns the last undo that has changed the workload, apart from this one, if it was overwritten. */
 const overwrittenUndo = ({ history, record }: ActionFacts) => {
   const [last] = history
     .filter(

@@ -12,7 +12,10 @@ import { difference } from '../../../diagnose/release/difference.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../action.ts';
 
-/** These fields say neither where a program logs in, nor as whom. */
+/**
+ * The image, resources and probes of a container or an init container, as in `/containers/0/image`. They say neither
+ * where a program logs in, nor as whom.
+ */
 const UNRELATED_TO_LOGIN = /^\/(initC|c)ontainers\/\d+\/(image|resources|\w+Probe)/;
 
 /** Whether checksum annotations show that the deploy has not changed the Secrets. */
@@ -21,7 +24,8 @@ const hasSameSecrets = ({ from, to, fromMs }: Undo, deploy: ActionFacts['deploy'
   const checksums = Object.entries(textsAt(from, 'metadata', 'annotations')).filter(
     ([name]) => checksumOf(name) === 'Secret',
   );
-  // A revert keeps the new checksum, so only the change log shows that it has changed.
+  // A revert leaves the new checksum in the template that it restores, so both templates have the same one. Only the
+  // change log then shows that the deploy has changed it.
   const paths = (deploy?.changes ?? [])
     .filter(({ atMs }) => atMs >= fromMs)
     .flatMap(({ fields }) => fields.map(({ path }) => path));
@@ -33,14 +37,17 @@ const hasSameSecrets = ({ from, to, fromMs }: Undo, deploy: ActionFacts['deploy'
   );
 };
 
-/** Says why going back to a template cannot end the errors, as a clause about the workload. */
+/**
+ * Says why going back to a template cannot end refused logins, as a clause about the workload. `null` if no login is
+ * refused, if the errors also show a bug that the previous image may lack, or if the undo may help after all.
+ */
 export const refusedLogin = (undo: Undo, { diagnosed, deploy }: ActionFacts): string | null => {
   const { from, to, peers, workload, isNew } = undo;
   const { errors = [] } = diagnosed ?? {};
   const isLoginRefused = errors.some((each) => each === 'LoginRefused' || each === 'LoginDisabled');
   if (!isLoginRefused || errors.includes('ProgramBug')) return null;
   const secrets = usesOf([configurationOf(from)]).filter(({ kind }) => kind === 'Secret');
-  // Running pods keep the password that they started with.
+  // The old pods that an undo keeps. They still have the password that they started with.
   const staying = peers.filter((pod) => pod.ready && !pod.deleting && !isNew(pod));
   // The undo may help if no Secret is to blame, if no pod has to start, or if it restores other login settings.
   const mayHelp =

@@ -17,7 +17,9 @@ const MAX = { place: 80, searchedForCredentials: 2_000 } as const;
 /** `spring.dataSource.URL` becomes ` spring data source url `, and `-Dauth` becomes ` auth `. */
 const wordsOf = (text: string): string =>
   ` ${text} `
+    // Drops the prefix of a Java property.
     .replaceAll(/(?<=[\s=])-D(?=[a-z])/g, ' ')
+    // Splits camelCase, also after an acronym: `dataSource`, `DBHost`.
     .replaceAll(/(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z]{2})/g, ' ')
     .toLowerCase()
     .replaceAll(/[^a-z\d]+/g, ' ');
@@ -31,12 +33,14 @@ const vocabulary = ({ whole, parts }: { whole: string; parts: string }): RegExp 
 
 const MAINTENANCE = vocabulary({ whole: 'maint', parts: 'maintenance downtime read.?only' });
 
+/** `pass` does not count in `proxy_pass`, `fastcgi_pass` and the like, which are addresses in nginx. */
 const KEYS = vocabulary({
   whole: 'pwd pw salt pepper kms kek dek kid jwk hmac pem crt cert gpg pgp psk aes rsa seal',
   parts: String.raw`keys?\d*\b key(store|ring|file|id|version|path) (?<!proxy.|cgi.|wsgi.|grpc.)pass\b passw
     passphrase secret token credential crypt cipher signing signature certificate fernet vault`,
 });
 
+/** The two lookaheads leave out `access log` and `author`. */
 const ACCESS_CONTROLS = vocabulary({
   whole: `sso saml mfa 2fa otp totp acl rbac abac iam opa role scope admin guest public private cors csrf xsrf csp
     hsts hba sasl ca cidr origin access(?!.log) user username anon waf ban banned`,
@@ -69,10 +73,15 @@ const TUNING = vocabulary({
   parts: 'pool timeout retr(y|ies) lifetime maxmemory',
 });
 
+/** The default ports of databases and brokers, such as PostgreSQL (5432), Redis (6379) and Kafka (9092). */
 const STORE_PORT =
   /:(5432|6432|3306|1433|1521|6379|26379|27017|9042|9092|9200|5672|2379|11211|8123|26257)\b/;
+/** A URL such as `postgres://` or `mongodb+srv://`: any scheme except those of HTTP, WebSocket and gRPC. */
 const NON_HTTP_URL = /(?<![a-z\d+])(?!https?:|wss?:|grpcs?:)[a-z][a-z\d+]{1,20}:\/\//i;
-/** A host without a scheme, which may therefore be a store. */
+/**
+ * A host without a scheme, which may therefore be a store, as in `DB_HOST=db:5000` or `"server": "db"`. The parts are a
+ * name for an address, a separator, the host with an optional port, and the end of the value.
+ */
 const BARE_HOST =
   /(host(name)?|addr(ess)?|server|endpoint)s?["']?[\s=:]{1,8}["']?[a-z\d][\w.-]*(:\d+)?(["',;\s]|$)/i;
 /** The pod's own address, or that of a telemetry collector. Neither is a store. */
@@ -87,7 +96,9 @@ const isStoreAddress = ({ source, text, words }: Candidate): boolean => {
   if (source === 'Storage' || NON_HTTP_URL.test(text) || STORE_PORT.test(text)) return true;
   if (BARE_HOST.test(text) && !NOT_A_PEER.test(text)) return true;
   const hasAddress = ADDRESSES.test(wordsOf(text));
+  // The remaining tests go by names. `CACHE_HOST` counts, and `CACHE_ENABLED` does not.
   if (STORE_USES.test(words) && hasAddress) return true;
+  // `DB_NAME` and `DB_POOL_HOST` count, and `DB_POOL_SIZE` does not.
   return STORES.test(words) && (hasAddress || !TUNING.test(words));
 };
 
@@ -142,7 +153,8 @@ const KINDS: readonly Kind[] = [
 export const sensitiveSettings = (changed: readonly Setting[]): Clauses => {
   const candidates = changed
     .map((each) => ({ ...each, words: wordsOf(`${each.context} ${each.text}`) }))
-    // The image `redis` or `auth` is a program, but `maintenance-page` is a switch.
+    // The name of an image says only which program runs, so `redis` or `auth` is no sensitive setting. The exception is
+    // an image such as `maintenance-page`, whose deploy switches a maintenance mode on.
     .filter(({ source, words }) => source !== 'Image' || MAINTENANCE.test(words));
   const plainUrls = new Set(
     candidates.filter(({ text }) => text.includes('http://')).map(({ place }) => place),

@@ -30,13 +30,16 @@ export interface Setting {
 
 type Line = Pick<Setting, 'context' | 'text'>;
 
-/** These bound the work for a hostile or generated file. */
+/** The deepest nesting and the longest name in a context. They bound the work for a hostile or generated file. */
 const MAX = { depth: 16, name: 100 } as const;
 const COMMENT = /^\s*(#|;|\/\/)/;
 const FILE_NAME = /\.(ya?ml|toml|ini|conf|cfg|properties|xml|env)$/;
+/** A section header of an INI or TOML file, such as `[database]`. */
 const SECTION = /^\s*\[.*\]\s*$/;
+/** The fields of a pod or a container that set its identity, its privileges, or its access to the host. */
 const SECURITY_FIELDS =
   /^(securityContext|serviceAccount(Name)?|automountServiceAccountToken|host(Network|PID|IPC|Users))$/;
+/** The types of volumes that keep no data beyond the life of the pod. Any other type counts as storage. */
 const TEMPORARY_VOLUMES = ['emptyDir', 'configMap', 'projected', 'downwardAPI', 'secret', 'image'];
 
 /** Flattens JSON into one line for each value, with the enclosing keys and names as its context. */
@@ -52,10 +55,13 @@ const jsonLines = (context: string, value: unknown, depth = 0): readonly Line[] 
   );
 };
 
-/** A section header encloses every line after it. */
+/**
+ * Returns how deeply a line is nested. A section header gets -1, so that it encloses all lines up to the next header.
+ */
 const indentOf = (line: string): number => {
   if (SECTION.test(line)) return -1;
-  // A YAML list item may be indented like its key, and a `value` like its `name`. Half a column nests them.
+  // A YAML list item may be indented like its key, and a `value` like its `name`. Adding half a column makes such a
+  // line a child of the one before it, so that `value: x` gets the name as its context.
   const belongsToPrevious = /^(- |<?value\b)/.test(line.trim());
   return line.search(/\S/) + (belongsToPrevious ? 0.5 : 0);
 };
@@ -71,6 +77,7 @@ const fileLines = (name: string, file: string): readonly Line[] => {
     const text = line.trim();
     if (text === '' || COMMENT.test(line)) continue;
     const indent = indentOf(line);
+    // Of the earlier lines, only those that are indented less can enclose this one.
     parents = parents.filter((each) => each.indent < indent).slice(0, MAX.depth);
     lines.push({ context: [name, ...parents.map((each) => each.name)].join(' '), text });
     parents.push({ indent, name: text.slice(0, MAX.name) });
@@ -78,7 +85,7 @@ const fileLines = (name: string, file: string): readonly Line[] => {
   return lines;
 };
 
-/** A flag stays together with the words after it. */
+/** Splits before each flag, and at line breaks and `&&`. So `run --port 80` gives `run` and `--port 80`. */
 const flagsIn = (commandLine: string): readonly string[] =>
   commandLine.split(/\s(?=-)|\n|&&/).map((each) => each.trim());
 
@@ -93,6 +100,7 @@ const linesOf = (name: string, value: string): readonly Line[] => {
 const entrySettings = (place: string, name: string, value: string): readonly Setting[] =>
   linesOf(name, value).map((line) => ({ place, ...line }));
 
+/** The settings of a security field, and none for any other field. The service account `default` counts as not set. */
 const fieldSettings = (field: string, value: unknown): readonly Setting[] =>
   SECURITY_FIELDS.test(field) && value !== undefined && value !== 'default'
     ? jsonLines(field, value).map((line) => ({ place: field, source: 'Security', ...line }))
@@ -109,12 +117,15 @@ const plainSetting = (place: string, text: string, source?: Setting['source']): 
 const variableSettings = (variable: unknown, objects: unknown): readonly Setting[] => {
   const name = textAt(variable, 'name');
   const place = `variable ${name}`;
+  // `valueFrom` has a single entry, such as `secretKeyRef` or `configMapKeyRef`.
   const [kind, source] = Object.entries(at(variable, 'valueFrom') ?? {})[0] ?? [];
-  if (kind === undefined) return entrySettings(place, name, textAt(variable, 'value'));
+  const isLiteral = kind === undefined;
+  if (isLiteral) return entrySettings(place, name, textAt(variable, 'value'));
   const object = textAt(source, 'name');
   const key = textAt(source, 'key');
   if (kind === 'secretKeyRef') return [plainSetting(place, `${name}=${object} ${key}`, 'Secret')];
-  // A ConfigMap with a hash in its name is exchanged as a whole, so the value is compared where it is known.
+  // A ConfigMap with a hash in its name gets a new name with each edit, even if this key has kept its value. So the
+  // value is compared if the ConfigMap was read, and the reference only otherwise.
   const value = at(objects, referenceKey({ kind: 'ConfigMap', name: object }), 'data', key);
   return typeof value === 'string'
     ? entrySettings(place, name, value)
@@ -166,7 +177,10 @@ const containerSettings = (container: unknown, objects: unknown): readonly Setti
 const containersOf = (template: unknown): readonly unknown[] =>
   ['initContainers', 'containers'].flatMap((list) => listAt(template, 'spec', list));
 
-/** A sidecar may be a proxy for a login or a database, which only its name and image show. */
+/**
+ * One setting for each container that `other` lacks. Such a sidecar may be a proxy for a login or a database, which
+ * only its name and image show.
+ */
 const addedContainers = (template: unknown, other: unknown): readonly Setting[] => {
   const shared = containersOf(other).map((each) => textAt(each, 'name'));
   return containersOf(template)
@@ -184,7 +198,10 @@ const metadataSettings = (template: unknown): readonly Setting[] =>
       .flatMap(([name, value]) => entrySettings(`${noun} ${name}`, name, value)),
   );
 
-/** Labels and annotations that deploy tools change with each release or restart, and that no program acts on. */
+/**
+ * Returns whether deploy tools change a label or an annotation with each release or restart, while no program acts on
+ * it: a checksum, `helm.sh/chart`, `app.kubernetes.io/version`, `.../restartedAt` or `pod-template-hash`.
+ */
 export const isBookkeeping = (name: string): boolean =>
   checksumOf(name) !== undefined ||
   /^(helm\.sh\/)?chart$|^(app\.kubernetes\.io\/)?version$|\/restarted-?(at|by)$|pod-template-hash$/i.test(
@@ -212,6 +229,7 @@ const templateSettings = (template: unknown, other: unknown, objects: unknown) =
   ...Object.entries(Object(at(template, 'spec'))).flatMap(([field, value]) =>
     fieldSettings(field, value),
   ),
+  // The contents of the ConfigMaps that `template` refers to and `other` does not.
   ...onlyOfPrevious({ from: other, to: template }).flatMap((each) =>
     dataSettings(textsAt(objects, referenceKey(each), 'data')),
   ),

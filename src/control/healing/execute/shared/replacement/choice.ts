@@ -25,7 +25,7 @@ interface Members {
 
 const isUp = (pod: PodFacts, nowMs: UnixMs): boolean => pod.ready && !isCrashing(pod, nowMs);
 
-/** Says which other replica is faulty, down or missing; `null` if none is. */
+/** Says which other replica is faulty, down or missing; `null` if none is. `pod` must not be the faulty pod itself. */
 const whoIsOut = (pod: PodFacts, members: Members): string | null => {
   const { peers, desiredReplicas, faultyPod, nowMs } = members;
   if (faultyPod !== undefined) return `pod ${faultyPod.name} has the fault`;
@@ -65,7 +65,10 @@ export const noOtherMemberOut: Precondition = {
   },
 };
 
-/** Returns whether the trigger of a rule names the pod. */
+/**
+ * Returns whether the trigger of a rule singles out the target pod. An alert does so by naming the pod or one of its
+ * claims. For other triggers, the pod must be unready, or be the one in which a crash loop or a log text was found.
+ */
 export const isNamedByTrigger = ({ rule, evidence, target }: ActionFacts): boolean => {
   if (rule?.alert) {
     const { kind, name = '' } = rule.alert.object ?? {};
@@ -76,7 +79,10 @@ export const isNamedByTrigger = ({ rule, evidence, target }: ActionFacts): boole
   return detectsPerPod && evidence?.subject?.pod.uid === target.uid;
 };
 
-/** A leak, a deadlock and some triggers of rules name their own pod. */
+/**
+ * A leak, a filling volume, a deadlock and some triggers of rules find the fault in the target pod itself. That pod is
+ * then replaced even if the diagnosis names another.
+ */
 const hasOwnFault = (facts: ActionFacts): boolean =>
   ['MemoryLeak', 'VolumeFilling'].includes(facts.evidence?.detector ?? '') ||
   facts.evidence?.deadlock !== undefined ||

@@ -28,6 +28,7 @@ export const supportedOwner: Precondition = {
   },
 };
 
+/** `update.revision` is not known for a DaemonSet, so its pod counts as up to date only if all of its pods are. */
 const hasNewestTemplate = (pod: PodFacts, workload: WorkloadFacts): boolean => {
   if (pod.labels[REVISION_LABEL] === workload.update.revision) return true;
   return isOnEachNode(workload.ref.kind) && workload.updatedReplicas >= workload.desiredReplicas;
@@ -61,6 +62,7 @@ export const blockingRollout = ({
         : `${name} has \`updateStrategy: OnDelete\` and a newer template, which a restart would apply to pod ${target.name}: delete the pod when you are ready for that update, which also frees the leaked memory`;
     case 'Rolling': {
       const { desiredReplicas, presentReplicas, updatedReplicas } = workload;
+      // How many pods the rollout has to update: none after an abort, and none below the partition of a StatefulSet.
       const wanted = update.isAborted ? 0 : Math.max(0, desiredReplicas - update.partition);
       if (!(updatedReplicas >= wanted)) {
         return `${name} is in the middle of a rollout: ${updatedReplicas} of ${wanted} replicas are of the newest revision; no pod is replaced until it is finished or undone`;
@@ -89,7 +91,10 @@ export const withinMaxUnavailable: Precondition = {
   },
 };
 
-/** The API server refuses to evict a pod that has two PodDisruptionBudgets, or one that is not met. */
+/**
+ * Says why the API server would refuse the eviction: two PodDisruptionBudgets select the pod, or the pod is Ready and
+ * its budget is not met. `null` also if the budgets could not be read.
+ */
 export const blockingBudget = (facts: ActionFacts): string | null => {
   if (facts.surroundings.kind === 'unknown') return null;
   const { name, labels } = facts.target;

@@ -45,6 +45,7 @@ export const releaseAnnotationOf = ({
   return isValid ? (annotation as ReleaseAnnotation) : null;
 };
 
+/** True for a pod of an Argo Rollout, whose hash label is never removed. */
 const keepsLabels = ({ labels }: PodFacts, hash: string): boolean => labels[ARGO_HASH] === hash;
 
 const ownerReference = ({ apiVersion, kind, name, uid }: Controller) => ({
@@ -92,7 +93,8 @@ export const release = ({
   const annotate = hasAnnotations
     ? [{ op: 'add', path: ANNOTATION, value: text }]
     : [
-        // An annotation that was added meanwhile must not be overwritten.
+        // Adding the whole map would overwrite an annotation that was added meanwhile. The test against `null`
+        // passes only while the pod still has no annotations.
         { op: 'test', path: ANNOTATIONS, value: null },
         { op: 'add', path: ANNOTATIONS, value: { [RELEASED]: text } },
       ];
@@ -115,7 +117,7 @@ export const giveBack = (
     { op: 'remove', path: ANNOTATION },
   ]);
 
-/** Determines from the annotation whether a release or its undo took effect. */
+/** A release has taken effect if the pod has the annotation, and a `giveBack` if it no longer has it. */
 export const probeRelease = ({ verb, preconditions }: Intent, pod: unknown): ProbeResult => {
   // A pod that no longer exists was not released; the guards report that.
   if (textAt(pod, 'metadata', 'uid') !== preconditions.uid) return 'notDone';

@@ -16,9 +16,9 @@ import { probeRelease } from './release.ts';
 const MAX_CLOCK_SKEW_MS = 15_000;
 
 /**
- * The earliest creation time of a replacement. The API server stamps both the record and the pod, in whole
- * seconds. In mode Approve, other pods may have been created during the wait, and only our clock has the time of
- * admission.
+ * The earliest creation time of a replacement. Usually that is the creation of the record, which the API server stamps
+ * with the same clock as the pod. In mode Approve, unrelated pods may have been created while the request waited, so
+ * the time of admission is used. That comes from our own clock, and therefore gets an allowance.
  */
 export const beganAtMs = ({ metadata, spec, status }: HealingAction): UnixMs => {
   const createdAtMs = Date.parse(metadata.creationTimestamp);
@@ -35,7 +35,8 @@ export const predictReplacement = (
 ): readonly PredictedState[] => {
   const { desiredReplicas } = workload;
   const others = peers.filter(({ uid }) => evicted.every((pod) => pod.uid !== uid));
-  // The surplus pods of a rollout belong to another ReplicaSet.
+  // An evicted pod is replaced only if the workload is then short of replicas. In a rollout it always is replaced,
+  // because the surplus pods belong to another ReplicaSet.
   const missing = isInRollout
     ? evicted.length
     : Math.max(0, desiredReplicas - others.filter(isLiving).length);

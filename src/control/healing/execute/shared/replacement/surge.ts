@@ -22,8 +22,10 @@ const SURGE_BACKOFF_MS = 15 * 60_000;
 
 const strategyBlocker = ({ workload }: ActionFacts): string | null => {
   const { ref, rollout: strategy, update, updatedReplicas, desiredReplicas } = workload;
-  if (strategy === null) return `a ${ref.kind} cannot run a replacement next to the pod`;
-  // Of two ReplicaSets with replicas, only the current one can take a pod back.
+  const hasReplicaSets = strategy !== null;
+  if (!hasReplicaSets) return `a ${ref.kind} cannot run a replacement next to the pod`;
+  // A rollout that is paused halfway has two ReplicaSets with replicas. Only the current one can take a released pod
+  // back, so the release might not be undone.
   if (update.mode === 'Paused' && updatedReplicas !== desiredReplicas) {
     return `${ref.kind} ${ref.name} is paused in the middle of a rollout`;
   }
@@ -43,8 +45,9 @@ const claimBlocker = ({ target }: ActionFacts, known: PodSurroundings): string |
   singleNodeClaim(target, known.claims);
 
 /**
- * Finds a PodDisruptionBudget that depends on the number of replicas. Kubernetes would add the replicas of an Argo
- * Rollout to those of its ReplicaSet, and then refuse the eviction.
+ * For an Argo Rollout: finds a PodDisruptionBudget that depends on the number of replicas. A released pod is owned by
+ * the Rollout and the others by its ReplicaSet. Kubernetes would add up the replicas of both owners, and then refuse
+ * the eviction.
  */
 const relativeBudget = (
   { target, workload }: ActionFacts,
@@ -58,7 +61,9 @@ const relativeBudget = (
     : `PodDisruptionBudget ${budget.name} would count the replicas of the Rollout twice, because it has no whole number as \`minAvailable\``;
 };
 
+/** Finds an object that would stop selecting the released pod, which loses its hash label. */
 const selectorBlocker = ({ workload }: ActionFacts, known: PodSurroundings): string | null => {
+  // The pod of an Argo Rollout keeps its labels.
   if (workload.argo !== undefined) return null;
   const selecting = known.selecting.find(
     ({ selector: { matchLabels = {}, matchExpressions = [] } }) =>
@@ -78,6 +83,8 @@ const hadUnreadyReplacement = ({
   newImage,
   reason,
 }: ActionSummary): boolean => {
+  // An action can also be undone although its replacement was Ready: as a trial that did no better, for pulling another
+  // image, because the symptom has cleared, or as a rule for a memory leak.
   if (phase !== 'Undone' || trial || newImage || reason === 'SignalCleared') return false;
   return !(rule && cause === 'MemoryLeak');
 };

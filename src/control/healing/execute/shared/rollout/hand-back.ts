@@ -29,12 +29,14 @@ interface Part {
   readonly managers: readonly PreviousManager[];
 }
 
+/** Keeps only the first manager, and drops its list of fields. */
 const firstWithoutFields = (managers: readonly PreviousManager[]): readonly PreviousManager[] =>
   managers.slice(0, 1).map(({ fields: _, ...manager }) => manager);
 
 /**
- * Records the field managers before the first write; `null` if the object has no managed fields. Fields without a
- * manager go to the manager of the template, whose next apply then removes them.
+ * Builds the second write, whose body records the field managers as they are before the first write; `null` if the
+ * object has no managed fields. If one of `OTHER_PATHS` has no manager, it goes to the manager of the template, whose
+ * next apply then removes it.
  */
 export const handBack = (firstWrite: Intent, workload: unknown): Intent | null => {
   if (listAt(workload, 'metadata', 'managedFields').length === 0) return null;
@@ -58,6 +60,7 @@ export const handBack = (firstWrite: Intent, workload: unknown): Intent | null =
 /** Combines the hand-back of each recorded path into one patch; `null` if nothing is left to hand back. */
 const patchFor = ({ body = '[]' }: Intent, workload: unknown): ReturnType<typeof handBackPatch> =>
   (JSON.parse(body) as readonly Part[]).reduce<ReturnType<typeof handBackPatch>>(
+    // A patch contains all managed fields, so it can stand in for the workload when the next path is handed back.
     (patch, { path, managers }) => handBackPatch(patch ?? workload, path, managers) ?? patch,
     null,
   );

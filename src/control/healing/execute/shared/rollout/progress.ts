@@ -18,6 +18,7 @@ import { evict } from '../writes.ts';
 const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
   const { ref, update, desiredReplicas, updatedReplicas, presentReplicas } = workload;
   const serving = pods.filter(serves);
+  // An Argo Rollout is aborted and keeps the bad template, so its pods are counted by the hash of the stable revision.
   if (isUndoneByAbort(ref.kind))
     return (
       serving.filter(({ templateHash }) => templateHash === update.revision).length >=
@@ -34,9 +35,9 @@ const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean
 const CLOCK_SLACK_MS = 5_000;
 
 /**
- * Evicts a pod of the bad release that got stuck after the rollback was planned. It waits while another pod is
- * being replaced, since group members may be unready just because of that, and skips pods created after the
- * rollback.
+ * Plans the eviction of a pod of the bad release that got stuck after the rollback was planned. Only the rolling update
+ * of a StatefulSet needs that, because it waits for a pod that is not Ready instead of replacing it. Pods that were
+ * created after the rollback are left alone.
  */
 const evictionOfStuckPod = (
   record: SettleInput['record'],
@@ -45,6 +46,7 @@ const evictionOfStuckPod = (
 ): { readonly unblock?: Intent } => {
   const { mode, revision } = workload.update;
   if (!hasOrdinals(workload.ref.kind) || mode !== 'Rolling' || revision === '') return {};
+  // Another pod is being replaced. The members of a group may be unready just because of that, so none is evicted now.
   if (pods.some((pod) => pod.deleting || (!pod.ready && pod.templateHash === revision))) return {};
   const { spec, status } = record;
   const revertedMs = revertedAtMs(record) ?? Date.parse(status?.actedAt ?? '');
@@ -54,7 +56,10 @@ const evictionOfStuckPod = (
   return target === undefined ? {} : { unblock: evict({ target }, spec.intents.length) };
 };
 
-/** A rollout has settled when all replicas are updated and Ready. `limits.settle` applies to each pod. */
+/**
+ * Decides whether the next write may be sent or, after the last write, whether all replicas are updated and Ready.
+ * `limits.settle` applies to each pod, and not to the whole rollout.
+ */
 export const settleRollout = ({
   record,
   workload,
@@ -64,25 +69,28 @@ export const settleRollout = ({
 }: SettleInput): SettleResult => {
   const { spec } = record;
   const next = spec.intents[done];
+  const areAllWritesDone = next === undefined;
   if (workload === null)
     return { kind: 'obsolete', what: `${spec.workload.kind} ${spec.workload.name} was deleted` };
-  // A deploy fails until the fields are handed back, so that write is not delayed.
+  // Until the fields are handed back, the deploy tool's next apply would conflict with Homeostat. So that write is sent
+  // at once, without waiting for the rollout.
   if (next?.verb === 'handBack') return { kind: 'settled' };
   if (workload.observedGeneration < workload.generation)
     return { kind: 'waiting', what: "the workload's controller has not seen the change" };
   const pods = observedPods.map(({ facts }) => facts);
-  // A pod with data may have begun to start since the guards ran. Before an eviction only that eviction's pod counts,
-  // so that the pods that this action has started do not delay it.
+  // A pod with data may have begun to start since the guards ran, and must get its time. If an eviction is next, only
+  // the pod to be evicted is checked, so that the pods that this action has started do not delay it.
   const starting = startingWithData(
-    pods.filter(({ uid }) => next === undefined || uid === next.preconditions.uid),
+    pods.filter(({ uid }) => areAllWritesDone || uid === next.preconditions.uid),
     nowMs,
   );
   if (starting !== null) return { kind: 'waiting', what: starting, keepWaiting: true };
-  if (next === undefined) {
+  if (areAllWritesDone) {
     const isPromoting = spec.intents.at(-1)?.verb === 'promote' && workload.argo?.isUpdating;
     if (isComplete(workload, pods) && !isPromoting) return { kind: 'settled' };
   } else {
-    // The next write evicts a stuck pod. If that has become Ready, it blocks nothing, and the controller replaces it.
+    // The next write evicts a stuck pod, and `settled` lets it go out. If that pod has become Ready, it no longer
+    // blocks the rollout, so the action goes on waiting while the controller replaces it.
     const hasBecomeReady = pods.some((pod) => pod.uid === next.preconditions.uid && serves(pod));
     if (!hasBecomeReady) return { kind: 'settled' };
   }
