@@ -41,7 +41,11 @@ export class ActionRunner {
     return this.#held.get(namespace);
   }
 
-  /** Starts running a HealingAction unless it is already running or has finished. */
+  /**
+   * Starts running a HealingAction in the background. Does nothing if its namespace is on hold, if it is already
+   * running or has finished, or if the signal has aborted.
+   * @param decision the span of the submission that created it; a resumed HealingAction gets a new span
+   */
   start(record: HealingAction, signal: AbortSignal, decision?: DecisionSpan): void {
     const { uid, namespace } = record.metadata;
     if (this.#held.has(namespace)) return;
@@ -50,7 +54,7 @@ export class ActionRunner {
     this.#running.set(uid, this.#drive(record, signal, decision));
   }
 
-  /** Forgets the HealingActions that the watch no longer shows. */
+  /** Forgets each finished HealingAction whose uid is not in `uids`, which are those that the watch still shows. */
   retain(uids: ReadonlySet<string>): void {
     for (const uid of this.#finished) if (!uids.has(uid)) this.#finished.delete(uid);
   }
@@ -60,7 +64,10 @@ export class ActionRunner {
     await Promise.all(this.#running.values());
   }
 
-  /** Deleting a HealingAction may be meant to stop it, so nothing more is sent. Its leftovers are reported. */
+  /**
+   * Reports what a deleted HealingAction has left half done, if anything. It is not completed, because the user may
+   * have deleted it in order to stop it.
+   */
   #reportUnfinished(record: HealingAction): void {
     const leftovers = unfinishedAction(record);
     if (leftovers === null) return;
@@ -90,6 +97,7 @@ export class ActionRunner {
     };
     try {
       const end = await span.run(() => execution.drive(record, signal));
+      // A stopped HealingAction is still open and may be started again. After any other end it must not be.
       if (end.kind !== 'stopped') this.#finished.add(uid);
       const { phase = 'Planned', reason = '', message = '' } = end.record.status ?? {};
       log.info('a HealingAction has ended', {

@@ -114,11 +114,11 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly params: Params;
   /** The parameters that the policy's step has now, which may have been edited since the record was written. */
   readonly policyParams?: unknown;
-  /** Before there is a record: {@link Action.resolve} could not choose the preferred variant. */
+  /** True if {@link Action.resolve} could not choose the preferred variant. Set only before there is a record. */
   readonly isFallback?: boolean;
   /** The policy's `safety.minHealthy`. */
   readonly minHealthy?: number | string;
-  /** True if the policy has the workload as a `resourceName`. */
+  /** True if a target of the policy names the workload in its `resourceName`. */
   readonly isNamedTarget?: boolean;
   /** True if a policy names the workload as a `quorum` target. */
   readonly isQuorumGroup?: boolean;
@@ -225,8 +225,10 @@ export interface ObjectPreconditions {
 }
 
 /**
- * Whether an intent took effect, after its response was lost. `conflict`: it did not, and must not any more.
- * `redeployed`: the same, but the objects of the earlier intents were written too, so these are not undone.
+ * Whether an intent took effect, after its response was lost.
+ * - `conflict`: it did not, and another client has changed the object so that it must not be sent any more.
+ * - `redeployed`: like `conflict`, but that client has also written the objects of the earlier intents. They now belong
+ *   to its deploy, so the earlier intents are not undone.
  */
 export type ProbeResult = 'done' | 'notDone' | 'conflict' | 'redeployed' | 'unknown';
 
@@ -266,13 +268,15 @@ export type SettleResult =
       readonly kind: 'waiting';
       readonly what: string;
       readonly keepWaiting?: boolean;
-      /** The wait ends after `settle` even if a new pod has not started, because a faster remedy remains. */
+      /**
+       * Pods that are still starting do not extend the wait beyond `limits.settle`, because a faster remedy remains.
+       */
       readonly isUrgent?: boolean;
       /** With `keepWaiting`: the time until the next check, if the usual one is too long. */
       readonly againInMs?: number;
       readonly unblock?: Intent;
     }
-  /** The change is no longer wanted or cannot work: it is undone at once. `reason` defaults to TargetChanged. */
+  /** The change is no longer wanted or cannot work: it is undone if possible. `reason` defaults to TargetChanged. */
   | {
       readonly kind: 'obsolete';
       readonly what: string;
@@ -465,7 +469,10 @@ export interface Action<Id extends string = string, Params = unknown>
     readonly reason: string;
     /** A command with which a user can undo it. */
     command?(facts: ActionFacts<Params>): string | undefined;
-    /** The undo writes, computed before anything is sent. Each has the `seq` of the write that it reverses; one with the next `seq` is sent last. */
+    /**
+     * The undo writes, computed before anything is sent. Each has the `seq` of the write that it reverses. One more may
+     * have the `seq` after the last write: it reverses no single write, and is sent after all the others.
+     */
     intents?(facts: ActionFacts<Params>): readonly Intent[];
   };
 }

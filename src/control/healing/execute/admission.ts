@@ -69,7 +69,7 @@ export const modeInForce = (facts: GatheredFacts): Mode | null => {
   return modeForAction(effectiveMode({ specMode, ...caps }), facts);
 };
 
-/** The lowest mode among the policies of a plan; `null` while any is unknown. */
+/** The lowest mode among the policies of a plan; `null` while any is unknown. `MODES` is sorted lowest first. */
 const lowestMode = (facts: GatheredFacts): Mode | null => {
   const modes = [facts, ...(facts.together ?? [])].map(modeInForce);
   return modes.includes(null) ? null : (MODES.find((mode) => modes.includes(mode)) ?? null);
@@ -92,6 +92,7 @@ export const changeOf = (
   reporter: null,
   evaluate: (input: GuardInput, ids?: readonly GuardId[]) => {
     const { together = [], nowMs, records, charges, dryRun } = input;
+    // The pipeline refreshes these four facts only for the first pod, so they are copied to the others.
     const others = together.map((other) => ({ ...other, nowMs, records, charges, dryRun }));
     for (const each of [input, ...others]) {
       const refusal =
@@ -104,7 +105,10 @@ export const changeOf = (
   },
 });
 
-/** Returns whether the HealingActions about the plan's workload differ from those that it was gathered with. */
+/**
+ * Returns whether the HealingActions about the plan's workload differ from those that it was gathered with. If either
+ * list could not be read, they count as different.
+ */
 export const isOutdated = (
   { facts, records }: GatheredPlan,
   current: readonly HealingAction[] | null,
@@ -120,6 +124,10 @@ export const isOutdated = (
 
 const missing = (message: string): Refusal => ({ reason: 'FactMissing', message });
 
+/**
+ * Builds the result for a refused plan. If a fallback variant was refused, the message also says why the preferred one
+ * was not used. A missing fact has nothing to do with the variant, so its message stays as it is.
+ */
 const refused = (
   { facts, preview: { fallbackReason } }: GatheredPlan,
   refusal: Refusal,
@@ -132,7 +140,10 @@ const refused = (
   return { kind: 'refused', verdict: verdictOf({ ...refusal, message }), facts, retryAfterMs };
 };
 
-/** Switches to the action's next variant after a forbidden dry run; `null` if there is no such variant or denial. */
+/**
+ * Switches to the action's next variant after the API server has forbidden the dry run, and requests approval for it
+ * where needed. Returns `null` if nothing was forbidden, or if the action has no other variant.
+ */
 const withFallback = (
   gathered: GatheredPlan,
   action: Action,
@@ -151,10 +162,12 @@ const withFallback = (
   if (variantOf(preview) === variantOf(gathered.preview)) return null;
   const { predicted, objection } = preview;
   const facts = { ...gathered.facts, predicted, objection };
-  // Only the preferred variant of a trial, a rule or a waived action may be automatic.
+  // A trial, a rule or a waived action may be automatic only in its preferred variant. So its fallback needs approval,
+  // unless the plan is only simulated.
   const needsApproval = facts.plan.trial || facts.plan.rule || runsByWaiver(facts);
   if (!needsApproval || !facts.plan.live) return { ...gathered, preview, facts };
   const fallbackCase = mapFact(preview.actFacts, (each) =>
+    // A rule without doubts describes itself to an approver only if its facts say that approval is needed.
     approvalCaseFor(action, each.rule ? { ...each, needsApproval: true } : each),
   );
   const approvalReason = mapFact(fallbackCase, reasonText);
@@ -163,7 +176,9 @@ const withFallback = (
   return { ...gathered, preview, facts: { ...facts, plan, approvalReason, approvalCase } };
 };
 
-/** Builds the request that creates the HealingAction, or names what is missing for it. */
+/**
+ * Builds the request that creates the HealingAction. If a fact is missing for it, returns a text that names the fact.
+ */
 const creationOf = (
   { ports: { leadership }, action, epoch }: AdmissionContext,
   { facts, records, preview: { actFacts, fallbackReason }, missingPermission }: Variant,
@@ -200,13 +215,17 @@ const creationOf = (
   return creation ?? 'the step or trigger of the policy: it was removed';
 };
 
-/** Creates the HealingAction. A name that exists already is the same plan, so that object is adopted. */
+/**
+ * Creates the HealingAction. The name is a hash of the plan, so an existing HealingAction of that name belongs to the
+ * same plan and is adopted.
+ */
 const create = async (context: AdmissionContext, gathered: Variant): Promise<Submission> => {
   const { cluster, ports } = context;
   const { facts } = gathered;
   const creation = creationOf(context, gathered);
   if (typeof creation === 'string') return refused(gathered, missing(creation));
   const { actFacts } = gathered.preview;
+  // A revert keeps its values in the operator's Secret. They are stored first, so that no HealingAction lacks them.
   if (facts.plan.revert && facts.plan.live && actFacts.kind === 'known') {
     const storeRefusal = await storeValues({ ...ports, cluster }, context.options, actFacts.value);
     if (storeRefusal !== null) return refused(gathered, storeRefusal);
@@ -230,6 +249,8 @@ const sendCreation = async (
     return { kind: 'recorded', record, adopted: false, facts };
   }
   if (reply.kind === 'notSent') return refused(gathered, missing(reply.message));
+  // Only these statuses prove that there is no such HealingAction: 409 means that the name is taken, and a server error
+  // may have come after the object was stored.
   if (reply.kind === 'refused' && reply.status !== 409 && reply.status < 500) {
     const { status, message, retryAfterMs } = reply;
     const refusal: Refusal =
@@ -268,6 +289,7 @@ export const dryRunAction = async (
 ): Promise<Fact<DryRunResult>> => {
   const { namespace, name } = facts.target;
   const target = { namespace, name, workload: facts.workload.ref };
+  // A revert builds its requests from its values, which are not part of its intents.
   const { request } = (facts.revert && action.withValues?.(facts.revert)) ?? action;
   const { masking } = action;
   const requestOf = (intent: Intent) => ({
@@ -276,9 +298,11 @@ export const dryRunAction = async (
       dryRun: true,
       object: action.creates?.(facts),
     }),
+    // These intents still have their real values. If any is sensitive, a refusal must not quote the request.
     ...(masking?.isMasked(masking.mask(intent, facts)) && { isConfidential: true }),
   });
-  // Only the first write, and those that depend on no earlier one, have to be accepted.
+  // Only the first write, and those that depend on no earlier one, have to be accepted. The others may fail only
+  // because a dry run stores nothing. `groupBy` names the two groups 'true' and 'false', and omits an empty one.
   const { true: independent = [], false: dependent = [] } = Object.groupBy(
     action.intents(facts),
     (intent, index) => String(index === 0 || action.isIndependent?.(intent) === true),
@@ -288,14 +312,15 @@ export const dryRunAction = async (
   return mapFact(result, (each) => withGrantHint(each, action));
 };
 
-/** Sends the dry run for each pod, and returns the first result that is not an acceptance. */
+/** Sends the dry run for each further pod of the plan, then for its own. Stops at the first that is not accepted. */
 const dryRunAll = async (
   action: Action,
   { preview: { actFacts }, together }: GatheredPlan,
   ports: ExecutionPorts,
 ): Promise<Fact<DryRunResult>> => {
-  // The requests of a revert are the same for each of its workloads.
-  const othersToCheck = action.withValues ? [] : together;
+  // Only a revert has `withValues`. Its requests are the same for each of its workloads, so one dry run covers all.
+  const isRevert = action.withValues !== undefined;
+  const othersToCheck = isRevert ? [] : together;
   for (const other of othersToCheck) {
     const result = await dryRunAll(action, other, ports);
     if (result.kind === 'unknown' || result.value.kind !== 'accepted') return result;
@@ -329,15 +354,18 @@ const admitVariant = async (context: AdmissionContext, gathered: Variant): Promi
   const { step, refusal, dryRun } = outcome;
   const fallback = withFallback(gathered, action, dryRun);
   if (fallback !== null) return admitVariant(context, fallback);
+  // No variant is left. A simulation needs no permission to act, so it is admitted again without a dry run.
   if (dryRun?.kind === 'denied' && !gathered.facts.plan.live)
     return admitVariant(context, { ...gathered, missingPermission: dryRun.message });
   const retryAfterMs = dryRun?.kind === 'pdbBlocked' ? dryRun.retryAfterMs : null;
+  // The step `reserve` repeats guards that had passed, on the live HealingActions. So its refusal means newer facts.
   return { ...refused(gathered, refusal, retryAfterMs), isOutdated: step === 'reserve' };
 };
 
 /**
- * These guards are stricter for an action that runs without approval. If one refuses an action that runs by a waiver,
- * approval is requested instead, as it would have been without the waiver.
+ * Maps the reason of a refusal to the reason of an approval request. These guards are stricter for an action that runs
+ * without approval. If one refuses an action that runs by a waiver, approval is requested instead, as it would have
+ * been without the waiver.
  */
 const ASKS_INSTEAD: Readonly<Record<string, ApprovalReason>> = {
   MinHealthy: 'ServiceGap',
@@ -350,7 +378,9 @@ const reasonToAskInstead = (result: Attempt, facts: GatheredFacts): ApprovalReas
 };
 
 /**
- * Gathers the facts, applies the mode in force, and admits the plan, unless it already has an open HealingAction.
+ * Gathers the facts, applies the mode in force, and admits the plan. Nothing is admitted in mode Observe, or if the
+ * plan already has an open HealingAction, which is then returned. A waived plan that a guard refuses may be tried again
+ * as an approval request (see `ASKS_INSTEAD`).
  * @param isPreliminary a recent list of HealingActions is enough, so they need not be read live
  */
 const attempt = async (
@@ -373,8 +403,10 @@ const attempt = async (
   }));
   const facts = { ...gathered.facts, plan, ...(together && { together }) };
   const { records } = gathered;
-  const open = records.kind === 'known' ? attemptFor(records.value, recordKeyOf(plan)).open : null;
-  if (open !== null) return { kind: 'recorded', record: open, adopted: true, facts };
+  const openRecord =
+    records.kind === 'known' ? attemptFor(records.value, recordKeyOf(plan)).open : null;
+  if (openRecord !== null) return { kind: 'recorded', record: openRecord, adopted: true, facts };
+  // The planner offered this plan only in case it can run at once. The approver gets a better request instead.
   if (needsApproval && submitted.isOnlyAutomatic)
     return refused(gathered, {
       reason: 'TargetBusy',
@@ -397,6 +429,7 @@ const attempt = async (
 export const admitPlan = async (context: AdmissionContext, plan: Plan): Promise<Submission> => {
   const first = await attempt(context, plan, true);
   const last = first.isOutdated ? await attempt(context, plan, false) : first;
+  // `isOutdated` is only for the retry above, so it is dropped from the result.
   const { isOutdated: _, ...submission } = last;
   return submission;
 };

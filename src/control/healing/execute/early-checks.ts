@@ -25,7 +25,10 @@ import type { PlanInput, PlannedLeak } from '../plan/remedy.ts';
 import type { HealingPorts } from '../ports.ts';
 import { refusalOf } from './submissions.ts';
 
-/** Checks and approval requests begin this many times as long before the OOM kill as the on-call is paged. */
+/**
+ * Checks and approval requests begin earlier than the page to the on-call, by this factor. If the page comes 10 minutes
+ * before the OOM kill, they begin 40 minutes before it.
+ */
 const BEFORE_PAGE = 4;
 /**
  * A check is repeated after `share` of the time until the OOM kill, but not before `leastMs`. A refusal pages, so it
@@ -47,8 +50,8 @@ const isKillNear = ({ measures }: Evidence): boolean =>
   (measures['lower80TimeToOomMs'] ?? Infinity) < BEFORE_PAGE * warningMs(measures);
 
 /**
- * Returns whether the restart would take a Ready pod away. The prediction is ignored while the action objects, as it
- * does during a rollout, because it would mistake a surplus pod for the replacement.
+ * Returns whether the restart would take a Ready pod away. Returns false while a precondition of the action fails, as
+ * during a rollout: the prediction would then mistake a surplus pod of the rollout for the replacement.
  */
 const takesReadyPod = ({ predicted, objection }: GatheredFacts): boolean =>
   predicted.kind === 'known' &&
@@ -66,17 +69,19 @@ const tooManyAtOnce = (
   pods: readonly ObservedPod[],
   cooldownMs: number,
 ): Refusal | null => {
-  // The shorter of the estimate and the fastest start of a current pod.
+  // How long a new pod takes to become Ready: the shorter of the estimate and the fastest start of a current pod.
   const startupMs = pods.reduce(
     (least, { readySinceMs, facts }) =>
       Math.min(least, (readySinceMs ?? Infinity) - facts.createdAtMs),
     leaks[0]?.plan.diagnosis.evidence.measures['replacementMs'] ?? 0,
   );
   const turnMs = Math.max(startupMs, cooldownMs);
-  // Each replacement begins when it is due, but not before the previous one has had its turn.
+  // Times count from now. A replacement is due `horizonMs` before its OOM kill, but cannot begin until one turn after
+  // the previous one began. Starting at minus one turn lets the first begin now.
   let beginMs = -turnMs;
   for (const [index, { timeToOomMs, horizonMs }] of leaks.entries()) {
     beginMs = Math.max(beginMs + turnMs, timeToOomMs - horizonMs);
+    // The first pod waits for no other, so if it is late, the number of leaks is not the reason.
     if (index > 0 && beginMs + startupMs > timeToOomMs) {
       const message = `${leaks.length} pods leak together, and replacing them one at a time would end too late: set \`memoryLeak.horizon\` to more than ${humanDuration(leaks.length * turnMs)}`;
       return { reason: 'TargetBusy', message };
@@ -112,7 +117,10 @@ export class EarlyChecks {
     return this.#checked.get(workloadKey(plan))?.disrupts === true;
   }
 
-  /** Checks at most one workload, so that no restart that is due waits long. */
+  /**
+   * Drops the expired results, checks the next workload, and notes the refusal that its restart would meet. It checks
+   * at most one workload, so that no restart that is due waits long.
+   */
   async round(problem: PlanInput): Promise<void> {
     const { policy, diagnoses } = problem;
     const nowMs = this.#ports.clock.monoMs();
@@ -121,12 +129,12 @@ export class EarlyChecks {
     // Find the step that replaces pods. If none would act, note that for every leak.
     const actions = policy.spec.actions.map((each) => actionOf(each).type);
     const index = actions.findIndex(isReplacement);
-    const name = policy.spec.actions[index]?.name;
+    const stepName = policy.spec.actions[index]?.name;
     const action = actions[index] ?? '';
     const mode = stepMode(problem.mode, policy, action);
-    if (name === undefined || !isActingMode(mode)) {
-      const message =
-        name === undefined ? 'the policy has no `restart` step' : `the mode is ${mode}`;
+    const hasNoRestartStep = stepName === undefined;
+    if (hasNoRestartStep || !isActingMode(mode)) {
+      const message = hasNoRestartStep ? 'the policy has no `restart` step' : `the mode is ${mode}`;
       for (const { evidence } of diagnoses)
         this.#note(problem, evidence, { reason: 'Observed', message });
       return;
@@ -134,11 +142,12 @@ export class EarlyChecks {
 
     // Pick the most urgent leak whose workload has no valid result yet.
     const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
-    const leaks = leaksFor({ ...problem, mode }, { index, name, action });
+    const leaks = leaksFor({ ...problem, mode }, { index, name: stepName, action });
     const early = leaks.filter(
       (leak) => isAheadOfRestart(leak) && !inProgress.has(fixKey(leak.plan.diagnosis.evidence)),
     );
-    // The guards refuse while a restart is in progress, which would be mistaken for a lasting refusal.
+    // Skip workloads in which a restart is in progress. The guards refuse a second one meanwhile, and that would be
+    // mistaken for a lasting refusal.
     const busy = new Set(
       [...inProgress.values()]
         .map(summarise)
@@ -148,6 +157,7 @@ export class EarlyChecks {
     const next = early.find(
       ({ plan }) => !this.#checked.has(workloadKey(plan)) && !busy.has(plan.target.workload.uid),
     );
+    // Only mode Auto puts the restart off until the last safe moment, so only it needs a check in advance.
     if (next === undefined || mode !== 'Auto') return;
     const workloadLeaks = leaks.filter(({ plan }) => workloadKey(plan) === workloadKey(next.plan));
     const refusal = await this.#check(problem, next, workloadLeaks);
@@ -169,6 +179,8 @@ export class EarlyChecks {
       disrupts: result !== undefined && takesReadyPod(result.facts),
     });
     if (result?.kind === 'refused') return refusalOf(result);
+    // The guards have passed for one pod. The rest checks whether all leaking pods can be replaced in time. That needs
+    // a prediction, and cannot be timed if each restart waits for an approver.
     if (result?.facts.predicted.kind !== 'known' || result.facts.plan.needsApproval) return null;
     // Unless the policy sets a horizon or a cooldown, the planner itself starts early enough or asks for approval.
     if (hasDefaultTiming(policy, plan) && policy.spec.safety.cooldown.perTarget === undefined)
@@ -181,7 +193,8 @@ export class EarlyChecks {
   /** Stores or clears the refusal that a container's restart is expected to meet. */
   #note({ policy, mode }: PlanInput, evidence: Evidence, refusal: Refusal | null): void {
     const key = aheadKey(runKey(evidence));
-    // A resize can bridge a temporary refusal without a page. If it fails, the refusal of the restart itself pages.
+    // A stored refusal pages the on-call. That is needless if the refusal ends by itself (it has `until`) and an
+    // automatic resize can keep the pod alive until then. If the resize fails, the refusal of the restart itself pages.
     const mayResize =
       mode === 'Auto' && policy.spec.actions.some((each) => isStopgap(actionOf(each).type));
     if (refusal === null || (mayResize && refusal.until !== undefined)) {

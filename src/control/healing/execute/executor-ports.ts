@@ -59,7 +59,7 @@ export interface ExecutionPorts {
   /** Set if nothing may be sent, not even a dry run. */
   readonly readOnly?: {
     readonly missingPermission: string;
-    /** Gets the facts of a new HealingAction, whose values are stored nowhere. */
+    /** Called with the facts of a new HealingAction before it is created, because its values are stored nowhere. */
     readonly onSimulated: (record: HealingAction, facts: ActionFacts) => Promise<void>;
   };
   /** Resolves at the next change of a pod of the workload, or when the signal aborts; never rejects. */
@@ -154,7 +154,10 @@ export type DriveEnd =
 /** The result of evaluating the guards for an existing record. */
 export interface GuardDecision {
   readonly verdict: Verdict;
-  /** The version of the first request's object that was evaluated; `null` if it was not read. */
+  /**
+   * The uid and version of the first write's object, as the guards saw it; `null` if it was not read. `object` is set
+   * if that write creates an object, and is the one to create.
+   */
   readonly target: (ObjectPreconditions & { readonly object?: unknown }) | null;
   /** The last moment at which an approval prevents the failure; missing or `null`: there is no estimate. */
   readonly decideByMs?: UnixMs | null;

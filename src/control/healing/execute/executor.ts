@@ -62,8 +62,9 @@ import { isTargetDown, NEXT_POD_GUARDS } from './trial/guards.ts';
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
 /**
- * Returns whether only the trigger, and not the state of the target's pods, shows if the problem continues.
- * That applies to a rule, and for a trial on the backend of an unavailable client.
+ * Returns whether only the trigger, and not the state of the target's pods, shows if the problem continues. That is so
+ * for a rule, whose trigger defines the problem. It is also so for a trial on the backend of an unavailable client,
+ * because the pods that are down are the client's.
  */
 const isEndedByTrigger = ({ spec }: HealingAction): boolean =>
   spec.rule !== undefined || (spec.trial?.client !== undefined && spec.cause.type === UNAVAILABLE);
@@ -98,7 +99,10 @@ const signalCleared = ({ summary }: Evidence): Verdict => ({
   message: `the action is no longer needed: ${summary}`,
 });
 
-/** A request about a leak waits for its evidence to fire again, unless the leak is over. */
+/**
+ * Returns the verdict for an approval request about a leak whose evidence does not fire at the moment. It is refused
+ * only if the memory shows that the leak is over. Otherwise it is Unknown, so the request stays open.
+ */
 const whileLeakIsUnconfirmed = (
   record: HealingAction,
   { target }: GatheredFacts,
@@ -106,8 +110,8 @@ const whileLeakIsUnconfirmed = (
 ): Verdict => {
   if (target.kind === 'unknown') return unknownVerdict(target.missing);
   const { name, container } = record.spec.target;
-  const run = target.value?.containers.find((each) => each.name === container);
-  if (newest !== null && isLeakOver(record, newest, run?.startedAtMs ?? null))
+  const containerFacts = target.value?.containers.find((each) => each.name === container);
+  if (newest !== null && isLeakOver(record, newest, containerFacts?.startedAtMs ?? null))
     return signalCleared(newest);
   return unknownVerdict(
     `telemetry does not show the leak of pod ${name} at the moment, as is usual for a few minutes after the container or the operator has restarted; the ${actionIdOf(record)} follows when it does`,
@@ -128,7 +132,10 @@ const objectOfFirstWrite = (
   };
 };
 
-/** Starts to load the values that a record does not store itself; `null` if its action needs none. */
+/**
+ * Starts to load the values that a record does not store itself. Returns `null` if its action needs none. Otherwise the
+ * promise gives the action bound to those values, or `null` if they cannot be read or are lost.
+ */
 const loadValues = (
   record: HealingAction,
   ports: DriverPorts,
@@ -175,6 +182,7 @@ export class Executor {
     }
     const { namespace } = plan.target.pod;
     const epoch = ports.leadership.epoch(namespace);
+    // NaN equals no epoch, so a replica that is not the leader gets a client that sends no writes.
     const cluster = this.#fenced(epoch ?? Number.NaN, namespace);
     return admitPlan({ ports, options: this.#options, action, cluster, epoch, isOnlyCheck }, plan);
   }
@@ -220,16 +228,18 @@ export class Executor {
       withholdsText: () => this.#ports.withholds?.({ ...record.spec.workload, namespace }) === true,
       action: {
         ...action,
+        // Whatever the action, a success against a symptom counts only if the recovery came after the action.
         verify: (check) =>
           ifRecoveryFollowed(
             { ...check, changes },
             action.verify({ ...check, changes, triggerEvidence }),
           ),
       },
-      readApprovalDecision: (open) =>
-        readApprovalDecision(this.#ports, requestOf('healingaction', open), place),
-      decide: async (open, admission) => {
-        const { gathered, ...decision } = await this.#decideAgain(open, action);
+      readApprovalDecision: (current) =>
+        readApprovalDecision(this.#ports, requestOf('healingaction', current), place),
+      decide: async (current, admission) => {
+        const { gathered, ...decision } = await this.#decideAgain(current, action);
+        // `admission` is the status write that admits an approved record. It is sent only if the guards still pass.
         if (admission === undefined || decision.verdict.kind !== 'Pass') return decision;
         const admitted = await this.#admitApproved(gathered, action, () => cluster.send(admission));
         return { ...decision, ...admitted };
@@ -243,6 +253,7 @@ export class Executor {
    */
   async adopt(namespace?: string): Promise<Adoption> {
     const { leadership, clock } = this.#ports;
+    // A shard must first claim the namespace. Until then it has no epoch there.
     if (namespace !== undefined && leadership.enter !== undefined)
       await leadership.enter(namespace);
     const epoch = leadership.epoch(namespace);
@@ -269,7 +280,10 @@ export class Executor {
     return recoverPod(ports, { facts, actions: this.#actions, isLast: false });
   }
 
-  /** Looks up an action. For a rule it returns the variant with a rule's guards and verification. */
+  /**
+   * Looks up an action. For a rule it returns a copy with a rule's guards and verification. Returns `undefined` if this
+   * version does not have the action, or if no rule can run it.
+   */
   #action(id: string, rule: Plan['rule'], isForLeak: boolean): Action | undefined {
     const action = this.#actions.find((each) => each.id === id);
     if (!rule) return action;
@@ -277,6 +291,7 @@ export class Executor {
     return takenForLeak(action, (trigger) => this.#ports.evidenceOf?.(trigger) ?? []);
   }
 
+  /** Returns the latest evidence of the record's trigger about the workload that had the symptom. */
   #triggerEvidence(record: HealingAction): Evidence | null {
     const evidence = this.#ports
       .evidenceOf?.(triggerOf(record))
@@ -291,7 +306,11 @@ export class Executor {
     return fencedPort({ cluster, leadership, epoch, namespace, clock, deadlineMs });
   }
 
-  /** Resumes the pipeline for a HealingAction that was approved and has passed the guards again. */
+  /**
+   * Resumes the pipeline for a HealingAction that was approved and has passed the guards again. `write` admits it. It
+   * is not called if the workload's HealingActions have changed since the facts were gathered, and the verdict is then
+   * Unknown, so that the guards run again.
+   */
   async #admitApproved(
     gathered: GatheredPlan,
     action: Action,
@@ -308,14 +327,18 @@ export class Executor {
       : { verdict: PASS, admission: outcome.result };
   }
 
+  /** Returns the latest evidence about the record's problem; `null` if none is needed, or none can be had now. */
   async #newestEvidence(record: HealingAction): Promise<Evidence | null> {
     if (needsNoTelemetry(record)) return null;
+    // A leak is measured in one container, so even a rule about it needs the query below.
     if (isEndedByTrigger(record) && !isLeakRule(record)) return this.#triggerEvidence(record);
     const { uid, container } = record.spec.target;
     const trigger = triggerOf(record);
     try {
       const { analysis } = this.#ports;
-      const { evidence } = await (record.spec.cause.since === undefined
+      // Only a symptom of a whole workload has `since`. Without it, the problem is in one container, as a leak is.
+      const isAboutContainer = record.spec.cause.since === undefined;
+      const { evidence } = await (isAboutContainer
         ? analysis.query({ kind: 'evidence', trigger, podUid: uid, container })
         : analysis.query({ kind: 'symptom', trigger, workloadUid: symptomUidOf(record) }));
       return evidence;
@@ -336,7 +359,7 @@ export class Executor {
     // A part is another pod of a call cycle, or another workload of a revert.
     const parts = otherPartsOf(record);
     const [evidence = null, ...evidenceOfParts] = await Promise.all(
-      // The trigger of a rule fires only for the first workload of a deploy.
+      // The trigger of a rule fires only for the first workload of a deploy, so its parts share that evidence.
       [record, ...parts].map((each) => this.#newestEvidence(record.spec.rule ? record : each)),
     );
     const together = parts.map((part, index) =>
@@ -346,37 +369,40 @@ export class Executor {
       ...planOfRecord(record, ifFiring(record, evidence)),
       ...(record.spec.together !== undefined && { together }),
     };
-    // A call cycle needs firing evidence about each of its pods, so the first that does not fire decides.
+    // A call cycle needs firing evidence about each of its pods. So the first evidence that does not fire decides, and
+    // if all of them fire, the record's own does.
     const notFiring = [evidence, ...evidenceOfParts].filter(
       (each) => ifFiring(record, each) === null,
     );
-    const newest = notFiring.length > 0 ? (notFiring[0] ?? null) : evidence;
+    const deciding = notFiring.length > 0 ? (notFiring[0] ?? null) : evidence;
 
-    // Run the guards. A trial that has begun needs only those for its next pod.
+    // Run the guards: all of them, or for a trial that has begun only those for its next pod.
     const params = record.spec.action[action.id];
     const request = { plan, recordName: record.metadata.name, action, params };
     const gathered = await gather(request, this.#ports, this.#options);
     const { evaluate, facts } = changeOf(this.#ports, action, gathered.facts);
-    const refusal = evaluate(facts, record.status?.trial && NEXT_POD_GUARDS);
+    const onlyGuards = record.status?.trial && NEXT_POD_GUARDS;
+    const refusal = evaluate(facts, onlyGuards);
     const guardVerdict = refusal === null ? PASS : verdictOf(refusal);
     const decided = { target: objectOfFirstWrite(action, gathered), gathered };
 
     // Their verdict counts if the problem is known to continue, or if telemetry cannot change it.
-    const isFinal = guardVerdict.kind === 'Refuse' && !needsTelemetry(guardVerdict);
+    const isFinalRefusal = guardVerdict.kind === 'Refuse' && !needsTelemetry(guardVerdict);
     const isConfirmed =
-      ifFiring(record, newest) !== null || (isTrial(record) && isTargetDown(facts));
-    if (isConfirmed || isFinal || needsNoTelemetry(record))
-      return { ...decided, verdict: guardVerdict, decideByMs: decideByMs(record, newest) };
+      ifFiring(record, deciding) !== null || (isTrial(record) && isTargetDown(facts));
+    if (isConfirmed || isFinalRefusal || needsNoTelemetry(record))
+      return { ...decided, verdict: guardVerdict, decideByMs: decideByMs(record, deciding) };
     const verdict =
       isAwaitingApproval(record) && isLeakPlan(plan)
-        ? whileLeakIsUnconfirmed(record, gathered.facts, newest)
-        : this.#withoutFiring(record, guardVerdict, newest);
+        ? whileLeakIsUnconfirmed(record, gathered.facts, deciding)
+        : this.#withoutFiring(record, guardVerdict, deciding);
     return { ...decided, verdict };
   }
 
   /** Refuses if the signal has certainly cleared. Otherwise the verdict is Unknown, so that the record waits. */
   #withoutFiring(record: HealingAction, verdict: Verdict, newest: Evidence | null): Verdict {
-    // A later leader may see the signal as cleared only because it has too little data yet.
+    // The leader that created the record saw the signal fire, so it can trust that it has cleared. A later leader may
+    // see it as cleared only because it has too little data yet, so it ends only a request that still awaits approval.
     const hasSeenFiring =
       record.spec.fencing.epoch === this.#ports.leadership.epoch(record.metadata.namespace);
     const knowsEnough = hasSeenFiring || isAwaitingApproval(record);

@@ -29,10 +29,12 @@ export const isLeakOver = (
   const leakedSince = (ms: UnixMs): number =>
     (slopeBytesPerSecond * (newest.newestSampleMs - ms)) / 1_000;
   const observedAtMs = Date.parse(cause.observedAt);
-  // A later run shows that the leak is over if the recorded trend would have killed it by now.
+  // The container has restarted since the leak was recorded. The leak is over if this run has lived so long that the
+  // recorded trend would have filled the whole limit.
   if (startedAtMs > observedAtMs) return leakedSince(startedAtMs) > limitBytes;
   // In the same run, compare the growth of the memory baseline with what the trend predicts.
   const expectedBytes = leakedSince(observedAtMs);
+  // Without a current baseline this is NaN, so both tests below are false and the leak does not count as over.
   const grownBytes = (newest.measures['floorBytes'] ?? Number.NaN) - floorBytes;
   const grewMuchLess = grownBytes < expectedBytes / 2;
   const isBeyondNoise = expectedBytes - grownBytes > MEASURABLE_SHARE * limitBytes;
@@ -45,6 +47,7 @@ export const decideByMs = (record: HealingAction, newest: Evidence | null): Unix
   const { lower80TimeToOomMs = Number.NaN, replacementMs = 0 } = newest.measures;
   const killMs = Math.max(newest.newestSampleMs, newest.window.toMs) + lower80TimeToOomMs;
   if (!Number.isFinite(killMs)) return null;
+  // The action needs time to take effect: a resize about one sample, a restart as long as a new pod takes to start.
   const actionMs = isStopgapRecord(record) ? newest.sampleIntervalMs : replacementMs;
   return killMs - actionMs;
 };

@@ -21,13 +21,14 @@ export class OrphanedPods {
     this.#ports = ports;
   }
 
-  /** Lists one task for each orphaned pod. */
+  /** Lists one task for each orphaned pod. It also forgets the due times of pods that are no longer orphaned. */
   tasks(): readonly Task[] {
     const { state } = this.#ports;
     const inUse = new Set(
       state
         .actions()
         .filter((record) => isOpen(record) && !isAwaitingApproval(record))
+        // A trial moves from pod to pod, so its current pod is in use rather than its first target.
         .map(({ spec, status }) => status?.trial?.current.uid ?? spec.target.uid),
     );
     const orphans = state.releasedPods().filter(({ facts }) => !inUse.has(facts.uid));
@@ -38,14 +39,18 @@ export class OrphanedPods {
     }));
   }
 
-  /** Waits `GRACE_MS` after a pod is first seen as orphaned, and again after each attempt. */
+  /**
+   * Tries to recover a pod if it is due, and otherwise returns at once. A pod is due `GRACE_MS` after it was first seen
+   * as orphaned, and again that long after each attempt.
+   */
   async #recover(pod: ObservedPod): Promise<void> {
     const { clock, execution, log } = this.#ports;
     const { uid, namespace, name } = pod.facts;
     const nowMs = clock.monoMs();
     const dueAtMs = this.#dueAtMs.get(uid) ?? nowMs + GRACE_MS;
-    this.#dueAtMs.set(uid, nowMs < dueAtMs ? dueAtMs : nowMs + GRACE_MS);
-    if (nowMs < dueAtMs) return;
+    const isTooEarly = nowMs < dueAtMs;
+    this.#dueAtMs.set(uid, isTooEarly ? dueAtMs : nowMs + GRACE_MS);
+    if (isTooEarly) return;
     const verb = await execution.recover(pod);
     log.warn('a pod is detached from its ReplicaSet and has no open HealingAction', {
       entity: `${namespace}/${name}`,

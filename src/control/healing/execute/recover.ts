@@ -4,6 +4,7 @@ import type { ReadPorts } from '../../gather/reads.ts';
 import { observeWorkload } from '../../gather/workloads.ts';
 import type { Action } from './action.ts';
 
+/** Stands in for the workload of a pod that has no controller. */
 const NO_OWNER = { apiVersion: '', kind: '', name: '', uid: '' };
 
 interface Recovery {
@@ -25,7 +26,9 @@ export const recoverPod = async (
   const workload = { ...(controller ?? NO_OWNER), namespace };
   const observed = await observeWorkload({ cluster, clock }, workload);
   if (observed.kind === 'unknown') return null;
+  // Prefer the copy that was just read, because the caller's may be older.
   const pod = observed.value.pods.find((each) => each.facts.uid === uid)?.facts ?? facts;
+  // No record says which action marked the pod, so each is asked. It returns a write only for its own marks.
   for (const action of actions) {
     const intent = action.recover?.(pod, observed.value, { nowMs: clock.wallMs(), isLast });
     if (!intent) continue;

@@ -54,17 +54,28 @@ const FIRST_RECURRENCE = 2;
 /** The API server's limit for the note of an Event. */
 const MAX_EVENT_NOTE = 1024;
 
-/** Returns whether the next plan is tried after `plan` was refused for `reason`. */
+/**
+ * Returns whether the next plan is tried after `plan` was refused for `reason`. The first case that applies decides, so
+ * the special kinds of plan come before the general rule. `FactMissing` is usually waited out, because the better plan
+ * may pass as soon as the fact is known.
+ */
 const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
+  // `afterRefusal` has already removed the plans that must not follow a refused rule.
   if (plan.rule) return true;
+  // A rule is an instruction of its own, so the refusal of a diagnosed fix does not hold it back.
   if (next.rule && reason !== 'FactMissing') return true;
+  // The next plan is a revert that is known to be impossible. It is submitted only for its explanation, which is useful
+  // only if this plan has found no way back either.
   if (next.revert?.refusal) return reason === 'NoWayBack';
   // A rollback may be possible where a revert is not. But if the revert has to wait, as for another request about
   // the same deploy, so does the rollback.
   if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';
   // After a refused trial, another trial or an undo is a different remedy, with guards of its own.
   if (plan.trial && (next.trial || isUndo(next.step.action))) return reason !== 'FactMissing';
+  // The general rule: go on if the plan was offered only in case it runs at once, or if only this step is refused.
   if (plan.isOnlyAutomatic === true || ABOUT_ONE_STEP.has(reason)) return true;
+  // Other refusals are waited out, except that of a release that cannot be undone. Then a revert or a trial may still
+  // help, and so may a step that comes earlier in the policy but was ranked lower.
   if (reason !== 'NoWayBack') return false;
   const isEarlierStep = next.step.index < plan.step.index;
   return next.revert !== undefined || next.trial !== undefined || isEarlierStep;
@@ -80,8 +91,8 @@ interface RefusedPlan {
 }
 
 /**
- * Returns the reason of a refusal if it came from one of the action's own preconditions. `FactMissing` then means
- * that the sources in Git are still being read.
+ * Returns the reason of a refusal if it came from one of the action's own preconditions, and otherwise `undefined`. For
+ * a rollback or a revert, `FactMissing` from a precondition means that the sources in Git are still being read.
  */
 const objectionOf = (submission: Submission | NotRecorded): BlockReason | undefined => {
   if (submission.kind !== 'refused' || submission.facts.objection.kind === 'unknown')
@@ -116,7 +127,7 @@ export class Submissions {
   }
 
   /**
-   * Returns true if a HealingAction was created.
+   * Returns true if one of the plans has a HealingAction now, whether it was just created or was already open.
    * @param later the following steps of the policy, which are tried if this one is not possible
    */
   submit(
@@ -155,6 +166,7 @@ export class Submissions {
       'homeostat.container': plan.diagnosis.subject.container,
     });
     const startedAtMs = clock.monoMs();
+    // A namespace is on hold until its open HealingActions are taken over. Nothing is submitted meanwhile.
     const holdReason = this.#parts.runner.heldFor(namespace);
     const submission =
       holdReason === undefined
@@ -185,6 +197,7 @@ export class Submissions {
     const [next, ...rest] = afterRefusal(plan, reason, later);
     const shown =
       earlier && this.#isMoreUseful(earlier, plan, reason) ? earlier : { plan, submission };
+    // An undo that only waits for its sources in Git will soon be decided, so no lesser plan gets ahead of it.
     const awaitsSources = isUndo(plan.step.action) && objectionOf(submission) === 'FactMissing';
     if (next !== undefined && !awaitsSources && shouldTryNext(plan, reason, next))
       return this.#submit(policy, [next, ...rest], signal, shown);
@@ -195,23 +208,30 @@ export class Submissions {
   /** Returns whether an earlier refusal is reported in place of the refusal of `plan` for `reason`. */
   #isMoreUseful(earlier: RefusedPlan, plan: Plan, reason: string): boolean {
     const isLeftToGit = objectionOf(earlier.submission) === 'OwnedByGit';
-    // The refusal of a later rule must not hide the one that leads to a pull request.
+    // `OwnedByGit` leads to a pull request, so the refusal of a later rule must not hide it.
     if (plan.rule !== undefined && isLeftToGit) return true;
+    // Otherwise the latest refusal is reported, unless the earlier plan was a revert.
     if (!earlier.plan.revert) return false;
     // Why the whole deploy cannot be reverted says more than why a part of it cannot be rolled back.
     if (reason === 'NoWayBack') return true;
+    // A doubt about the later plan must not hide the revert's pull request either.
     if (reason === 'NotConfident') return isLeftToGit;
+    // The later plan is left to Git. If a revert is planned too, its refusal covers the whole deploy.
     return reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident) !== undefined;
   }
 
-  /** Remembers whether a revert is planned for the Incident, which decides the commits that are looked up in Git. */
+  /**
+   * Remembers whether a revert is planned for the Incident, which decides the commits that are looked up in Git.
+   * @param plan a rollback or a revert that has just been submitted
+   */
   #noteRevert(policy: HealingPolicy, plan: Plan, submission: Submission | NotRecorded): void {
     const reason = objectionOf(submission);
     const isLeftToGit = reason === 'OwnedByGit';
+    // The plan is recorded, or only waits until its sources in Git are read.
     const goesAhead = reason === 'FactMissing' || submission.kind === 'recorded';
     const { reverts } = this.#parts.refusals;
     if (!restoresObjects(plan.step.action)) {
-      // A rollback needs the commits of its own release.
+      // This is a rollback. If it goes ahead, it needs the commits of its own release and not those of a revert.
       if (goesAhead) reverts.delete(plan.incident);
     } else if (goesAhead || isLeftToGit) {
       reverts.set(plan.incident, plannedRevert(plan, policyParamsOf(plan, policy), isLeftToGit));
@@ -219,6 +239,7 @@ export class Submissions {
       // An entry without a value says that no revert will follow.
       reverts.set(plan.incident, undefined);
     } else {
+      // Any other refusal leaves it open whether a revert will follow.
       reverts.delete(plan.incident);
     }
   }
@@ -236,6 +257,7 @@ export class Submissions {
     });
   }
 
+  /** Stores the refusal for the Incident. Only a new one is also logged and emitted as an Event. */
   #reportRefusal(policy: HealingPolicy, plan: Plan, submission: NotRecorded): void {
     const { clock, observer, log } = this.#ports;
     const { wait, ...refusal } = refusalOf(submission);

@@ -23,9 +23,11 @@ export class Takeover {
   readonly #queue: NamespaceQueue;
   /** When each failed namespace is retried. */
   readonly #retryAtMs = new Map<string, MonoMs>();
-  /** The namespaces of a shard whose adoption has begun, each with the epoch that it was adopted in. */
+  /** The namespaces of a shard, each with the epoch that it was adopted in; `null` while its adoption is pending. */
   readonly #entered = new Map<string, number | null>();
+  /** True once a HealingAction has shown that a newer leader exists. */
   #isFenced = false;
+  /** True once any scope was listed. A shard begins at once, because it puts each new namespace on hold instead. */
   #hasBegun = false;
 
   /** @param term its `namespaces` are the watched ones, or empty for all */
@@ -39,6 +41,7 @@ export class Takeover {
     this.#signal = term.signal;
     this.#scopes = term.namespaces.length === 0 ? [undefined] : term.namespaces;
     this.#queue = namespaceQueue(ports, 'taking over open HealingActions failed');
+    // The runner outlives a term, so lift the holds of the previous one.
     runner.release();
   }
 
@@ -47,7 +50,11 @@ export class Takeover {
     return this.#hasBegun && !this.#isFenced;
   }
 
-  /** Adopts the remaining HealingActions. It waits only for the first success; retries run in the background. */
+  /**
+   * Adopts the remaining HealingActions. Without shards, each round tries all scopes and waits for them, until at least
+   * one could be listed. From then on, and always for a shard, the namespaces that are due are adopted in the
+   * background.
+   */
   async round(): Promise<void> {
     const { shard } = this.#ports;
     if (shard !== undefined) this.#followShard(shard.namespaces());
@@ -72,7 +79,10 @@ export class Takeover {
     return this.#queue.idle();
   }
 
-  /** Puts each namespace that is new to this shard, or has returned to it, on hold until it is adopted. */
+  /**
+   * Forgets the namespaces that have left this shard. Puts each one that is new, or has returned with another epoch, on
+   * hold and makes its adoption due at once.
+   */
   #followShard(namespaces: ReadonlySet<string>): void {
     const { leadership, clock } = this.#ports;
     this.#hasBegun = true;
@@ -92,7 +102,10 @@ export class Takeover {
     }
   }
 
-  /** Returns false if the scope could not be listed. */
+  /**
+   * Adopts the HealingActions of a scope and starts them. Returns true if the scope was listed, even if some of its
+   * namespaces failed and are on hold. Returns false if it was not, or if this replica is no longer the leader.
+   */
   async #adopt(scope: string | undefined): Promise<boolean> {
     const { execution, log, observer } = this.#ports;
     const adoption = await execution.adopt(scope);
@@ -108,6 +121,7 @@ export class Takeover {
     if (adoption.kind === 'failed') {
       log.warn('open HealingActions could not be taken over yet', { error: adoption.message });
       if (adoption.partly !== undefined) return this.#resume(scope, adoption.partly);
+      // If the list of all namespaces failed, there is no single one to hold: the next round tries everything again.
       if (scope !== undefined) this.#hold(scope, adoption.message);
       return false;
     }
@@ -115,7 +129,10 @@ export class Takeover {
     return this.#resume(scope, { ...adoption, failures: new Map() });
   }
 
-  /** Lifts the holds of a scope, except on the namespaces that failed, and starts the adopted HealingActions. */
+  /**
+   * Lifts the holds of a scope, except on the namespaces that failed, and starts the adopted HealingActions. The holds
+   * change first, because the runner starts nothing in a namespace that is on hold.
+   */
   #resume(scope: string | undefined, { records, unreadable, failures }: PartialAdoption): true {
     const namespaces = scope === undefined ? [...this.#retryAtMs.keys()] : [scope];
     for (const namespace of namespaces) {
@@ -131,6 +148,7 @@ export class Takeover {
     return true;
   }
 
+  /** Puts a namespace on hold, and schedules the next attempt to adopt it. */
   #hold(namespace: string, message: string): void {
     this.#retryAtMs.set(namespace, this.#ports.clock.monoMs() + RETRY_MS);
     this.#runner.hold(

@@ -8,7 +8,10 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Unfinished } from '../../../base/domain/actions/unfinished.ts';
 import { hasOrdinals } from '../../../base/domain/cluster/workload-kinds.ts';
 
-/** Describes the remaining writes of a rollback; `null` if there are none, or if it has changed nothing. */
+/**
+ * Describes what is left to do if a rollback, or a change of the template that raises a limit, is abandoned now.
+ * Returns `null` for other actions, if the template is not changed yet, or if the workload gets on by itself.
+ */
 export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unfinished | null => {
   const isUnderWay = status?.phase === 'Executing' || status?.phase === 'Settling';
   const templateSeq = spec.intents.findIndex(
@@ -16,6 +19,7 @@ export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unf
   );
   if (!isUnderWay || templateSeq < 0) return null;
   const doneCount = status?.doneAt?.length ?? 0;
+  // In Executing the next write may have arrived, so it counts as sent.
   const isTemplateSent =
     doneCount > templateSeq || (doneCount === templateSeq && status?.phase === 'Executing');
   // The earlier writes only prepare, so the workload is unchanged until the template is sent.
@@ -36,6 +40,7 @@ export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unf
     commands: [
       ...unsent
         .filter(({ verb }) => verb === 'evict')
+        // The path of an eviction ends in `pods/NAME/eviction`.
         .map(({ path }) => `kubectl delete pod ${path.split('/').at(-2)} -n ${namespace}`),
       canPause
         ? `kubectl argo rollouts promote --full ${name} -n ${namespace}`

@@ -10,6 +10,7 @@ import type { Action, ActionFacts } from './action.ts';
 import { imageDoubt } from './images/known.ts';
 import { actedRecently } from './shared/alone.ts';
 
+/** The reasons that the action gives itself, and the doubt about a moved image tag, which applies to any action. */
 const clausesOfAction = (action: Action, facts: ActionFacts): Clauses => [
   ...(action.whyAsk?.(facts) ?? []),
   because('NewImage', imageDoubt(action, facts)),
@@ -31,7 +32,7 @@ const earlierFix = (action: Action, facts: ActionFacts): string | undefined => {
 
 /**
  * Lists every reason that a step must waive for the action to run without approval, in the variant that it has chosen.
- * An action without `whyNotAlone` always gets the reason `NoContrast`.
+ * An action without `whyNotAlone` offers no evidence that it helps, so it always gets the reason `NoContrast`.
  */
 export const clausesForWaiver = (action: Action, chosen: ActionFacts): Clauses => [
   ...clausesOfAction(action, chosen),

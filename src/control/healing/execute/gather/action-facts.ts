@@ -44,7 +44,9 @@ export const policyParamsOf = (plan: Plan, policy: HealingPolicy): unknown => {
   return step && actionOf(step).params;
 };
 
-/** Parses the action's parameters; those of the record take precedence over the policy's. */
+/**
+ * Parses the action's parameters; those of the record take precedence over the policy's. Unknown if they are invalid.
+ */
 const paramsOf = (
   { plan, action, params }: GatherRequest,
   policy: HealingPolicy,
@@ -92,7 +94,7 @@ const readEach = async (
   );
 };
 
-/** Reads the action's dependencies, and repeats that until it names no new one. */
+/** Reads the action's dependencies, and repeats that until it names no new one. Each is read only once. */
 const withDependencies = async (
   ports: ReadPorts,
   action: Action,
@@ -118,10 +120,10 @@ const withJobs = async (
   input: Fact<ActionFacts>,
 ): Promise<Fact<ActionFacts>> => {
   if (input.kind === 'unknown') return input;
-  const isRelevant = action.jobs?.(input.value);
-  if (!isRelevant) return input;
+  const jobFilter = action.jobs?.(input.value);
+  if (!jobFilter) return input;
   const reader = ports.jobs ?? new JobReader();
-  const read = await reader.read(ports, input.value.workload.ref, isRelevant);
+  const read = await reader.read(ports, input.value.workload.ref, jobFilter);
   return bothFacts(input, read, (facts, jobs) => ({ ...facts, jobs }));
 };
 
@@ -137,7 +139,10 @@ const withMigrationLogs = async (
   return { ...input, value: { ...input.value, migrationLogs } };
 };
 
-/** Adds the objects that only this action needs. */
+/**
+ * Adds the objects that only this action needs. Its `reads` come first, because it chooses its dependencies, Jobs and
+ * logs from their results. An action without `reads` gets none of these.
+ */
 export const withOwnReads = async (
   ports: ExecutionPorts,
   action: Action | undefined,
@@ -159,6 +164,10 @@ const releaseOf = ({ target }: Plan, causeFact: GatheredFacts['cause']): ActionF
   return cause?.party.workload?.uid === target.workload.uid ? cause.release : undefined;
 };
 
+/**
+ * The kind of the diagnosed cause and the classes of its errors. If the cause is the plan's own workload, only its own
+ * errors count. Otherwise those of its callers count too.
+ */
 const diagnosedIn = (
   { target }: Plan,
   causeFact: GatheredFacts['cause'],
@@ -175,8 +184,9 @@ const diagnosedIn = (
 const URGENT_SHARE = 0.75;
 
 /**
- * Returns whether the plan still needs its exception from the cooldowns. An urgent restart that the cooldowns now
- * allow must not wait for an unanswered request for that exception.
+ * Returns whether the plan still needs its exception from the cooldowns. A plan that asks for one keeps it, unless its
+ * request is still open, the restart has become urgent, and the cooldowns allow it by now. The restart must not wait
+ * for an approver then.
  */
 const needsException = (
   { plan, recordName: existingName }: GatherRequest,
@@ -189,7 +199,8 @@ const needsException = (
     firing,
     measures: { lower80TimeToOomMs = Infinity, horizonMs = 0 },
   } = plan.diagnosis.evidence;
-  const isUrgent = existingName !== null && firing && lower80TimeToOomMs < URGENT_SHARE * horizonMs;
+  const hasRecord = existingName !== null;
+  const isUrgent = hasRecord && firing && lower80TimeToOomMs < URGENT_SHARE * horizonMs;
   return !isUrgent || allowedAtMs(plan, spec.safety, records.map(summarise), nowMs) > nowMs;
 };
 
@@ -204,7 +215,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
   if (peers.kind === 'unknown') return peers;
   if (policy.kind === 'unknown') return policy;
   if (records.kind === 'unknown') return records;
-  // Without the diagnosis a rollback would ask for approval, though its evidence may be conclusive.
+  // An undo waits for the diagnosis. Without it, it would ask for approval although its evidence may be conclusive.
   if (cause.kind === 'unknown' && isUndo(plan.step.action)) return cause;
   if (target.value === null || workload.value === null) {
     return unknown(`${about}: the target or its workload is gone`);

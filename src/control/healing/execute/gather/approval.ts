@@ -24,28 +24,33 @@ import type { ActionFacts } from '../action.ts';
 import { approvalCaseFor, clausesForWaiver } from '../why-ask.ts';
 import type { GatherRequest } from './action-facts.ts';
 
-/** The next remedy is offered early, but may be automatic only once the verification of the first has ended. */
+/**
+ * Explains an approval request that was made while an earlier fix of the same Incident is still being verified. The
+ * next remedy is offered that early, but may be automatic only once the verification has ended. Returns `null` if the
+ * plan is no such request.
+ */
 const whyAskedEarly = (
   { plan, recordName }: GatherRequest,
   records: Fact<readonly HealingAction[]>,
 ): string | null => {
   if (!plan.needsApproval || !plan.diagnosis.evidence.symptom || records.kind === 'unknown')
     return null;
-  const first = records.value.find(
+  const earlierFix = records.value.find(
     ({ metadata, spec, status }) =>
       metadata.name !== recordName &&
       spec.incidentRef.name === plan.incident &&
       !spec.trial &&
       status?.phase === 'Verifying',
   );
-  return first
-    ? `HealingAction ${first.metadata.name} has not ended the problem, and is still being verified`
+  return earlierFix
+    ? `HealingAction ${earlierFix.metadata.name} has not ended the problem, and is still being verified`
     : null;
 };
 
 /**
- * Returns whether a plan that needs approval still does, although its reasons are waived now. A request is withdrawn
- * only if it was made for `NoContrast` and waived reasons. With any other reason, the next plan would ask again.
+ * Returns whether a plan that needs approval still does, although all its present reasons are waived. An open request
+ * is withdrawn in only one case: it was made for `NoContrast`, which later evidence can remove, and the step waives its
+ * other reasons. Withdrawing any other request would be useless, because the next plan would ask again.
  */
 const stillNeedsApproval = (
   { plan }: GatherRequest,
@@ -57,7 +62,10 @@ const stillNeedsApproval = (
   return plan.needsApproval === true && !askedOnlyForContrast;
 };
 
-/** Holds the plan back instead of asking, if evidence that is due within minutes may remove its only unwaived reason. */
+/**
+ * Holds the plan back instead of asking, if evidence that is due within minutes may remove its only unwaived reason.
+ * Returns `null` otherwise, and for a plan that needs approval anyway.
+ */
 const waitForEvidence = (
   clauses: Clauses,
   { waive = [], needsApproval }: ActionFacts,
@@ -83,7 +91,10 @@ interface ApprovalInput {
   whyUnchecked(): Promise<string | null>;
 }
 
-/** Returns the reasons to request approval. `approvalReason` is `null` or absent if the action may run without. */
+/**
+ * Returns the reasons to request approval. `approvalReason` is `null` or absent if the action may run without. If that
+ * is due to a waiver, `approvalCase` still lists the waived reasons.
+ */
 export const gatherApproval = async (
   request: GatherRequest,
   { records, input, chosen, whyUnchecked }: ApprovalInput,
@@ -101,11 +112,14 @@ export const gatherApproval = async (
     ...(approvalCase.reasons.length > 0 && { approvalCase }),
   });
   const actionCase = action && approvalCaseFor(action, input.value);
+  // The action has no reason of its own, so the first reason of the plan is enough. With none, nothing is asked.
   if (!action || !actionCase?.reasons.length) return asking(caseOf(planClauses.slice(0, 1)));
+  // No waiver can apply, or the variant that it would apply to is unknown. So ask with the action's own reasons.
   if (!actionCase.reasons.some(isWaivable) || chosen.kind === 'unknown') return asking(actionCase);
 
   const { waive = [] } = input.value;
-  // Without a waiver the further reasons change nothing, so they are listed by name and get no text.
+  // A waiver has to cover further reasons too. If the step waives none of the action's own, the further ones do not
+  // change the outcome, so they are listed by name and get no text.
   const isWorded = actionCase.reasons.some((reason) => waive.includes(reason));
   const furtherClauses = [
     ...clausesForWaiver(action, chosen.value),
@@ -118,7 +132,8 @@ export const gatherApproval = async (
     return { ...asking(fullCase), wait: waitForEvidence(clauses, input.value) };
   }
 
-  // Every reason is waived. That counts only if the admission policy checks who may set a waiver.
+  // Every reason is waived. That counts only if the admission policy checks who may set a waiver. A simulation changes
+  // nothing, so it needs no such check.
   const unchecked = plan.live ? await whyUnchecked() : null;
   if (unchecked === null)
     return { approvalReason: mapFact(input, () => null), approvalCase: fullCase };

@@ -20,7 +20,10 @@ const jobAsUser = (job: unknown) => ({
   claims: claimsOfPod(at(job, 'spec', 'template')),
 });
 
-/** Leaves out pods that have ended, and long-running pods that have a controller. */
+/**
+ * Describes a pod of a task, or one without a controller, as a user of its claims. For a pod that has ended, or a
+ * long-running one that has a controller, it returns an empty list, which `flatMap` drops.
+ */
 const podAsUser = (pod: unknown) => {
   const owner = controllerOf(pod);
   const isTask = owner?.kind === JOBS.kind || runsToCompletion(pod);
@@ -31,8 +34,8 @@ const podAsUser = (pod: unknown) => {
 };
 
 /**
- * Reads both Jobs and pods, because a Job has no pod between two attempts, and a pod may outlive its Job. Without the
- * permission to list Jobs, only pods count.
+ * Adds the other users of the claims that the action's new pods would mount. It reads both Jobs and pods, because a Job
+ * has no pod between two attempts, and a pod may outlive its Job. Without the permission to list Jobs, only pods count.
  */
 export const withClaimUsers = async (
   ports: ReadPorts,

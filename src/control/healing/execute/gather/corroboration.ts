@@ -50,8 +50,9 @@ const restoredPoints = async (
 };
 
 /**
- * Pairs the target's metrics.k8s.io samples with telemetry at the same times. A series that is too short is
- * unknown rather than contradicting, because it fills again if the checkpoint was lost.
+ * Pairs the target's metrics.k8s.io samples with telemetry at the same times. The result is unknown for a symptom,
+ * which is not about memory. A series that is too short is also unknown rather than contradicting: it may be short only
+ * because the saved points were lost, and it fills again.
  */
 export const gatherCorroboration = async (
   plan: Plan,
@@ -73,11 +74,13 @@ export const gatherCorroboration = async (
     range,
   );
   const newestMs = samples.at(-1)?.timeMs ?? 0;
+  // Points that an earlier process saved extend the series back from its first sample.
   const restored = await restoredPoints(plan, samples[0]?.timeMs ?? 0, ports);
   const oldest = restored[0] ?? samples[0];
   const spanMs = newestMs - (oldest?.timeMs ?? newestMs);
   const windowMs = evidence.window.toMs - evidence.window.fromMs;
   const isTooShort = samples.length < MIN_POINTS || spanMs < requiredSpanMs(evidence);
+  // A recent OOM kill is evidence by itself, so with one the guard gets even a short series.
   if (isTooShort && oomKilledAtMs === null) {
     const hint = samples.length === 0 ? '; if that lasts, check that metrics-server runs' : '';
     return unknown(

@@ -34,7 +34,10 @@ const canRevert = ({ policy, revertSecret }: Reads): boolean => {
     );
 };
 
-/** A revert cannot restore a CronJob, so it is refused if a CronJob may need the new settings. */
+/**
+ * Returns whether a workload that no action can restore, such as a CronJob, may need the deploy's new settings. A
+ * revert would be refused then, so it is no alternative.
+ */
 const mustSettingsStay = (
   { changes, clock }: ExecutionPorts,
   deployChanges: readonly ObservedChange[],
@@ -44,6 +47,7 @@ const mustSettingsStay = (
     ({ workload }) => !isHealable(workload.kind),
   );
 
+/** Collects the facts about the workload's last deploy; `undefined` for other actions, or without a change log. */
 export const deployFacts = (
   ports: ExecutionPorts,
   { step, target: { workload }, incident, diagnosis }: Plan,
@@ -67,6 +71,7 @@ export const deployFacts = (
     jobs: ports.changes.jobs.in(workload.namespace),
     migration: findings?.deploy?.migration,
     suspects: findings ? suspectRows(findings) : [],
+    // True if the change log has no gap in its ConfigMaps from the release until the failure began.
     knowsConfigMaps:
       releasedMs !== undefined &&
       !ports.changes

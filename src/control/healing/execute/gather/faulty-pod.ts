@@ -15,7 +15,7 @@ export const faultyPodOf = (
 ): PodFacts | undefined => {
   const diagnoses = diagnosesIn?.(ref.namespace) ?? [];
   const living = peers.filter(isLiving);
-  // The replacement of a StatefulSet's pod has the same name, and is younger than the fault.
+  // The replacement of a StatefulSet's pod has the same name. So a pod matches only if it is older than the fault.
   const named = living.find(({ name, createdAtMs }) =>
     diagnoses.some(({ cause, since }) => cause?.pod === name && createdAtMs <= Date.parse(since)),
   );

@@ -73,7 +73,10 @@ export interface GatheredPlan {
   readonly together: readonly GatheredPlan[];
 }
 
-/** Reads the target pod, and follows its owners up to its workload. Without a pod, it reads the plan's workload. */
+/**
+ * Reads the target pod, and follows its owners up to its workload. Without a pod, it reads the plan's workload. The
+ * action that runs a Job also applies to workloads that no other action does, and these have readers of their own.
+ */
 const gatherTarget = async (
   ports: ExecutionPorts,
   plan: Plan,
@@ -93,7 +96,8 @@ const gatherTarget = async (
   if (raw.value === null) {
     const workload = await readWorkload(ports, plan.target.workload);
     if (!restoresObjects(plan.step.action)) return { target: { ...raw, value: null }, workload };
-    // A revert is about no pod in particular, and its request must outlast a rollout. So any pod will do.
+    // A revert is about no pod in particular, and its request must outlast a rollout. So any pod of the workload will
+    // do, and if it has none, the pod that its template would create.
     const owned = await gatherOwned(ports, plan, workload);
     if (owned.kind === 'known' && owned.value.length === 0)
       return { target: await readTemplatePod(ports, plan.target.workload), workload };
@@ -115,7 +119,7 @@ const gatherTarget = async (
   return { target: { ...raw, value: pod.facts }, workload, rawTarget: raw.value };
 };
 
-/** Reads the pods of the target's workload, the target's owner among them. */
+/** Reads the pods that belong to the plan's workload. */
 const gatherOwned = async (
   ports: ExecutionPorts,
   plan: Plan,
@@ -164,10 +168,12 @@ const isFixedByPlan = (
   const { deadlock } = diagnosis.evidence;
   if (isLasting(deadlock))
     return [...blockingWorkloads(deadlock), ...deadlock.witnesses].includes(ref.uid);
+  // A trial, or a rule that undoes nothing, fixes only its target. Of the rest, only an undo fixes any workload.
   if (trial !== undefined || (rule && !isUndo(step.action))) return ref.uid === target.workload.uid;
   if (!isUndo(step.action) || cause.kind === 'unknown') return false;
   const victims = cause.value?.victimUids ?? [];
-  // Without traces, the diagnosis does not list the clients of a changed backend as victims.
+  // Without traces, the clients of a changed backend are not among the victims. So a revert takes them from the
+  // Incident.
   const clients = [
     diagnosis.evidence.subject.workload?.uid,
     ...(failingIn?.(ref.namespace, incident) ?? []),
@@ -177,7 +183,7 @@ const isFixedByPlan = (
   return isTarget || victims.includes(ref.uid);
 };
 
-/** Counts the replicas of all workloads that the policy selects, usually just one. */
+/** Counts the replicas of the workloads that the policy selects, except those that the plan is expected to fix. */
 const gatherPopulation = async (
   ports: ExecutionPorts,
   plan: Plan,
@@ -242,6 +248,7 @@ const startOwnerReads = (ports: ExecutionPorts, plan: Plan): ExecutionPorts => {
     if (workload.kind === 'known' && workload.value !== null)
       await gatherOwned(shared, plan, workload);
   };
+  // Nothing waits for this read. A failure shows when the real read asks for the same reply.
   read().catch(() => undefined);
   return shared;
 };
@@ -424,7 +431,8 @@ const gatherOne = async (
   const input = withOtherWorkloads(await withClaimUsers(ports, action, withReads), together);
 
   // Choose the variant, unless an existing record has fixed it, and check whether it needs approval.
-  const choose = request.params === undefined ? resolveAndPreview : previewAction;
+  const hasNoRecord = request.params === undefined;
+  const choose = hasNoRecord ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
   const { wait = null, ...approval } = await gatherApproval(request, {
     records,
@@ -473,7 +481,7 @@ export const gather = async (
 ): Promise<GatheredPlan> => {
   const { plan, recordName, action } = request;
   const { together: others = [], ...first } = plan;
-  // The workloads of a revert need the same objects.
+  // Only a revert has `withValues`. Its workloads all need the same objects, so they share their reads.
   const readPorts = action?.withValues && others.length > 0 ? sharingReads(ports) : ports;
   const together = others.map((other) => {
     // Each plan lists all the others in its own `together`.

@@ -14,8 +14,10 @@ export interface ActionPreview extends Pick<GatheredFacts, 'predicted' | 'object
   readonly fallbackReason: string | null;
 }
 
+/** Returns the first precondition of the action that fails; `null` if all pass. */
 const objectionOf = ({ preconditions }: Action, facts: ActionFacts): Objection | null => {
-  // The preconditions of a revert are checked once, for its first workload, with the facts of all its workloads.
+  // The preconditions of a revert are checked once, for its first workload, with the facts of all its workloads. So for
+  // each further workload they are skipped.
   const furtherWorkloads = facts.revert?.workloads?.slice(1);
   if (furtherWorkloads?.includes(keyOf(facts.workload.ref))) return null;
   for (const { reason, objection, manualStep } of preconditions) {
@@ -46,7 +48,11 @@ export const previewAction = (
 const isVariant = (choice: ActionVariant | Objection): choice is ActionVariant =>
   'params' in choice;
 
-/** Lets the action choose a variant, and previews it. */
+/**
+ * Lets the action choose a variant, and previews it. If the action refuses every variant, that refusal becomes the
+ * objection.
+ * @param denied why the API server denied the dry run of the previous variant; `null` on the first call
+ */
 export const resolveAndPreview = (
   action: Action | undefined,
   input: Fact<ActionFacts>,

@@ -27,6 +27,7 @@ import type { GatherRequest } from './action-facts.ts';
 
 /** Returns whether the live object is as the change log last saw it. An edit that the log has not seen may be a fix. */
 const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unknown): boolean => {
+  // The log has no snapshot of such a ConfigMap to compare with.
   if (mayBePruned) return true;
   const liveSnapshot = live ? snapshotOf(placeOf(object).resource, live) : undefined;
   return snapshot === liveSnapshot;
@@ -44,6 +45,7 @@ const editsFor = (
   live: unknown,
   autoscalers: readonly unknown[],
 ): readonly ObjectEdit[] => {
+  // The ConfigMap was listed only in case it had been pruned. It still exists, so there is nothing to restore.
   if (changed.mayBePruned && live !== null) return [];
   const kinds = changed.kinds.filter(
     (kind) => kind !== 'Replicas' || !isAutoscaled(changed, autoscalers),
@@ -60,6 +62,7 @@ const reversalOf = async (
 ): Promise<Fact<Reversal>> => {
   if (!objects.every((changed, index) => isAsLogged(changed, live[index])))
     return unknown('the changed objects: they have just changed again');
+  // The HorizontalPodAutoscalers (`SCALERS[0]`) are listed only if the deploy has changed a number of replicas.
   const scaled = objects.find(({ replicas }) => replicas !== undefined);
   const autoscalers = scaled
     ? await readList(ports, { ...SCALERS[0].place, namespace: scaled.object.namespace })
@@ -117,6 +120,7 @@ const dependentsNow = (
         object,
         atMs,
         fields: fields.map(({ path }) => ({ path: path.join('.') })),
+        // The ports that the deploy has added to a Service, and that the revert would remove again.
         ports: portsOf('changed').filter((port) => !portsOf('healthy').includes(port)),
       };
     });
@@ -159,6 +163,7 @@ export const readRevertFacts = async (
     : await reversalOf(ports, plan.revert as RevertProposal, liveObjects);
   if (reversalFact.kind === 'unknown') return reversalFact;
   const reversal = reversalFact.value;
+  // An object that needs no edit has none, so the live objects are lined up with the edits again.
   const live = reversal.edits.map(
     (edit) => liveObjects[objects.findIndex(({ object }) => object === edit.object)],
   );

@@ -22,6 +22,7 @@ const COLLECTIONS = [
   },
 ] as const;
 
+/** Reads the objects that select pods, and the access modes of the pod's claims. Unknown if any read fails. */
 export const gatherSurroundings = async (
   ports: ReadPorts,
   { namespace, claims }: PodFacts,

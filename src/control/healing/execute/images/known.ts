@@ -34,7 +34,10 @@ const imageFindings = ({ history, target, record }: ActionFacts) =>
     )
     .sort((a, b) => (a.action.actedAtMs ?? 0) - (b.action.actedAtMs ?? 0));
 
-/** Returns the latest image that has not proved to work, if the target's replacement may pull it. */
+/**
+ * Returns the finding about the latest new image if that has not proved to work, and the target's replacement may pull
+ * it. Otherwise `undefined`.
+ */
 const openFinding = (facts: ActionFacts) => {
   const { target, peers } = facts;
   const last = imageFindings(facts).at(-1);
@@ -63,12 +66,14 @@ export const noFailedImage: Precondition = {
     const last = openFinding(facts);
     if (last === undefined) return null;
     const { verdict, action, digests, message } = last;
+    // The proof never reached a verdict, because the new pod did not become Ready. That counts like a failed image.
     const isUnready = verdict === 'Pending' && hasNotStarted(action);
     if (verdict !== 'Failed' && !isUnready) return null;
     const isRecent = facts.nowMs - (action.finishedAtMs ?? facts.nowMs) < RETRY_MS;
     // A pod that was only slow to start, and is Ready now, no longer speaks against its image.
     const stillFails = (pod: PodFacts): boolean =>
       runsAny(pod, digests) && !(isUnready && pod.ready);
+    // After `RETRY_MS` a new pod may try the tag again, unless a pod still runs the failed image.
     if (!isRecent && !facts.peers.some(stillFails)) return null;
     return `${message}${isUnready ? ', and did not become Ready' : ''}. Any new pod or restarted container may pull that image: pin a working digest in the pod template`;
   },
@@ -79,7 +84,9 @@ const floatingImage = ({ rawTarget }: ActionFacts): string | undefined =>
   ['containers', 'initContainers']
     .flatMap((field) => listAt(rawTarget, 'spec', field))
     .filter((each) => textAt(each, 'imagePullPolicy') === 'Always')
+    // Drop the registry, whose port would look like a tag with a digit.
     .map((each) => textAt(each, 'image').split('/').at(-1) ?? '')
+    // The pattern is a colon with a digit after it: `web:1.2` and `web@sha256:…` match, `web` and `web:latest` do not.
     .find((image) => !/:.*\d/.test(image));
 
 /** Says why the new pods may get an image that is not known to work, which is a reason to ask for approval. */
@@ -92,6 +99,7 @@ export const imageDoubt = ({ replaces }: Action, facts: ActionFacts): string | u
   return image && `all new pods pull ${image} again, which may be another build by now`;
 };
 
+/** The last time at which the pod may have pulled an image: its creation, or the latest start of a container. */
 const pulledAtMs = ({ containers, createdAtMs }: PodFacts): number =>
   Math.max(createdAtMs, ...containers.map(({ startedAtMs }) => startedAtMs ?? 0));
 
@@ -120,18 +128,21 @@ export const knownImages = (
   const running = [target, ...peers.filter(serves)]
     .filter((pod) => pulledAtMs(pod) <= sinceMs + SAME_ROLLOUT_MS)
     .flatMap(runningImages)
+    // A digest that an earlier action met as new is known to work only if it passed, even if a pod runs it.
     .filter(({ digest }) => !verdicts.has(digest));
   const containers = targetImages.slice(0, MAX_IMAGES).map(({ container: name, image }) => {
     const digests = running.flatMap(({ container, digest }) => (container === name ? digest : []));
     return { name, image, digests: [...new Set([...digests, ...passed])].slice(0, MAX_IMAGES) };
   });
-  // The approver was told that traffic could not prove this image, so readiness is enough.
+  // After an unproven image, this action asks for approval (`imageDoubt`). The approver is told that traffic could not
+  // prove the image, so readiness is enough this time.
   const isAccepted = openFinding(facts)?.verdict === 'Unproven';
   const hasClients = facts.surroundings.kind === 'unknown' || isServer(facts);
   const proof = hasClients && !isAccepted ? 'Requests' : 'Readiness';
   return {
     images: {
       revision: target.templateHash,
+      // A rollout is carried on by the workload's controller, so it cannot wait for a proof after the first pod.
       proof: method === 'ByRollout' ? 'None' : proof,
       containers,
     },

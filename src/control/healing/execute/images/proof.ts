@@ -57,10 +57,13 @@ interface ProofResult {
 
 const errorRate = ({ bad, total }: Outcomes): number => (total > 0 ? bad / total : 0);
 
-/** @param podCount how many pods the observed requests were spread over */
+/**
+ * Returns whether the observed requests fail too often for that to be chance.
+ * @param podCount how many pods the observed requests were spread over
+ */
 const isClearlyWorse = (observed: Outcomes, baseline: Outcomes, podCount: number): boolean => {
   if (observed.bad < LEAST_REQUESTS) return false;
-  // A new leader has no earlier requests to compare with.
+  // There may be no baseline, as for a new leader that has no earlier requests. A fixed rate decides then.
   if (baseline.total < LEAST_REQUESTS) return podCount * errorRate(observed) > FAILING_RATE;
   return (
     evidenceOfChange(
@@ -96,10 +99,12 @@ const resultFromRequests = (
     const hasFailed = isStillFailing && isClearlyWorse(observed, baseline, podCount);
     return { verdict: hasFailed ? 'Failed' : 'Unproven', why };
   }
+  // The error rate is no worse. That proves nothing if the other pods report requests and the new one reports none.
   const onlyOthersReport = usesWholeWorkload && toOthers.total > 0;
   const observedMs = (sinceReady.at(-1)?.toMs ?? 0) - readyMs;
   const isEnough = observed.total >= podCount * LEAST_REQUESTS && observedMs >= OBSERVED_MS.serving;
   if (onlyOthersReport || !isEnough) return null;
+  // Being no worse than the baseline is not enough if both fail often.
   return { verdict: podCount * errorRate(observed) > ERRORS.most ? 'Unproven' : 'Passed', why };
 };
 
@@ -107,29 +112,36 @@ const resultFromRequests = (
 const resultOf = (input: ProofInput, pod: ObservedPod, readyMs: number): ProofResult | null => {
   const { record, requests, nowMs, watchedMs } = input;
   const fromRequests = requests ? resultFromRequests(input, requests, readyMs) : null;
+  // Passed and Failed are final. Unproven may change with more requests, so it counts only once the time is over.
   if (fromRequests !== null && fromRequests.verdict !== 'Unproven') return fromRequests;
   const isIdle = requests && allOf(requests.steps).total === 0;
   const isReadinessEnough = record.spec.images?.proof === 'Readiness';
   const hasStayedReady = ({ facts, readySinceMs }: ObservedPod): boolean =>
     facts.images === pod.facts.images && nowMs - (readySinceMs ?? nowMs) >= OBSERVED_MS.idle;
+  // Without any traffic, it is enough that some pod with the same images has been Ready for long enough.
   if (isIdle && isReadinessEnough && input.pods.some(hasStayedReady))
     return { verdict: 'Passed', why: 'a pod with it has stayed Ready' };
+  // The observation starts again when the pod becomes Ready again, and for a new leader.
   const observedMs = Math.min(nowMs - readyMs, watchedMs);
   const neededMs = isIdle ? OBSERVED_MS.idle : OBSERVED_MS.most;
   if (observedMs < neededMs) {
-    // A probe that flaps would begin the observation again for ever.
+    // With a readiness probe that flaps it would start again for ever, so the age of the pod sets a limit.
     const ageMs = nowMs - pod.facts.createdAtMs;
     const isOverdue = ageMs > durationMs(record.spec.limits.timeout) + OBSERVED_MS.most;
     const givesUp = isOverdue && watchedMs > OBSERVED_MS.most;
     return givesUp ? { verdict: 'Unproven', why: 'it did not stay Ready' } : null;
   }
   if (fromRequests !== null) return fromRequests;
+  // The time is over with too few requests. Readiness decides if that is allowed and the analysis has responded.
   return requests && isReadinessEnough
     ? { verdict: 'Passed', why: 'it stayed Ready' }
     : { verdict: 'Unproven', why: 'too few requests show whether it works' };
 };
 
-/** Finds the oldest new pod with a digest that has not passed, and describes that image for `status.newImage`. */
+/**
+ * Finds the oldest new pod with a digest that has not passed, and describes that image for `status.newImage`. Returns
+ * `null` if there is none, or if more digests have passed than the status can store.
+ */
 const findNewImage = (
   { record, pods }: SettleInput,
   { revision, proof, containers }: RecordedImages,
@@ -201,16 +213,20 @@ export const proveImage = (input: ProofInput): ProofMove | null => {
     const message = why ? `${newImage.message}, and ${why}` : newImage.message;
     return { kind: 'record', newImage: { ...newImage, verdict, message } };
   };
+  // A rollout cannot wait for a proof, so its new image is only recorded.
   if (spec.images.proof === 'None') return conclude({ verdict: 'Unproven' });
+  // Record the image before any wait, so that later actions know of it even if this one ends first.
   const isRecorded = status.newImage?.digests.join() === newImage.digests.join();
   if (!isRecorded) return conclude({ verdict: 'Pending' });
-  // A trial that compares its pod with the others does so first.
+  // A trial that compares its pod with the others does so first. The proof goes on once that pod has done better.
   if (spec.trial && !comparesAfterwards(spec.trial) && status.trial?.verdict !== 'Better')
     return null;
   if (status.trial?.pod?.uid === pod.facts.uid)
     return conclude({ verdict: 'Passed', why: 'it did better in the trial' });
+  // This comes before the test for readiness, because a pod that keeps crashing may never be Ready.
   if (keepsCrashing(pod)) return conclude({ verdict: 'Failed', why: 'it keeps crashing' });
   if (pod.readySinceMs === null) return null;
+  // The requests were not queried yet. This function is called again with the response.
   if (requests === undefined) {
     const about = { workloadUid: spec.workload.uid, podUid: pod.facts.uid, slowMs: undefined };
     return {

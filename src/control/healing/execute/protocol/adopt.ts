@@ -51,7 +51,7 @@ type AdoptionResult =
 /** A few conflicts with other writers are normal, but the retries must end. */
 const MAX_CONFLICTS = 5;
 
-/** The owner of a record is its creator until a fence is written. */
+/** Returns whether `self` owns the record. The owner is in `status.fence`, or is the creator if there is none yet. */
 const isAdopted = ({ spec, status }: HealingAction, self: Adopter): boolean => {
   const { epoch, holder } = status?.fence ?? spec.fencing;
   return epoch === self.epoch && holder === self.holder;
@@ -66,7 +66,10 @@ const fenceWrite = (record: HealingAction, self: Adopter) => {
   return statusPatch(record, self, { phase: phaseOf(record), ...Object.fromEntries(kept) });
 };
 
-/** Returns the result if the record needs no fence write, otherwise `undefined`. */
+/**
+ * Returns the result if the record needs no fence write: it has finished (`null`), has a newer leader, or is already
+ * ours. `undefined` means that the write is needed.
+ */
 const resultWithoutWrite = (record: HealingAction, self: Adopter): AdoptionResult | undefined => {
   if (!isOpen(record)) return null;
   if (fenceEpochOf(record) > self.epoch) return { fencedBy: fenceEpochOf(record) };
@@ -98,11 +101,13 @@ const adoptOne = async (
     const reply = await cluster.send(fenceWrite(record, self));
     if (reply.kind === 'notSent') return { failed: reply.message };
     const written = reply.kind === 'ok' ? parseHealingAction(reply.body) : null;
+    // After a conflict or a lost response, read the record. The next turn of the loop sees whether it is ours now.
     const current: AdoptionResult = written ?? (await reread(cluster, record));
     if (!isRecord(current)) return current;
     record = current;
   }
   const { namespace, name } = record.metadata;
+  // The loop has not checked the result of its last write, which may have succeeded.
   return (
     resultWithoutWrite(record, self) ?? {
       failed: `HealingAction ${namespace}/${name} cannot be written`,
@@ -153,10 +158,10 @@ export const adoptOpenRecords = async (
     if ('failed' in result) failures.set(namespaceName, result.failed);
     else records.push(...result.records);
   }
-  const [message] = failures.values();
-  return message === undefined
+  const [firstFailure] = failures.values();
+  return firstFailure === undefined
     ? { kind: 'adopted', records, unreadable }
-    : { kind: 'failed', message, partly: { records, unreadable, failures } };
+    : { kind: 'failed', message: firstFailure, partly: { records, unreadable, failures } };
 };
 
 /**

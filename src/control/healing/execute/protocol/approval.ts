@@ -67,8 +67,8 @@ const TRANSIENT_FOR_LEAKS: ReadonlySet<BlockReason> = new Set<BlockReason>([
 ]);
 
 /**
- * A time in the status is corrected when it is off by `share` of the time left, and by more than `leastMs`. That
- * happens at most once in `everyMs`.
+ * An estimated time in the status is written again only when it is off by more than `share` of the time left, and by
+ * more than `leastMs`. That happens at most once in `everyMs`, because the estimate changes with every sample.
  */
 const CORRECTION = { share: 0.1, leastMs: 15_000, everyMs: 30_000 } as const;
 
@@ -92,25 +92,31 @@ const approvalPrompt = (record: HealingAction): string => {
   return `${why}to approve ${actionIdOf(record)} of ${actedOn(record).name}: ${command}`;
 };
 
+/** Time until the approval request expires, in ms. */
 const leftMs = (state: ProtocolState, now: ClockReading): number =>
   timeoutMs(state.record) - since(state, state.record.metadata.creationTimestamp, now);
 
-/** Evidence that makes approval unnecessary, such as telemetry that a new leader lacked, usually comes this soon. */
+/**
+ * Evidence that makes approval unnecessary, such as telemetry that a new leader lacked, usually comes this soon after
+ * the request. The same span before `decideBy` counts as close to the OOM kill.
+ */
 const EARLY_MS = 300_000;
 
 /** Returns whether the reason to ask may soon go away, so that the guards should run more often. */
 const mayBecomeAutomatic = (state: ProtocolState, now: ClockReading): boolean => {
   const { spec, status, metadata } = state.record;
   const isEarly = since(state, metadata.creationTimestamp, now) < EARLY_MS;
-  // A request to skip a cooldown is not needed if the cooldown ends, which may be just before the OOM kill.
+  // A request to skip a cooldown is not needed if the cooldown ends, which may be just before the OOM kill. Without
+  // `decideBy` the difference is NaN, and the kill does not count as near.
   const isKillNear = Date.parse(status?.decideBy ?? '') - now.wallMs < EARLY_MS;
-  if (spec.exceptions && isKillNear) return true;
+  const asksForException = spec.exceptions !== undefined;
+  if (asksForException && isKillNear) return true;
   return isDoubtedRestart(state.record) || (spec.approvalReason !== undefined && isEarly);
 };
 
 /**
- * How long the guards pause after the request was reported. For a revert or a trial they read many objects, and a
- * quick approval would have to wait for those reads.
+ * Returns how much longer the guards pause after the request was reported; 0 or less means that they run now. Only a
+ * revert or a trial pauses. Its guards read many objects, and a quick approval would have to wait for those reads.
  */
 const guardPauseMs = (state: ProtocolState, now: ClockReading): number => {
   const { record, waitReportedAtMs } = state;
@@ -118,7 +124,10 @@ const guardPauseMs = (state: ProtocolState, now: ClockReading): number => {
   return Math.min(waitReportedAtMs + RETRY_EVERY_MS - now.monoMs, leftMs(state, now));
 };
 
-/** A new revert requests approval at once. Its guards have just passed, and run again after the approval. */
+/**
+ * Returns whether the record is a new revert that has not requested approval yet. Such a record requests it without
+ * running the guards first: they have just passed, and run again after the approval.
+ */
 const isJustPlanned = (state: ProtocolState, now: ClockReading): boolean => {
   const { status, metadata } = state.record;
   return (
@@ -139,7 +148,7 @@ const expire = (state: ProtocolState, now: ClockReading): ProtocolTransition => 
   return finish(state, { phase: 'Expired', reason: 'NotApproved', message }, now);
 };
 
-/** Reads the approvals, unless the deadline has passed. For a new record it only checks that it can be approved. */
+/** Requests a read of the approvals, at most once in `MIN_POLL_INTERVAL_MS`. After the deadline it ends the record. */
 export const awaitApproval = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
   if (approvalStateOf(state, null, now).kind === 'overdue') return expire(state, now);
   if (state.approvalsReadAtMs !== null) {
@@ -165,9 +174,9 @@ export const onApprovalsRead = (
   const { record } = state;
   const deadline = deadlineOf(record);
   const deciding = { ...state, awaiting: { for: 'approvalDecision', answer } } as const;
-  const next = approvalStateOf(state, answer, now);
-  if (next.kind === 'overdue') return expire(state, now);
-  if (next.kind === 'pending') {
+  const progress = approvalStateOf(state, answer, now);
+  if (progress.kind === 'overdue') return expire(state, now);
+  if (progress.kind === 'pending') {
     if (isJustPlanned(state, now))
       return keepAwaiting(state, { answer, verdict: PASS, target: null }, now);
     const pauseMs = guardPauseMs(state, now);
@@ -175,13 +184,14 @@ export const onApprovalsRead = (
       ? waitFor(state, pauseMs, 'approvals')
       : { state: deciding, request: { kind: 'decide' } };
   }
-  const { name, approver, reason } = next;
+  const { name, approver, reason } = progress;
   const approval = { deadline, name, approver };
-  if (next.kind === 'rejected') {
+  if (progress.kind === 'rejected') {
     const message = `rejected by ${approver}${reason === '' ? '' : `: ${reason}`}`;
     return finish(state, { phase: 'Rejected', reason: 'Rejected', message }, now, { approval });
   }
-  // This write is not sent from here: the executor sends it if the guards pass.
+  // The record is approved. The write that admits it is only built here: it goes into the request `decide`, and the
+  // executor sends it if the guards pass.
   const write = writeStatus(state, now, {
     phase: 'Admitted',
     admittedAt: iso(now.wallMs),
@@ -194,11 +204,13 @@ export const onApprovalsRead = (
   };
 };
 
+/** Says why an approved record is not admitted yet. If the guards passed, only the status write can have failed. */
 const whyStillWaiting = (verdict: Verdict): string => {
   if (verdict.kind === 'Pass') return 'the HealingAction could not be updated';
   return verdict.kind === 'Refuse' ? verdict.message : verdict.missing;
 };
 
+/** Builds the status message: why an approved record waits, or else how to approve it and what is in the way. */
 const messageFor = (record: HealingAction, answer: ApprovalDecision, verdict: Verdict): string => {
   if (answer.kind === 'approved') {
     return `approved by ${answer.approver}, waiting: ${whyStillWaiting(verdict)}`;
@@ -207,7 +219,7 @@ const messageFor = (record: HealingAction, answer: ApprovalDecision, verdict: Ve
   return answer.canBeApproved ? `${answer.problem}; ${approvalPrompt(record)}` : answer.problem;
 };
 
-/** A message in which only numbers changed is not written again, to spare etcd. */
+/** Returns whether the status has this message already. Numbers are ignored, so that a countdown causes no writes. */
 const isAlreadyReported = (record: HealingAction, message: string): boolean =>
   record.status?.message?.replaceAll(/\d+/g, '') === message.replaceAll(/\d+/g, '');
 
@@ -231,6 +243,7 @@ const timesOf = (
       blockedUntilMs: againInMs === undefined ? null : now.wallMs + againInMs,
     };
   }
+  // If the request expires first, its deadline is the time that matters, so `decideBy` is left out.
   const isBeforeExpiry = decideByMs !== null && decideByMs < Date.parse(deadlineOf(record));
   return { decideByMs: isBeforeExpiry ? decideByMs : null, blockedUntilMs: null };
 };
@@ -282,17 +295,24 @@ export const keepAwaiting = (
     return block(state, verdict, now);
   const message = messageFor(record, answer, verdict);
   const isApproved = answer.kind === 'approved';
+  // `missing` remembers why an approved record waits. It becomes the message if the record expires.
   const next = { ...state, missing: isApproved ? message : null };
   const leaderToMove = isApproved && verdict.kind === 'Refuse' ? verdict.leaderToMove : undefined;
-  // An older CRD drops `leaderToMove`, so it is written only once for each message.
-  const isLeaderNew =
+  // `leaderToMove` names the leader of a quorum group that is in the way. An older CRD drops the field, so it would
+  // look new in every round. It therefore counts as new only if the message differs from that of the last round.
+  const isLeaderToMoveNew =
     leaderToMove !== record.status?.approval?.leaderToMove && state.missing !== message;
   const times = timesOf(state, input, now);
-  if (!isAlreadyReported(record, message) || isLeaderNew || needsCorrection(state, times, now)) {
+  if (
+    !isAlreadyReported(record, message) ||
+    isLeaderToMoveNew ||
+    needsCorrection(state, times, now)
+  ) {
     const problem = answer.kind === 'nothing' ? answer.problem : message;
     const approvedBy = isApproved ? answer.approver : undefined;
     return reportWait(next, { ...times, message, problem, leaderToMove, approvedBy }, now);
   }
+  // The status is up to date. Poll slowly if only an approver can change anything, since an approval ends the wait.
   const isAsking = answer.kind === 'nothing' && answer.canBeApproved;
   const everyMs = isAsking && !mayBecomeAutomatic(state, now) ? POLL_EVERY_MS : RETRY_EVERY_MS;
   return waitFor(next, Math.min(everyMs, leftMs(state, now)), 'approvals');

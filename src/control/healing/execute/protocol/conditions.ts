@@ -20,6 +20,7 @@ interface DerivedCondition {
 const approved = ({ status }: HealingAction, phase: Phase): DerivedCondition => {
   const type = 'Approved';
   if (status?.admittedAt !== undefined) {
+    // This condition exists only in mode Approve, where a record is admitted only after its approval.
     return { type, status: 'True', reason: 'ApprovedByPerson', since: status.admittedAt };
   }
   const isOver = status?.finishedAt !== undefined;
@@ -55,6 +56,7 @@ const executed = (record: HealingAction, phase: Phase): DerivedCondition => {
   return { type, status: 'Unknown', reason: 'EffectInDoubt', since };
 };
 
+/** The status of the condition `Verified` for each phase that can be the result of a verification. */
 const VERIFIED: Readonly<Record<string, Status>> = {
   Succeeded: 'True',
   Failed: 'False',
@@ -63,6 +65,7 @@ const VERIFIED: Readonly<Record<string, Status>> = {
 
 const verified = ({ status }: HealingAction, phase: Phase): DerivedCondition => {
   const type = 'Verified';
+  // A record can also fail before it has acted. That is no result of a verification, so the condition stays Pending.
   const outcome = status?.actedAt === undefined ? undefined : VERIFIED[phase];
   if (outcome !== undefined) {
     return { type, status: outcome, reason: status?.reason ?? phase, since: status?.finishedAt };
@@ -94,6 +97,7 @@ export const conditionsFor = (record: HealingAction): readonly Condition[] => {
   const approval = record.spec.mode === 'Approve' ? [approved] : [];
   return [...approval, admitted, executed, verified, ready].map((derive) => {
     const { type, status, reason, since } = derive(record, phase);
+    // The record's message explains its end, so only the conditions that changed at that moment repeat it.
     const changedAtEnd = since !== undefined && since === finishedAt;
     return {
       type,

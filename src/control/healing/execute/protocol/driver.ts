@@ -93,20 +93,22 @@ const furtherWorkloadsOf = (record: HealingAction): readonly WorkloadRef[] => {
   if (client && record.status?.trial?.stage === 'Comparing')
     return [{ ...workloadOf(record), ...client, uid }];
   if (!undoesDeploy(record)) return [];
-  // A revert writes its workloads one after the other, without waiting for any of them in between.
-  // Workloads are under `/apis/`, unlike ConfigMaps and Secrets.
+  // A revert writes its workloads one after the other, without waiting for any of them in between. So the others need
+  // not be observed while the next write goes to a workload. Their paths begin with `/apis/`, unlike those of
+  // ConfigMaps and Secrets.
   const writesWorkloadNext = dueIntent(record)?.intent.path.startsWith('/apis/');
   return writesWorkloadNext ? [] : otherPartsOf(record).map(workloadOf);
 };
 
 /**
  * Returns whether another deploy has changed an object of the action since it was admitted. A failed read counts as
- * "no", so that it does not leave half of the writes undone; each write has its own precondition.
+ * "no", because "yes" would stop the action with only half of its writes sent. That is safe, since each write has its
+ * own precondition.
  */
 const readRedeployed = async (ports: DriverPorts, record: HealingAction): Promise<boolean> => {
   // The ownership of fields is handed back even after another deploy.
   if (dueIntent(record)?.intent.verb === 'handBack') return false;
-  // Timestamps of Kubernetes objects have whole seconds.
+  // Timestamps of Kubernetes objects have whole seconds, so a deploy just after the admission may be dated before it.
   const sinceMs = Date.parse(record.status?.admittedAt ?? '') - 1_000;
   const results = (ports.action.deployed ?? []).map(async ({ place, isRedeployed }) => {
     const read = await readObject(ports, place);
@@ -115,11 +117,15 @@ const readRedeployed = async (ports: DriverPorts, record: HealingAction): Promis
   return (await Promise.all(results)).includes(true);
 };
 
-/** Subscribes to changes before each read, so that a change during the read still ends the next wait. */
+/**
+ * Observes the workload for one drive, caches the last observation, and ends a wait early when something changes. It
+ * subscribes to changes before each read, so that a change during the read still ends the next wait.
+ */
 class ChangeListener {
   readonly #ports: DriverPorts;
   readonly #signal: AbortSignal;
   #subscription = new AbortController();
+  /** Resolves at the first change after `listen`; `null` if there is no watch. */
   #changed: Promise<void> | null = null;
   #observation: CachedObservation = { atMs: 0, isStale: true };
 
@@ -139,7 +145,7 @@ class ChangeListener {
     this.#changed = nextChange?.(scope, signal) ?? null;
   }
 
-  /** Reads the workload and its pods. */
+  /** Reads the workload, its pods and whatever else the action follows. Renews the subscription and the cache. */
   async observe(record: HealingAction): Promise<ProtocolReply> {
     this.listen(record, 'pods');
     const observation: CachedObservation = {
@@ -184,13 +190,17 @@ class ChangeListener {
     const { seen, atMs, isStale } = this.#observation;
     if (isStale || seen?.kind !== 'known' || this.#ports.clock.monoMs() - atMs >= RELIST_MS)
       return null;
+    // The subscription reports only changes of pods, so the workload itself has to be read.
     const live = await readWorkload(this.#ports, workloadOf(record));
     const isUnchanged =
       live.kind === 'known' && live.value?.resourceVersion === seen.value.workload?.resourceVersion;
     return isUnchanged ? { kind: 'observation', seen } : null;
   }
 
-  /** Sleeps for a time, or until what was last read changes. */
+  /**
+   * Sleeps for `ms`. Unless `wake` is 'time', a change of what was last read ends the sleep early, but not before
+   * `MIN_OBSERVE_INTERVAL_MS`.
+   */
   async sleep(ms: number, wake: WakeOn): Promise<void> {
     const { clock } = this.#ports;
     if (wake === 'time' || this.#changed === null) return clock.sleep(ms, this.#signal);
@@ -232,6 +242,7 @@ const perform = async (
     case 'kube':
       return { kind: 'kube', reply: await ports.cluster.send(request.request, signal) };
     case 'decide': {
+      // For the next pod of a trial, the guards get a copy of the record with that pod as its target.
       const spec = { ...record.spec, target: { ...record.spec.target, ...request.nextPod } };
       return {
         kind: 'decision',
@@ -256,7 +267,10 @@ const isRecordWrite = (
 ): request is { kind: 'kube'; request: ApiRequest } =>
   request.kind === 'kube' && request.request.subresource === 'status';
 
-/** These refusals need manual intervention; other failures are retried silently. */
+/**
+ * Returns whether a refusal needs manual intervention: a bad request (400), missing credentials or permissions (401,
+ * 403), or a status that the schema rejects (422). Other failures are retried silently.
+ */
 const needsIntervention = (reply: ApiReply): reply is Extract<ApiReply, { kind: 'refused' }> =>
   reply.kind === 'refused' && [400, 401, 403, 422].includes(reply.status);
 
@@ -275,8 +289,9 @@ const notifyObserver = (
 };
 
 /**
- * To list the pods of a workload, the API server scans the whole namespace. So while nothing has changed, the last
- * observation is reused, but only to keep waiting: every write is based on a fresh one.
+ * Avoids listing the pods after a wait, because the API server scans the whole namespace for that. If the protocol asks
+ * for an observation and nothing has changed, it is given the last one. Its next step is accepted only if that is
+ * another wait. Otherwise `woken` is returned unchanged, so that every write is based on a fresh observation.
  */
 const waitWithCache = async (
   woken: ProtocolTransition,
@@ -309,6 +324,7 @@ export const driveRecord = async (
         return { kind: 'stopped', record: state.record };
       }
       const reply = await perform(ports, state, request, { listener, signal });
+      // If another controller has overwritten the fix, the record ends here, whatever the protocol would do next.
       const ending = await overwrites.after(state.record, reply);
       const next = ending ? finish(state, ending, now()) : step(state, reply, now());
       notifyObserver(ports, state, next.state, { request, reply });

@@ -63,8 +63,8 @@ const causeOf = ({
 }: WriteAttempt): ReturnType<typeof refusalCause> => refusalCause(httpStatus, note);
 
 /** Returns whether an attempt may have taken effect: there was no response, or an ambiguous one. */
-const isInDoubt = (step: WriteAttempt): boolean =>
-  step.httpStatus === undefined || (step.httpStatus >= 500 && causeOf(step) === null);
+const isInDoubt = (attempt: WriteAttempt): boolean =>
+  attempt.httpStatus === undefined || (attempt.httpStatus >= 500 && causeOf(attempt) === null);
 
 /** Returns whether the record's own attempts may be the reason why the target is gone. */
 const mayHaveActed = (record: HealingAction): boolean => attemptsOf(record).some(isInDoubt);
@@ -166,7 +166,7 @@ const requestOf = (
   return action.request(intent, target, { preconditions, dryRun: false, object: pass?.object });
 };
 
-/** Sends the write, with the preconditions of the version that was evaluated. */
+/** Sends the write for the version that was evaluated, and clears `pass` so that it is sent only once. */
 export const sendEffect = (state: ProtocolState): ProtocolTransition => {
   const { record, pass } = state;
   const due = dueIntent(record);
@@ -187,9 +187,11 @@ const readDueObject = (
   awaiting: ProtocolState['awaiting'],
 ): ProtocolTransition => {
   const due = dueIntent(state.record);
-  // The operator never writes such a record, so another client has edited it. Wait for a correction.
+  // The operator never leaves a record without a due write here, so another client has edited it. Wait for a
+  // correction.
   if (due === null) return retryLater(state);
   const { group, version, resource, namespace, body, ...write } = requestOf(state, due);
+  // A create has the name of its object only in the body.
   const name = write.name ?? textAt(body, 'metadata', 'name');
   const place = { ...(namespace && { namespace }), ...(name && { name }) };
   const request: ApiRequest = { verb: 'get', group, version, resource, ...place };
@@ -223,7 +225,10 @@ const retryWrite = (
   });
 };
 
-/** Records that the due write is done. An intent adds its time to `doneAt`, and an undo removes the last time. */
+/**
+ * Records that the due write is done. An intent adds its time to `doneAt`, and an undo removes the last time. The last
+ * undo ends the record. An unplanned write (`extraIntent`) is not counted in `doneAt`.
+ */
 const onDone = (
   state: ProtocolState,
   now: ClockReading,
@@ -245,7 +250,8 @@ const onDone = (
     });
   }
   const doneAt = doneBefore.slice(0, -1);
-  // A final undo intent reverses no single write. It is sent once `doneAt` is empty.
+  // A final undo intent reverses no single write, and is sent once `doneAt` is empty. With one, the undo is complete
+  // only if `doneAt` was empty before this write.
   const hasFinalUndo = record.spec.undo?.some(({ seq }) => seq === record.spec.intents.length);
   const hasMoreToUndo = hasFinalUndo ? doneBefore.length > 0 : doneAt.length > 0;
   if (hasMoreToUndo) return writeStatus(state, now, { phase: 'Undoing', steps, doneAt });
@@ -288,8 +294,8 @@ const onRefusedEffect = (
     const isOurs = attemptsOf(state.record).slice(0, -1).some(isInDoubt);
     return startProbe(state, { isOurs, ifNotDone: { kind: 'again', httpStatus, note } });
   }
-  // Two PodDisruptionBudgets select the pod. Retry once, so that the guards can name both and end the record.
-  // If they do not, the next refusal ends it.
+  // If two PodDisruptionBudgets select the pod, retry once: the guards run before the retry, and can end the record
+  // with the names of both. If they do not, the second refusal ends it below.
   const isFirstTwoBudgets =
     cause === 'twoBudgets' && !attemptsOf(state.record).some((step) => causeOf(step) === cause);
   const isTransient =
@@ -354,12 +360,12 @@ const onNotDone = (
   if (ifNotDone.kind === 'end') return finish(state, ifNotDone.ending, now);
   const { httpStatus, note } = ifNotDone;
   const attempts = attemptsOf(state.record).length;
+  // One failed `test` may only be an outdated resourceVersion. On a retry, it shows that a new plan is needed.
   if (httpStatus === FAILED_TEST && attempts > 1 && !isCommitted(state)) {
-    // More than the resourceVersion has changed, so a new plan is needed.
     const message = `the target changed after the request was planned: ${note}`;
     return failWith(state, now, { phase: 'Blocked', reason: 'TargetChanged', message, httpStatus });
   }
-  // The first unknown outcome is retried at once; repeated failures back off.
+  // A first attempt that got no response (`httpStatus` is null) is retried at once. Everything else backs off.
   const waitMs = attempts > 1 || httpStatus !== null ? retryPauseMs(state.record) : 0;
   const conflictMs = httpStatus === CONFLICT ? afterConflictMs(state, attempts) : null;
   return retryWrite(state, now, { httpStatus, note, waitMs: conflictMs ?? waitMs });
@@ -387,11 +393,13 @@ export const onProbe = (
     case 'conflict':
     case 'redeployed':
     case 'notDone':
+      // The object may have been created and deleted again, so its absence does not prove that nothing ran.
       if (probe.isOurs && state.action.creates) return finish(state, NOT_REPEATED, now);
       return onNotDone({ ...state, failures: 0 }, ifNotDone, now);
     case 'done': {
       const httpStatus = ifNotDone.kind === 'again' ? ifNotDone.httpStatus : null;
-      // After the first write, it does not matter which client made the next change.
+      // The change is there. If another client made it instead of our first write, the action has not acted and is
+      // blocked. For a later write it does not matter who made it.
       if (probe.isOurs || isCommitted(state))
         return onDone(state, now, { httpStatus, note: 'probe: done' });
       return failWith(state, now, {
@@ -412,7 +420,10 @@ export const REDEPLOYED: TerminalStatus = {
     'another deploy came before it was complete, so it stopped and left the objects to that deploy',
 };
 
-/** Takes the preconditions of a later write from the object as just read, and announces the write. */
+/**
+ * Takes the preconditions of a later write from the object as just read, and announces the write. The write is skipped
+ * if it is already in effect. If another client has changed or replaced the object, the record fails or is undone.
+ */
 export const onPreconditions = (
   state: ProtocolState,
   reply: ApiReply,

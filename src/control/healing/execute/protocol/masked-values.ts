@@ -13,8 +13,8 @@ import { doneTimes } from './record.ts';
 const RETRY_MS = 5_000;
 
 /**
- * Reads the list that has the values; `null` if that fails now. Without the permission the list is empty, so that the
- * API server refuses the write and the record ends.
+ * Reads the list that has the values; `null` if that fails now. If the workload is gone or the permission is missing, a
+ * retry would not help. The list is empty then, so that the API server refuses the write and the record ends.
  */
 const readSource = async (
   ports: DriverPorts,
@@ -24,6 +24,7 @@ const readSource = async (
   const workload = await readWorkload(ports, { ...spec.workload, namespace: metadata.namespace });
   if (workload.kind === 'unknown') return null;
   if (workload.value === null) return [];
+  // `true`: a list that is forbidden or does not exist counts as empty.
   const list = await readList(ports, source(workload.value), true);
   return list.kind === 'known' ? list.value : null;
 };

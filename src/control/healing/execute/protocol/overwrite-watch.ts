@@ -31,12 +31,16 @@ type Overwrite = Pick<ObservedChange, 'object' | 'manager'>;
 const SLACK_MS = 2_000;
 /** The change log sees a write within this time. */
 const WATCH_MS = 5_000;
-/** Helm and kubectl do not reconcile, so their first overwrite is a deploy that happened to follow. A second is a loop. */
+/**
+ * Matches `helm`, and any name that begins with `kubectl`, such as `kubectl-edit`. These do not reconcile, so their
+ * first overwrite is taken for a deploy that happened to follow. A second one shows that something runs them in a loop.
+ */
 const ONE_OFF_MANAGERS = /^(?:helm$|kubectl)/;
 
 /**
- * How messages name a field manager. A write that only removes fields has none. Fleet is here because Homeostat
- * undoes its deploys like any other: its objects do not show whether `correctDrift` will restore them.
+ * How messages name a field manager. The name is empty if a write only removed fields, which leaves no entry in
+ * `managedFields`. Fleet can appear because Homeostat undoes its deploys like any other: its objects do not show
+ * whether `correctDrift` will restore them.
  */
 const MANAGER_NAMES = new Map([
   ['', 'another client'],
@@ -57,6 +61,7 @@ const writerAfter = (live: unknown, doneMs: UnixMs): string | undefined =>
     )
     .sort((a, b) => b.afterMs - a.afterMs)[0]?.manager;
 
+/** Returns whether an intent writes the object. Its path ends in the plural and the name: `/deployments/web`. */
 const writesTo = ({ path }: Intent, { kind, name }: Overwrite['object']): boolean =>
   path.endsWith(`/${kind.toLowerCase()}s/${name}`);
 
@@ -79,16 +84,19 @@ export class OverwriteWatch {
       : undefined;
   }
 
+  /** Picks the way to look for an overwrite, and skips the check at the moments when the action must not stop. */
   async #ending(record: HealingAction, isRedeployed: boolean): Promise<TerminalStatus | undefined> {
     const { suspension, intents } = record.spec;
     const nextIntent = intents[doneTimes(record).length];
+    // An action that has suspended a GitOps sync has its own rules for a sync. Only a parent Application, which can
+    // turn that sync on again, is watched here.
     if (suspension?.parent) return this.#endingByParent(record, suspension);
-    // An action that has suspended a GitOps sync has its own rules for a sync.
     if (suspension) return undefined;
     // Handing back the ownership of fields, and an undo, always run to their end.
     if (nextIntent?.verb === 'handBack' || phaseOf(record) === 'Undoing') return undefined;
     const knowsReplacedValues = this.#ports.action.replaced !== undefined;
-    // A revert must not stop with only half of its writes done.
+    // A revert must not stop with only half of its writes done, so it is checked after the last one. If another deploy
+    // stops it anyway, it is checked now, to find out whether that deploy was an overwrite.
     if (knowsReplacedValues && nextIntent && !isRedeployed) return undefined;
     const overwrite = knowsReplacedValues
       ? await this.#findInLiveObjects(record)
@@ -96,11 +104,13 @@ export class OverwriteWatch {
     return overwrite && this.#endingByOverwrite(record, overwrite);
   }
 
+  /** Returns the ending for an overwrite; `undefined` if it was a single deploy that the action can handle itself. */
   #endingByOverwrite(record: HealingAction, overwrite: Overwrite): TerminalStatus | undefined {
     const { kind, name } = overwrite.object;
     const manager = MANAGER_NAMES.get(overwrite.manager) ?? overwrite.manager;
     if (ONE_OFF_MANAGERS.test(overwrite.manager) && !this.#isRepeated(record, overwrite)) {
-      // A rollback would go on to wait for the pods of the bad release. A revert detects any deploy by itself.
+      // This was a single deploy. A rollback that is still settling has to end here, or it would go on waiting for the
+      // pods of the bad release. A revert detects any deploy by itself.
       const isRollbackSettling =
         phaseOf(record) === 'Settling' && restoresTemplate(this.#ports.action.id);
       if (!isRollbackSettling) return undefined;
@@ -120,14 +130,16 @@ export class OverwriteWatch {
     suspension: Suspension,
   ): Promise<TerminalStatus | undefined> {
     const doneCount = doneTimes(record).length;
-    // The first write only suspends the sync. Between the later ones, the action must not stop.
+    // The first write only suspends the sync, so the action may stop after it, or after the last. In between, it would
+    // leave the fix half done.
     const mayStop = doneCount === 1 || doneCount === record.spec.intents.length;
     if (!mayStop || phaseOf(record) === 'Undoing') return undefined;
     const application = await readObject(this.#ports, placeOf(suspension.object));
     if (application.kind === 'unknown') return undefined;
     const message = restoredByParent(suspension, application.value);
     if (!message) return undefined;
-    // Homeostat may have resumed the sync itself. If so, it has recorded its reason in the status first.
+    // The sync is on again, but Homeostat may have resumed it itself. If so, it has first recorded its reason in the
+    // status, so read the live record. No reason, or `RestoredByParent`, means that the parent did it.
     const { namespace, name } = record.metadata;
     const live = await readObject(this.#ports, { ...RECORDS, namespace, name });
     if (live.kind === 'unknown') return undefined;
@@ -148,8 +160,13 @@ export class OverwriteWatch {
     );
   }
 
+  /**
+   * Finds a logged change that overwrites one of our writes. `overwritesMs` is the time of the write that a change has
+   * overwritten, so that write is ours if we wrote the same object at about that time.
+   */
   #findInChangeLog(record: HealingAction): Overwrite | undefined {
     const doneMs = doneTimes(record).map(Date.parse);
+    // The defaults 0 and Infinity never match: they stand for a change that is no overwrite, and a write not yet done.
     const overwritesOurWrite = ({ overwritesMs = 0, object }: ObservedChange): boolean =>
       record.spec.intents.some(
         (intent, seq) =>
@@ -159,7 +176,10 @@ export class OverwriteWatch {
     return this.#ports.changes?.().find(overwritesOurWrite);
   }
 
-  /** Reads the objects themselves. The change log only polls ConfigMaps, so it may miss both writes. */
+  /**
+   * Looks for replaced values that are back, in the objects themselves. The change log only polls ConfigMaps, so it may
+   * miss both our write and the overwrite. Adds each write that has lasted long enough to `#lasted`.
+   */
   async #findInLiveObjects(record: HealingAction): Promise<Overwrite | undefined> {
     const { action, clock } = this.#ports;
     const overwrites = doneTimes(record).map(async (time, seq) => {
@@ -170,7 +190,8 @@ export class OverwriteWatch {
       const isLate = clock.wallMs() > doneMs + OVERWRITE_MS;
       const read = await readObject(this.#ports, written.place);
       if (read.kind === 'unknown') return [];
-      // Nothing records who has removed a field or an object, or when. So a removal counts only if it is seen in time.
+      // If a manager wrote in time, `managedFields` proves that even later. But nothing records who has removed a field
+      // or an object, or when. So without a manager, the overwrite counts only if this read itself is in time.
       const manager = writerAfter(read.value, doneMs) ?? '';
       if (written.isBack(read.value) && (manager || !isLate))
         return [{ object: written.object, manager }];

@@ -15,7 +15,7 @@ export const triggerOf = (record: HealingAction): TriggerRef => ({
   trigger: record.spec.cause.trigger,
 });
 
-/** The workload in which that trigger fired. */
+/** The uid of the workload in which the trigger fired. For a trial, that may be a caller of the target. */
 export const symptomUidOf = ({ spec }: HealingAction): string =>
   spec.trial?.callerUid ?? spec.workload.uid;
 
@@ -25,7 +25,10 @@ const subjectOf = ({ spec, metadata }: HealingAction): Plan['target'] => ({
   container: spec.target.container,
 });
 
-/** Rebuilds the evidence from the record, with its original timestamps. */
+/**
+ * Rebuilds the evidence from the record, with its original timestamps. It does not fire and has no samples, so that no
+ * guard mistakes it for current telemetry.
+ */
 const recordedEvidence = (record: HealingAction): Evidence => {
   const { cause } = record.spec;
   const observedAtMs = Date.parse(cause.observedAt);

@@ -101,7 +101,10 @@ export const begin = (
   return takeRecord(state, record, now);
 };
 
-/** Takes a newer copy of the record, and stops if it is terminal, recreated, or owned by a newer leader. */
+/**
+ * Takes a newer copy of the record, and stops if it is recreated, terminal, or owned by a newer leader. Otherwise it
+ * continues with `resume`. The uid is checked first, because a recreated record says nothing about ours.
+ */
 const takeRecord = (
   state: ProtocolState,
   record: HealingAction,
@@ -158,6 +161,10 @@ const executing = (state: ProtocolState, now: ClockReading): ProtocolTransition 
     : startProbe(state, AFTER_UNKNOWN_OUTCOME);
 };
 
+/**
+ * An undo write keeps the phase Undoing, so only its step shows that it was announced and has no result yet. It is then
+ * handled as in Executing. Otherwise the workload is observed before the next undo.
+ */
 const undoing = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
   const last = stepsOf(state.record).at(-1);
   const isInDoubt = last?.undo === true && last.observedAt === undefined;
@@ -212,7 +219,8 @@ const onDecision = (
       return proceed({ ...state, pass, failures: 0, missing: null }, now);
     }
     case 'Refuse':
-      // Nothing can be written without the lease; its holder continues from the record.
+      // A lost lease says nothing against the action, so the record is not blocked. The holder of the lease continues
+      // it.
       if (verdict.reason === 'NotLeader') return retryLater({ ...state, missing: verdict.message });
       return block(state, verdict, now);
     case 'Unknown':
@@ -240,13 +248,17 @@ const onWritten = (
       return writeLater(failed);
     case 'refused': {
       const { status } = reply;
+      // After a conflict (409), a deletion (404) or a server error, our copy of the record may be outdated.
       const mayHaveChanged = status === 409 || status === 404 || status >= 500;
       return mayHaveChanged ? readRecord(failed) : writeLater(failed, reply.retryAfterMs);
     }
   }
 };
 
-/** Handles the guards' decision about a record that awaits approval. */
+/**
+ * Handles the guards' decision about a record that awaits approval. If it was approved and they passed, the executor
+ * has already sent the write that admits it, and `admission` is the response.
+ */
 const onApprovalDecision = (
   state: ProtocolState,
   decision: GuardDecision,
@@ -255,11 +267,12 @@ const onApprovalDecision = (
   const { target, admission } = decision;
   if (admission === undefined) return keepAwaiting(state, { ...decision, answer }, now);
   const isSameTarget = target?.uid === dueIntent(state.record)?.intent.preconditions.uid;
-  // Without a pass, the guards run once more and report what has changed.
+  // If the target was replaced or not read, keep no `pass`. The guards then run once more and report what has changed.
   const pass = target !== null && isSameTarget ? { ...target, atMs: now.monoMs } : null;
   return onWritten({ ...state, pass, missing: null }, admission, { announces: null, now });
 };
 
+/** Handles the record as it was read again, after a status write that failed or whose outcome is unknown. */
 const onRecord = (state: ProtocolState, reply: ApiReply, now: ClockReading): ProtocolTransition => {
   if (reply.kind === 'refused' && reply.status === 404) return done(state, 'gone');
   const record = reply.kind === 'ok' ? parseHealingAction(reply.body) : null;

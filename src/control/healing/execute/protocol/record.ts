@@ -126,8 +126,8 @@ const isSameKey = (a: RecordKey, b: RecordKey): boolean =>
   a.live === b.live;
 
 /**
- * Returns the attempt number for a new record of this key, and its open record, if any. Only finished records
- * count, so that an open one gets the same name again and is adopted.
+ * Returns the attempt number for a new record of this key, and its open record, if any. The number is part of the name,
+ * and only finished records raise it. So while a record is open, the same plan gets the same name and adopts it.
  */
 export const attemptFor = (
   records: readonly HealingAction[],
@@ -196,7 +196,7 @@ const undoOf = (
   return { undoUnavailableReason: undo.reason, ...(undoCommand !== undefined && { undoCommand }) };
 };
 
-/** Truncates to the schema's limits; the guard has evaluated all invariants regardless. */
+/** Keeps as many invariants and states as the schema allows. The guard has evaluated all of them regardless. */
 const invariantsOf = ({
   invariants,
 }: RecordParts): Pick<HealingActionSpec['predicted'], 'invariants'> =>
@@ -226,7 +226,7 @@ const togetherOf = ({ together }: GatheredFacts): Pick<HealingActionSpec, 'toget
   return rows === undefined ? {} : { together: rows };
 };
 
-/** A workload without pods is its own target. */
+/** Returns the type of the target: a Pod, unless the workload has no pods and is therefore its own target. */
 const typeOfTarget = ({ target, workload: { ref } }: RecordParts['actFacts']) => {
   const kind = target.uid === ref.uid ? TARGET_KINDS.find((each) => each === ref.kind) : undefined;
   return kind ? { apiVersion: ref.apiVersion, kind } : ({ apiVersion: 'v1', kind: 'Pod' } as const);
@@ -288,6 +288,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
       ? {}
       : { fallback: parts.fallbackReason.slice(0, MAX_SUMMARY) }),
     ...(parts.missingPermission !== undefined && {
+      // Keep the end of a long message, which says how to grant the permission.
       missingPermission: parts.missingPermission.slice(-MAX_SUMMARY),
     }),
     predicted: {
@@ -297,6 +298,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
       ...(isDisruptive(parts.predicted) ? {} : { keepsReady: true }),
       ...invariantsOf(parts),
     },
+    // This comes after `trial` and `predicted`, so that an action can replace them.
     ...action.ownSpec?.(actFacts),
     lineageGeneration: parts.lineageGeneration,
     budgetsCharged: limitsFor(policy.spec.safety, isDisruptive(parts.predicted)).budgets.value.map(

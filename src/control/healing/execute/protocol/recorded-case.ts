@@ -22,6 +22,7 @@ import { approvalCaseFor } from '../why-ask.ts';
 /** The limit of the text, and of all clauses together, because a notification shows all of them. */
 const MAX_LENGTH = 1024;
 
+/** Shortens the clauses to `MAX_LENGTH` in total, using the brief text where there is one. Later ones are cut first. */
 const storedClauses = (clauses: readonly Clause[]) => {
   let remaining = MAX_LENGTH;
   return clauses.slice(0, MAX_CLAUSES).flatMap(({ text, brief = text, isPlan }) => {
@@ -31,7 +32,11 @@ const storedClauses = (clauses: readonly Clause[]) => {
   });
 };
 
-/** The case of a trial says what will be done. That depends on the variant, which was chosen after the planning. */
+/**
+ * Returns the approval case to store, which is usually the planned one. The case of a trial says what will be done, and
+ * that depends on the variant, which was chosen after the planning. So it is built again for that variant, and the
+ * planned reasons are added to it. If the variant has no reason to ask, the planned case stays.
+ */
 const caseToStore = (
   { approvalCase: planned, plan }: GatheredFacts,
   action: Action,
@@ -43,11 +48,15 @@ const caseToStore = (
   const { reasons, clauses } = planned;
   const { waive = [] } = actFacts;
   return withReasons(chosen, [...clauses, ...reasons.map(named)], {
+    // As in gather/approval.ts, the added reasons get a text only if the step waives one of them.
     isWorded: reasons.some((reason) => waive.includes(reason)),
   });
 };
 
-/** Returns whether a plan has reasons to ask, and does not because its step waives them all. */
+/**
+ * Returns whether a plan has reasons to ask (`approvalCase`), and does not ask (`approvalReason` is `null`) because its
+ * step waives them all.
+ */
 export const runsByWaiver = ({ approvalReason, approvalCase, plan }: GatheredFacts): boolean =>
   approvalCase !== undefined &&
   approvalReason?.kind === 'known' &&
@@ -62,6 +71,7 @@ export const recordedCase = (
 ): Pick<HealingActionSpec, 'approvalReason' | 'approvalCase'> => {
   const { approvalCase: planned, plan } = facts;
   const approvalCase = caseToStore(facts, action, actFacts);
+  // An approver is also told if the same trial has helped before.
   const helpedBefore = plan.needsApproval ? plan.trial?.helped : undefined;
   const historyNote = helpedBefore ? note(helpedText(helpedBefore)) : null;
   const clauses = present([...(approvalCase?.clauses ?? []), historyNote]);

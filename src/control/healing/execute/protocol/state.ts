@@ -131,7 +131,7 @@ export interface ProtocolState {
   readonly failures: number;
   /** Failed writes of the record in a row. */
   readonly writeFailures: number;
-  /** The fact that the last undecided decision lacked. */
+  /** Why the record waits: the fact that the last decision lacked, or what holds back an approved record. */
   readonly missing: string | null;
   /** Maps each timestamp of the record to the monotonic clock of this process. */
   readonly anchors: Readonly<Record<string, MonoMs>>;
@@ -187,7 +187,10 @@ export const withRecord = (
   return { ...state, record, anchors };
 };
 
-/** Time since a timestamp of the record in ms, by the monotonic clock; negative if it is in the future. */
+/**
+ * Time since a timestamp of the record in ms, by the monotonic clock; negative if it is in the future. It is 0 for a
+ * timestamp that is absent, or that `withRecord` has not converted.
+ */
 export const since = (
   state: ProtocolState,
   text: string | undefined,
@@ -264,17 +267,19 @@ export const statusPatch = (
     ...kept
   } = record.status ?? { phase: 'Planned' };
   const { reason, message, ...keptWithoutReason } = kept;
-  const isForward =
+  // Undoing keeps the reason and the message, because they become those of the phase Undone.
+  const clearsReason =
     change.phase !== 'Undoing' && OPEN_PHASES.some((phase) => phase === change.phase);
   const status: HealingActionStatus = {
-    ...(isForward ? keptWithoutReason : kept),
+    ...(clearsReason ? keptWithoutReason : kept),
     ...(extraIntent !== undefined && change.phase === 'Executing' && { extraIntent }),
     ...change,
     fence: self,
     observedGeneration: record.metadata.generation,
     ...(change.message === undefined ? {} : { message: truncate(change.message, MAX_MESSAGE) }),
   };
-  // A merge patch keeps fields that it omits, so they are set to null.
+  // A merge patch keeps the fields that it omits, and deletes those that are null. So every stored field is set to null
+  // first, and `status` then puts back the ones that stay.
   const cleared = Object.fromEntries(Object.keys(record.status ?? {}).map((name) => [name, null]));
   return {
     verb: 'patch',
@@ -289,6 +294,7 @@ export const statusPatch = (
         ...cleared,
         ...status,
         ...(change.approval && {
+          // Nested objects are merged too, so these fields are deleted unless the change sets them.
           approval: { problem: null, leaderToMove: null, blockedUntil: null, ...change.approval },
         }),
         conditions: conditionsFor({ ...record, status }),
@@ -355,13 +361,14 @@ export const attemptsOf = (record: HealingAction): Steps => {
 export const announceStep = (record: HealingAction, sentAt: string, note: string): Steps => {
   const steps = stepsOf(record);
   const due = dueIntent(record);
+  // The negative index takes the newest `MAX_STEPS - 2`, which leaves room for the first and for the new attempt.
   const kept =
     steps.length < MAX_STEPS ? steps : [...steps.slice(0, 1), ...steps.slice(2 - MAX_STEPS)];
   const undo = due?.isUndo === true ? { undo: true } : {};
   return [...kept, { seq: due?.intent.seq ?? 0, ...undo, sentAt, note: truncate(note) }];
 };
 
-/** Records the result of the latest attempt. */
+/** Returns the steps with the result added to the latest attempt; unchanged if there is none, or it has a result. */
 export const completeStep = (
   record: HealingAction,
   now: ClockReading,

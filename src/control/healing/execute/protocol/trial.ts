@@ -39,6 +39,8 @@ export const continueTrial = (
   { answer, admission }: TrialResponse = {},
 ): ProtocolTransition => {
   const { record } = state;
+  // An unavailable analysis (`null`) counts as no requests. If nothing was queried (`undefined`), `requests` is left
+  // out below, so that the trial can still ask for them.
   const requests = answer?.kind === 'compared-requests' ? answer : { steps: [], resolutionMs: 0 };
   const move = nextMove(awaiting.remedy, {
     ...awaiting.input,
@@ -54,6 +56,7 @@ export const continueTrial = (
     case 'admit':
       return { state: { ...state, awaiting }, request: { kind: 'decide', nextPod: move.pod } };
     case 'write': {
+      // After a refused write, `nextAttemptAt` is in the future, so the time since then is negative.
       const waitMs = -since(state, record.status?.nextAttemptAt, now);
       return waitMs > 0 ? waitFor(state, waitMs, 'pods') : announceExtra(state, move.intent, now);
     }

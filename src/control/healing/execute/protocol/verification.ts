@@ -58,11 +58,12 @@ const waitForAttempt = (
   now: ClockReading,
   atMostMs: number = Number.POSITIVE_INFINITY,
 ): ProtocolTransition | null => {
+  // While `nextAttemptAt` is in the future, the time since then is negative.
   const waitMs = -since(state, state.record.status?.nextAttemptAt, now);
   return waitMs > 0 ? waitFor(state, Math.min(waitMs, atMostMs), 'time') : null;
 };
 
-/** Waits until the first write may be sent again; `null`: it may be now. */
+/** Waits until the first write may be sent again, or until `timeout` expires; `null`: it may be sent now. */
 export const waitForFirst = (state: ProtocolState, now: ClockReading): ProtocolTransition | null =>
   waitForAttempt(state, now, timeLeftMs(state, now));
 
@@ -86,7 +87,8 @@ const notSettled = (
   // `timeout` cuts only the first write short. A later write gets its whole `settle` time.
   const isFirstTimedOut = done.length === 1 && isTimedOut(state, now);
   const settleMs = isFirstTimedOut ? 0 : durationMs(settle);
-  // New pods that are still starting extend that time.
+  // New pods that are still starting extend that time, unless the wait is urgent or the action only gains time. An
+  // empty list of pods gives no extension.
   const waitsForPods = !isUrgent && !isStopgapRecord(record);
   const { untilMs, obstacle, hasRun } = podWaitOf(record, waitsForPods ? seen : { pods: [] });
   // Without a completed write the difference is NaN, which counts as 0.
@@ -94,6 +96,7 @@ const notSettled = (
   const leftMs = Math.max(settleMs, podStartMs) - settlingMs;
   const isLate = leftMs <= 0;
   const maySend = since(state, record.status?.nextAttemptAt, now) >= 0;
+  // The write that unblocks the effect comes before any wait, but is not sent once the action is about to give up.
   if (unblock !== undefined && maySend && (keepWaiting || !isLate))
     return announceExtra(state, unblock, now);
   // Back off, so that many slow starts do not crowd out the requests of the next decision.
@@ -102,7 +105,8 @@ const notSettled = (
     return waitFor(state, Math.min(againInMs, isLate ? OBSERVE_LATE_MS : everyMs), 'pods');
   if (!isLate) return waitFor(state, Math.min(everyMs, leftMs), 'pods');
 
-  // The time is over: report the most specific reason.
+  // The time is over: report the most specific reason. If something keeps a new pod from starting, the action was never
+  // put to the test, so it is Inconclusive rather than Failed.
   if (obstacle !== null) {
     const message = overdueText(obstacle);
     return finishOrUndo(state, { phase: 'Inconclusive', reason: 'SettleTimeout', message }, now);
@@ -118,11 +122,11 @@ const notSettled = (
 /** Continues the undo, unless the effect has settled after all or undoing would be harmful now. */
 const continueUndo = (
   state: ProtocolState,
-  settled: SettleResult,
+  progress: SettleResult,
   now: ClockReading,
 ): ProtocolTransition => {
-  if (settled.kind === 'settled') return writeStatus(state, now, { phase: 'Settling' });
-  const keepWaiting = settled.kind === 'waiting' && settled.keepWaiting === true;
+  if (progress.kind === 'settled') return writeStatus(state, now, { phase: 'Settling' });
+  const keepWaiting = progress.kind === 'waiting' && progress.keepWaiting === true;
   return keepWaiting ? waitFor(state, OBSERVE_LATE_MS, 'pods') : sendNext(state, now);
 };
 
@@ -146,7 +150,10 @@ const comparedRequestsIn = (answer: AnalysisAnswer | null | undefined) => {
   return answer?.kind === 'compared-requests' ? answer : null;
 };
 
-/** Checks any new image of a replaced pod first. The action continues only when that check has nothing to do. */
+/**
+ * Checks any new image of a replaced pod first. The action continues only when that check has nothing to do.
+ * @param answer the response to the check's query, when it is called again for the same observation
+ */
 export const afterObservation = (
   state: ProtocolState,
   input: SettleInput,
@@ -169,21 +176,23 @@ export const settleAction = (
   now: ClockReading,
 ): ProtocolTransition => {
   const { record, done } = input;
-  const settled = state.action.settle(input);
-  if (settled.kind === 'query')
-    return { state: { ...state, awaiting: { for: 'settle', input } }, request: settled };
-  if (settled.kind === 'trial')
-    return continueTrial(state, { for: 'trial', remedy: settled.remedy, input }, now);
-  if (phaseOf(record) === 'Undoing') return continueUndo(state, settled, now);
-  if (settled.kind === 'waiting') return notSettled(state, settled, input, now);
-  if (settled.kind === 'ended')
-    return finish(state, settled, now, settled.job && { job: settled.job });
-  if (settled.kind === 'obsolete') {
-    const { reason = 'TargetChanged', what: message } = settled;
+  const progress = state.action.settle(input);
+  if (progress.kind === 'query')
+    return { state: { ...state, awaiting: { for: 'settle', input } }, request: progress };
+  if (progress.kind === 'trial')
+    return continueTrial(state, { for: 'trial', remedy: progress.remedy, input }, now);
+  // This comes before the other results: a record that is being undone must not time out or start its undo again.
+  if (phaseOf(record) === 'Undoing') return continueUndo(state, progress, now);
+  if (progress.kind === 'waiting') return notSettled(state, progress, input, now);
+  if (progress.kind === 'ended')
+    return finish(state, progress, now, progress.job && { job: progress.job });
+  if (progress.kind === 'obsolete') {
+    const { reason = 'TargetChanged', what: message } = progress;
     return finishOrUndo(state, { phase: 'Failed', reason, message }, now);
   }
+  // The latest write has settled: send the next, or verify if there is none.
   if (done < record.spec.intents.length) return sendNext(state, now);
-  const { replacement, job } = settled;
+  const { replacement, job } = progress;
   return writeStatus(state, now, {
     phase: 'Verifying',
     ...(replacement === undefined ? {} : { replacement }),
@@ -266,6 +275,7 @@ const check = (state: ProtocolState, answers: Answers, now: ClockReading): Proto
       return endVerification(state, result, now);
     case 'continue': {
       if (elapsedMs < delayMs) return waitFor(state, delayMs - elapsedMs, 'time');
+      // A new leader has not watched the earlier part of the window, so the window starts again for it.
       const leftMs = windowMs - Math.min(elapsedMs, watchedMs);
       const intervalMs = durationMs(verify.interval);
       return waitFor(state, leftMs > 0 ? Math.min(intervalMs, leftMs) : intervalMs, 'time');

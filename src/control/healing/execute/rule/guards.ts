@@ -41,11 +41,16 @@ const earlierRuns = (input: GuardInput, records: readonly ActionSummary[]) => {
   );
 };
 
-/** Refuses a step that an approver has rejected for this workload. Rejections of other rules do not count. */
+/**
+ * Refuses a step that an approver has rejected for this workload. Without such a rejection the usual guard decides, but
+ * only on the HealingActions that no rule has created: rejections of other rules do not count.
+ */
 const noRejection = (input: GuardInput): Verdict =>
   withFacts({ records: input.records, policy: input.policy }, ({ records, policy }) => {
     const { plan, nowMs } = input;
     const { window } = policy.spec.safety.recurrence;
+    // A rejection counts if it came since the trigger began to fire or within the window, whichever reaches further
+    // back.
     const sinceMs = Math.min(beganAtMs(plan.diagnosis.evidence), nowMs - durationMs(window));
     const rejected = earlierRuns(input, records).find(
       ({ phase, finishedAtMs }) => phase === 'Rejected' && (finishedAtMs ?? nowMs) > sinceMs,
@@ -59,23 +64,29 @@ const noRejection = (input: GuardInput): Verdict =>
     return { kind: 'Refuse', reason: 'Rejected', message };
   });
 
+/** Refuses a workload that waits in a deadlock without causing it. Otherwise the usual guard decides. */
 const notDeadlockVictim = (input: GuardInput): Verdict => {
   const { target, diagnosis } = input.plan;
   const { deadlock } = diagnosis.evidence;
   const blockers = deadlock ? blockingWorkloads(deadlock) : [];
   const waitsForOthers = blockers.length > 0 && !blockers.includes(target.workload.uid);
+  // If the rule's trigger is about something else, its evidence has no deadlock, and the diagnosis has to say.
   const onlyWaits = deadlock ? waitsForOthers : input.isDeadlockVictim;
   const message = `${workloadText(target.workload)} only waits in a deadlock, and is left alone while that lasts`;
   return onlyWaits ? { kind: 'Refuse', reason: 'Inhibited', message } : notInhibited.check(input);
 };
 
+/** Refuses a rollback while controllers fight over the pod template, because they would overwrite it. */
 const noControllerFight = ({ plan, livelocks }: GuardInput): Verdict =>
   withFacts({ livelocks }, (known) => {
     const message = livelockObjection(plan, known.livelocks);
     return message === null ? PASS : { kind: 'Refuse', reason: 'NotConfident', message };
   });
 
-/** Refuses if the trigger fires for so many workloads that they probably share one cause. */
+/**
+ * Refuses if the trigger fires for so many workloads that they probably share one cause. Otherwise the usual guard
+ * decides.
+ */
 const notFiringEverywhere = (input: GuardInput): Verdict => {
   const { policy, plan, triggerEvidence: all = unknown('where else the trigger fires') } = input;
   return withFacts({ policy, all }, (known) => {
@@ -88,12 +99,15 @@ const notFiringEverywhere = (input: GuardInput): Verdict => {
   });
 };
 
+/** Refuses once the step has run on the workload as often as the policy allows within the window. */
 const notRecurring = (input: GuardInput): Verdict =>
   withFacts({ records: input.records, policy: input.policy }, ({ records, policy }) => {
     const { plan, nowMs } = input;
     const { window } = policy.spec.safety.recurrence;
+    // `true` selects the limits for disruptive actions, which apply to every rule.
     const max = limitsFor(policy.spec.safety, true).maxInARow ?? Infinity;
     const recentRuns = earlierRuns(input, records).filter(
+      // A HealingAction that never had an effect has no such time, and counts as infinitely old.
       (each) => nowMs - (chargedAtMs(each, nowMs) ?? -Infinity) < durationMs(window),
     );
     const message = `the fault of ${workloadText(plan.target.workload)} keeps coming back, so find its cause: step ${plan.step.name} has run as often as \`spec.safety.recurrence\` allows (${max} within ${window})`;
@@ -132,15 +146,17 @@ export const RULE_GUARDS: Action['guards'] = {
 };
 
 /**
- * Refuses a second HealingAction while one covers all pods. Plans for different pods get different names, and the
- * planner's watch may not show the first yet.
+ * Refuses a second HealingAction while one covers all pods, and otherwise checks the recurrence. Plans for different
+ * pods get different names, so they do not conflict when created, and the planner's watch may not show the first yet.
  */
 const oneForAllPods = (input: GuardInput): Verdict =>
   withFacts({ records: input.records }, ({ records }) => {
     const other = earlierRuns(input, records).find(
       ({ open, phase }) => open || phase === 'AwaitingApproval',
     );
-    if (other === undefined || input.recordName !== null) return notRecurring(input);
+    // A plan that has its HealingAction already is being evaluated again, and would not create a second one.
+    const hasOwnRecord = input.recordName !== null;
+    if (other === undefined || hasOwnRecord) return notRecurring(input);
     const message = `HealingAction ${other.name} already covers all pods of ${workloadText(input.plan.target.workload)}`;
     return { kind: 'Refuse', reason: 'Cooldown', message };
   });

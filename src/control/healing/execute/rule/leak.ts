@@ -19,7 +19,11 @@ const OVERTIME = { leastMs: 600_000, mostMs: 24 * 3_600_000 } as const;
 /** A trend goes on firing after the growth has stopped, for a time that depends on its length. */
 const LAG = { leastMs: 120_000, shareOfTrend: 0.5 } as const;
 
-/** The leak is over. That counts as a success only if no later restart or release can explain it. */
+/**
+ * Returns the result once the leak is over. It is a success only if no later restart or release can explain that.
+ * @param runs the evidence about the container in each pod of the workload
+ * @param sinceMs when the verification began
+ */
 const resultWhenOver = (
   check: VerifyInput,
   runs: readonly Evidence[],
@@ -38,7 +42,7 @@ const resultWhenOver = (
         kind === 'Template' && object.name === workload.name && atMs > sinceMs,
     );
   const message = `the memory of every pod of ${workload.name} shows that the leak is over`;
-  // A Job leaves the pod running, so a restart of its container was not the action's doing.
+  // An action that runs a Job leaves the pod running, so a restart of its container was not the action's doing.
   const isRestartedByOthers = job !== undefined && !isSameRun;
   if (!isRedeployed && !isRestartedByOthers)
     return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
@@ -55,6 +59,7 @@ const verifyLeak = (check: VerifyInput, triggerEvidence: readonly Evidence[]): V
   const { record, elapsedMs, watchedMs, windowMs, nowMs } = check;
   const { cause, workload, target, peersBefore } = record.spec;
   const sinceMs = Date.parse(record.status?.verification?.startedAt ?? '');
+  // The window starts again for a new leader, which has watched for less time than has elapsed.
   const pastWindowMs = Math.min(elapsedMs, watchedMs) - windowMs;
   const runs = triggerEvidence.filter(
     ({ subject }) =>
@@ -62,7 +67,8 @@ const verifyLeak = (check: VerifyInput, triggerEvidence: readonly Evidence[]): V
   );
   const lagMs = Math.max(LAG.leastMs, LAG.shareOfTrend * Number(cause.measures['trendAgeMs'] ?? 0));
   const leaking = runs.find(({ firing, subject, newestSampleMs }) => {
-    // Only a pod from before the action has an old trend that still fires.
+    // A pod from before the action keeps its old trend, which goes on firing for a while even if the leak has stopped.
+    // A new pod has no old trend, so its firing counts at once.
     const graceMs = peersBefore.includes(subject.pod.uid) ? Math.max(windowMs, lagMs) : 0;
     return firing && newestSampleMs > sinceMs + graceMs;
   });

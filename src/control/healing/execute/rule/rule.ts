@@ -22,7 +22,7 @@ import { unlessSuperseded, verdictSoFar } from '../shared/symptom-check.ts';
 import { RULE_GUARDS } from './guards.ts';
 import { alertDoubts, subjectReads } from './subject.ts';
 
-/** An alert must stay away for a while before it counts as ended. */
+/** The usual wait after the window. An alert, for example, must stay away for a while before it counts as ended. */
 const OVERTIME_MS = 120_000;
 
 /** How much longer a pending alert is given to fire or end, and a logged text to leave its window. */
@@ -35,12 +35,15 @@ const PENDING_MS = 3_600_000;
 const overtimeMs = (check: VerifyInput, newest: Evidence | null): number => {
   if (newest === null) return OVERTIME_MS;
   const { record, nowMs, windowMs } = check;
+  // The text has not been logged for a whole verification window, but the trigger may still count its older lines.
   if (newest.detector === LOG_TEXT && (newest.measures['quietMs'] ?? 0) >= windowMs)
     return PENDING_MS;
   const isRecovering = API_SERVER_DETECTORS.includes(newest.detector) && !newest.firing;
-  // A container that the action has not replaced starts again only after the kubelet's back-off.
+  // A container that the action has not replaced starts again only after the kubelet's back-off. So add the part of
+  // that back-off, and of the time to see the recovery, that the window has not covered.
   if (keepsPods(record) && (isCrashing(newest) || isRecovering))
     return OVERTIME_MS + Math.max(0, BACK_OFF_MS + OVERTIME_MS - windowMs);
+  // The source of the alert has reported recently, but does not say yet whether the alert has ended.
   const isUndecided =
     newest.detector === ALERT &&
     newest.classification === 'unknown' &&
@@ -51,7 +54,11 @@ const overtimeMs = (check: VerifyInput, newest: Evidence | null): number => {
   return state === 'Pending' || state === 'Ending' ? PENDING_MS : 2 * OVERTIME_MS;
 };
 
-/** Verifies a rule by what its trigger has seen since the action. The window starts again for a new leader. */
+/**
+ * Verifies a rule by what its trigger has seen since the action. Nothing is decided before the window is over, and it
+ * starts again for a new leader. Then a success ends the verification at once, and any other result only after the
+ * overtime.
+ */
 export const verifyTrigger = (check: VerifyInput): VerifyResult => {
   const { record, elapsedMs, watchedMs, windowMs } = check;
   const pastWindowMs = Math.min(elapsedMs, watchedMs) - windowMs;
@@ -62,6 +69,7 @@ export const verifyTrigger = (check: VerifyInput): VerifyResult => {
     newest?.detector === UNAVAILABLE
       ? { ...newest, samples: record.spec.limits.verify.minSamples }
       : newest;
+  // Reuse the check for symptoms, with the answers to both of its queries supplied. A rule has no diagnosis.
   const result = verdictSoFar({
     ...check,
     answers: {
@@ -75,7 +83,10 @@ export const verifyTrigger = (check: VerifyInput): VerifyResult => {
     : unlessSuperseded(check, result);
 };
 
-/** An alert about missing data or a failed query ends when its data source is back, whatever the action has done. */
+/**
+ * Turns a success into Inconclusive if the alert fired only for missing data or a failed query. Such an alert ends when
+ * its data source is back, whatever the action has done.
+ */
 const unlessNeverTrue = ({ record }: VerifyInput, result: VerifyResult): VerifyResult => {
   const alert = record.spec.rule?.alert;
   if (!alert?.unevaluated || result.kind !== 'end' || result.phase !== 'Succeeded') return result;
@@ -89,7 +100,10 @@ export const takenByRule = (action: Action | undefined): Action | undefined => {
   const { effect, risks, verify = verifyTrigger } = action.asRule;
   return {
     ...action,
+    // `othersWishes` honours annotations that forbid evicting a pod. Whether they apply depends on the action, so it
+    // keeps its own entry for that guard.
     guards: { ...RULE_GUARDS, othersWishes: action.guards.othersWishes },
+    // Dependencies are read only for an action that has `reads`, so an action without gets an empty one.
     reads: action.reads ?? (() => ({})),
     dependencies: (facts) => ({ ...action.dependencies?.(facts), ...subjectReads(facts) }),
     whyAsk: (facts) => {

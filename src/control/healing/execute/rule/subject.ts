@@ -10,12 +10,16 @@ import type { ActionFacts } from '../action.ts';
 const HPA = 'HorizontalPodAutoscaler';
 const AUTOSCALERS = { group: 'autoscaling', version: 'v2', resource: 'horizontalpodautoscalers' };
 
+/** Lists the autoscalers of the namespace if the alert names one, to see which workload it scales. */
 export const subjectReads = ({ rule, workload }: ActionFacts): Readonly<Record<string, Place>> =>
   rule?.alert?.object?.kind === HPA
     ? { alertAutoscalers: { ...AUTOSCALERS, namespace: workload.ref.namespace } }
     : {};
 
-/** Returns whether an object belongs to the workload; `undefined` if the object was not found. */
+/**
+ * Returns whether an object belongs to the workload; `undefined` if the object was not found. Pods and claims are
+ * looked up only among the workload's own: another pod gives `undefined`, and another claim false.
+ */
 const belongsToWorkload = (
   { kind, name }: AlertObject,
   facts: ActionFacts,
@@ -35,6 +39,7 @@ const belongsToWorkload = (
     const scaled = at(autoscaler, 'spec', 'scaleTargetRef');
     return at(scaled, 'kind') === workload.ref.kind && at(scaled, 'name') === workload.ref.name;
   }
+  // Any other kind, such as a Service or a PodDisruptionBudget, belongs to the workload if it selects the target pod.
   const selecting = surroundings.kind === 'known' ? surroundings.value.selecting : [];
   const object = selecting.find((each) => each.kind === kind && each.name === name);
   return object && selectorMatches(object.selector, target.labels);
@@ -47,9 +52,11 @@ export const confirmedObject = (facts: ActionFacts): AlertObject | undefined => 
   return object && belongsToWorkload(object, facts) ? object : undefined;
 };
 
+/** Says why the alert may be about another workload; `undefined` if nothing suggests that. */
 const whyNotSubject = (facts: ActionFacts): string | undefined => {
   const { object, doubt } = facts.rule?.alert ?? {};
-  // The analysis has already checked pods, claims and Services. For these two kinds it knows only the name.
+  // `doubt` is what the analysis has concluded. It stands for pods, claims and Services, which the analysis can check.
+  // Of an autoscaler or a budget it knows only the name, so the live object decides if it was found.
   if (object?.kind !== HPA && object?.kind !== 'PodDisruptionBudget') return doubt;
   const belongs = belongsToWorkload(object, facts);
   if (belongs === undefined) return doubt;
