@@ -63,6 +63,7 @@ export class ConfigMapPoll {
   /** The pause between urgent reads of one ConfigMap that keeps all of them within `URGENT.perSecond`. */
   #urgentIntervalMs: number = URGENT.intervalMs;
   #sweepAtMs = -Infinity;
+  /** Whether a denial counts only for its own namespace, and not for all. */
   #isByNamespace: boolean;
 
   /** @param isByNamespace the permission may be granted in some namespaces only, as for `revert` */
@@ -78,7 +79,8 @@ export class ConfigMapPoll {
     if (nowMs < this.#sweepAtMs) return;
     for (const [namespace, ms] of this.#deniedMs)
       if (nowMs - ms > DENIED_MS.usual) this.#deniedMs.delete(namespace);
-    // Workloads that no policy selects are followed too: a feature flag server breaks others, and shows no fault itself.
+    // Workloads that no policy selects are followed too. The config of a feature flag server, for example, can break
+    // other workloads while the server shows no fault itself.
     const allowed = [...namespaces].filter((each) => this.#mayPoll(each));
     for (const { ref } of allowed.flatMap((each) => state.workloads(each)))
       if (this.#follow(ref).length > 0) state.changes.followStarts(ref);
@@ -87,6 +89,7 @@ export class ConfigMapPoll {
         ({ namespace, readMs }) => nowMs - readMs >= USUAL.intervalMs && this.#mayPoll(namespace),
       )
       .sort((a, b) => a.readMs - b.readMs);
+    // No other sweep starts until the reads of this one are done.
     this.#sweepAtMs = Infinity;
     void this.#readAll(inTurn(due).slice(0, (USUAL.perSecond * SWEEP_MS) / 1_000)).finally(() => {
       this.#sweepAtMs = nowMs + SWEEP_MS;
@@ -101,8 +104,11 @@ export class ConfigMapPoll {
   async refresh(workload: WorkloadRef, onsetMs: UnixMs): Promise<boolean> {
     const { clock } = this.#ports;
     const nowMs = clock.monoMs();
+    // The permission was denied a moment ago. It is optional, so that is no failure.
     if (nowMs - (this.#deniedMs.get(workload.namespace) ?? -Infinity) < DENIED_MS.urgent)
       return true;
+    // The last read is reused if it came after the onset and is no older than the urgent interval. One from the last
+    // `URGENT.intervalMs` is always reused.
     const validMs = Math.max(
       URGENT.intervalMs,
       Math.min(this.#urgentIntervalMs, clock.wallMs() - onsetMs),
@@ -115,8 +121,8 @@ export class ConfigMapPoll {
   }
 
   /**
-   * `rbac.configMaps` grants the permission everywhere or nowhere, so one denial counts for all until a read
-   * succeeds.
+   * Returns whether no recent denial rules out a read. The chart value `rbac.configMaps` grants the permission
+   * everywhere or nowhere, so one denial counts for all namespaces, until a read succeeds somewhere.
    */
   #mayPoll(namespace: string): boolean {
     return this.#isByNamespace ? !this.#deniedMs.has(namespace) : this.#deniedMs.size === 0;
@@ -140,7 +146,10 @@ export class ConfigMapPoll {
       });
   }
 
-  /** Stops following the ConfigMaps that are unused or beyond the share of their namespace, and returns the others. */
+  /**
+   * Stops following the ConfigMaps that are unused or beyond the share of their namespace, and returns the others.
+   * Urgent ones are kept first, and their number sets `#urgentIntervalMs`.
+   */
   #prune(nowMs: number): readonly Followed[] {
     const used = [...this.#followed.values()].filter(({ usedMs }) => nowMs - usedMs < UNUSED_MS);
     const urgent = used.filter(({ urgentMs }) => nowMs - urgentMs < USUAL.intervalMs);
@@ -159,6 +168,7 @@ export class ConfigMapPoll {
     for (const each of due) if (this.#mayPoll(each.namespace)) await this.#read(each);
   }
 
+  /** Reads a ConfigMap and passes it to the change log. Resolves to false if that fails, other than by a denial. */
   #read(followed: Followed): Promise<boolean> {
     const { cluster, clock, state } = this.#ports;
     const { namespace, name } = followed;
@@ -176,6 +186,7 @@ export class ConfigMapPoll {
         // The permission exists here, so from now on a denial counts only for its own namespace.
         this.#isByNamespace = true;
         this.#deniedMs.delete(namespace);
+        // `#prune` may have dropped it during the read, and the change log must not learn of it again.
         if (this.#followed.get(`${namespace}/${name}`) === followed)
           state.changes.see(
             'configmaps',

@@ -26,6 +26,7 @@ interface PolicyEvidence {
  */
 export class EvidenceStore {
   readonly #byPolicy = new Map<string, PolicyEvidence>();
+  /** `null` until the first call of `retain`. All evidence is accepted until then. */
   #watched: ReadonlyMap<string, WatchedSubjects> | null = null;
 
   /** Stores the evidence of one analysis round. */
@@ -63,6 +64,7 @@ export class EvidenceStore {
         this.#byPolicy.delete(policyUid);
         continue;
       }
+      // The same object as last time: what the policy watches has not changed.
       if (before?.get(policyUid) === watched.get(policyUid)) continue;
       for (const evidence of stored.rows.values())
         if (!this.#isWatched(evidence)) this.#drop(evidence);

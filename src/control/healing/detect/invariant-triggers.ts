@@ -117,7 +117,7 @@ export class InvariantTriggers {
     this.#store = store;
   }
 
-  /** Takes an evaluation, and returns whether a trigger reports it. */
+  /** Records an evaluation, and returns whether a trigger watches it. Others are ignored. */
   note(
     { metadata, spec, status }: InvariantSpec,
     { ref }: WorkloadFacts,
@@ -127,8 +127,9 @@ export class InvariantTriggers {
     const key = `${metadata.name}/${ref.uid}`;
     const before = this.#readings.get(key);
     const atMs = this.#clock.wallMs();
+    // `round` makes an entry for everything that a trigger watches, so there is no trigger for this one.
     if (before === undefined) return false;
-    // The status has the onset that an earlier leader saw.
+    // If the verdict is new to this process, the status may have the time at which an earlier leader first saw it.
     const row = status?.workloads?.find(
       (each) => each.workload === `${ref.kind}/${ref.name}` && each.verdict === verdict,
     );
@@ -150,6 +151,7 @@ export class InvariantTriggers {
     return true;
   }
 
+  /** Stores the evidence for each trigger and workload, and decides which evaluations `note` accepts from now on. */
   round(watched: readonly WatchedPolicy[]): void {
     if (this.#clock.monoMs() < this.#dueAtMs) return;
     this.#dueAtMs = this.#clock.monoMs() + INTERVAL_MS;

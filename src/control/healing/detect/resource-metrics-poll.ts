@@ -42,12 +42,14 @@ export class ResourceMetricsPoll {
       const pod = state.pod(podUid);
       return pod !== undefined && namespaces.has(pod.facts.namespace);
     });
+    // `undefined` stands for one list of the whole cluster.
     const lists = namespaces.size < MANY_NAMESPACES ? [...namespaces] : [undefined];
     const answered = new AbortController();
     await Promise.race([
       this.#pollAll(lists, namespaces),
       clock.sleep(MAX_WAIT_MS, answered.signal),
     ]);
+    // Cancels the timer if the poll was faster.
     answered.abort('answered');
   }
 
@@ -75,7 +77,8 @@ export class ResourceMetricsPoll {
     if (reply.kind !== 'ok') {
       const entity = list ?? 'all namespaces';
       log.debug('metrics.k8s.io could not be read', { entity, error: reply.message });
-      // With namespaced permissions, one forbidden namespace would otherwise leave all others without samples.
+      // The operator may have the permission only in its namespaces. The list of the whole cluster is then forbidden,
+      // so each namespace is listed by itself.
       const isForbidden = reply.kind === 'refused' && reply.status === 403;
       if (list === undefined && isForbidden) await this.#pollAll([...namespaces], namespaces);
       return;
@@ -93,7 +96,8 @@ export class ResourceMetricsPoll {
     return items.flatMap((item) => {
       const pod = pods.get(textAt(item, 'metadata', 'name'));
       const timeMs = Date.parse(textAt(item, 'timestamp'));
-      // A sample from before the pod was created belongs to an earlier pod of the same name.
+      // A sample from before the pod was created belongs to an earlier pod of the same name. The negated comparison
+      // also drops a time that could not be parsed.
       if (pod === undefined || !(timeMs >= pod.createdAtMs)) return [];
       return listAt(item, 'containers').flatMap((container) => {
         const bytes = parseQuantity(textAt(container, 'usage', 'memory'));

@@ -15,19 +15,22 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 export const CHANGED_MS = 180_000;
 
 /**
- * Returns whether a change can be what broke a workload. A drain and a scaling are expected to move pods, and a new
- * installation has yet to start them.
+ * Returns whether a change can be what broke a workload. Homeostat's own changes do not count. Nor do a drain and a
+ * scaling, which are expected to move pods.
  * @param hasServed the workload has been seen available
  */
 export const mayBreak = (change: WorkloadChange, hasServed: boolean): boolean => {
   const { kind, operation } = change;
   if (isHomeostatChange(change) || kind === 'Node' || kind === 'Replicas') return false;
+  // A workload that has never served may be a new installation that is still starting. One that was recreated is not.
   if (!hasServed) return kind === 'Template' && operation === 'Recreated';
+  // A new object rarely breaks what already runs, unless its purpose is to restrict pods.
   return operation !== 'Created' || kind === 'NetworkPolicy' || kind === 'Quota';
 };
 
 /** Returns whether the update strategy stops the last pod before a new one is Ready. */
 const updatesWithGap = ({ rollout, desiredReplicas }: WorkloadFacts): boolean => {
+  // Without the settings of a rollout, assume that pods are replaced one at a time, the old one first.
   if (rollout === null) return desiredReplicas === 1;
   const { strategy, maxSurge, maxUnavailable } = rollout;
   const value = Number.parseInt(maxUnavailable, 10);
@@ -43,8 +46,8 @@ const updatesWithGap = ({ rollout, desiredReplicas }: WorkloadFacts): boolean =>
 const LAG_MS = 10_000;
 
 /**
- * Returns whether the update strategy explains why no pod is Ready. It does not if the workload was down before the
- * update, as when somebody restarts a broken workload.
+ * Returns whether the update strategy explains why no pod is Ready. It does not if all recorded changes came after the
+ * workload went down, as when somebody restarts a broken workload.
  */
 export const explainsGap = (
   workload: WorkloadFacts,

@@ -20,7 +20,7 @@ interface Failed {
   readonly finding?: Finding | undefined;
 }
 
-/** Removes the last part of a Job's name, and any other generated part. */
+/** Removes the last part of a Job's name and any other generated part: `scan-2024-web-x7k2p` gives `scan-web`. */
 const stemOf = (name: string): string => {
   const [first, ...rest] = name.split('-');
   return [first, ...rest.slice(0, -1).filter((each) => !GENERATED.test(each))].join('-');
@@ -40,6 +40,7 @@ export const foldAlikeJobs = (
         ? { ...workload.ref, finding, isKept: isReported(workload) }
         : [],
     )
+    // The first Job of each group will stand for it. That is one that has been reported already, or else the newest.
     .sort((a, b) => Number(b.isKept) - Number(a.isKept) || b.finding.sinceMs - a.finding.sinceMs);
   const groups = Map.groupBy(jobs, ({ namespace, name, finding }) =>
     [namespace, stemOf(name), finding.reason, finding.signature].join(),

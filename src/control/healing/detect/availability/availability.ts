@@ -71,14 +71,17 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
   }),
 );
 
-/** The outages that open Incidents record, by namespace and name of the workload (its uid for a Job or CronJob). */
+/**
+ * The outages that open Incidents record, by namespace and name of the workload (its uid for a Job or CronJob). They
+ * are called "recalled": after a restart, the operator continues from them.
+ */
 const recalledIn = oncePer((incidents: readonly Incident[]): ReadonlyMap<string, Recalled> => {
   const outages = new Map<string, Recalled>();
   for (const { metadata, spec, status } of incidents.filter(isUnresolved)) {
     const { outage, diagnosis } = status ?? {};
     if (outage === undefined || diagnosis === undefined) continue;
     const suspect = status?.changes?.find((change) => change.suspect);
-    // A CronJob often has the name of a Deployment.
+    // A CronJob often has the same name as a Deployment, so the uid keeps the two apart.
     const { workload } = spec.subject;
     const id = isBatch(workload) ? workload.uid : outage.workload;
     outages.set(`${metadata.namespace}/${id}`, {
@@ -124,6 +127,7 @@ const stateText = (
   { state, ready, finding, note }: AvailabilityVerdict,
   desiredReplicas: number,
 ): string => {
+  // Only a Job or CronJob has a note. It has no replicas to count.
   if (note !== undefined) return finding?.message ?? note;
   const count = `${ready} of ${desiredReplicas} replicas are Ready`;
   if (finding) return `${count}: ${finding.message}`;
@@ -154,6 +158,7 @@ const evidenceOf = (
     symptom: {
       sinceMs: finding?.sinceMs ?? null,
       traceIds: [],
+      // `endedMs` is when harm was last seen. It becomes the end of the outage only once the workload has recovered.
       ...(state === 'available' && endedMs && { endedMs }),
       ...(state === 'waiting' && endedMs && { harmSeenMs: endedMs }),
     },
@@ -246,12 +251,15 @@ export class Availability {
         return { ...limits, policy, trigger, subjects };
       }),
     );
+    // The platform rules read the verdicts above. They run before the evidence is stored, so that it can name their
+    // causes. `refresh` comes last, because it starts the reads that all these steps have requested.
     this.#platform.routes.round(watched, this.#store);
     this.#platform.look(watchers, this.#lookups, isLeading);
     for (const watcher of watchers) this.#storeEvidence(watcher, nowMs);
     this.#lookups.refresh(isLeading);
   }
 
+  /** Stores the verdicts of one trigger. The finding for a victim of a platform fault gets that fault as its cause. */
   #storeEvidence({ trigger, subjects, platform }: EvaluatedTrigger, nowMs: UnixMs): void {
     const isReported = (job: WorkloadFacts): boolean =>
       this.#recalled(job) !== undefined ||
@@ -277,6 +285,7 @@ export class Availability {
     );
   }
 
+  /** Evaluates a workload, and keeps its watch for the next round. A watch that no trigger asks for is dropped. */
   #verdictOn(
     workload: WorkloadFacts,
     limits: Limits,
@@ -294,8 +303,10 @@ export class Availability {
     const known = this.#watches.get(key);
     if (known !== undefined) return known.verdict;
     const watch = previousWatches.get(key)?.watch ?? new WorkloadWatch(recalled, limits.nowMs);
+    // A new watch may follow a restart of the operator, so the `StopWatch` gets the open Incident's finding too.
     if (recalled && !previousWatches.has(key)) this.#stops.recall(workload.ref, recalled);
-    // Stopped responses may be intended, so they are not reported while another trigger sees failures.
+    // Stopped responses may be intended, so they are the weaker evidence. They are left out while another trigger sees
+    // failed requests, as opposed to slow ones.
     const isFailing = symptoms.some(({ detector }) => !DELAY_DETECTORS.includes(detector));
     const failingNodes = limits.platform ? this.#platform.failingNodes : undefined;
     const verdict = watch.look(
@@ -324,6 +335,7 @@ export class Availability {
     return { ...evidence, replicas: withCount(stored?.replicas ?? [], count) };
   }
 
+  /** Returns whether the evidence differs from the stored one, or that is due for renewal. */
   #shouldStore({ trigger, subject, summary, classification, newestSampleMs }: Evidence): boolean {
     const stored = this.#store.get(trigger.policyUid, trigger.trigger, subject.workload?.uid ?? '');
     return (

@@ -14,7 +14,10 @@ const STABLE_MS = 600_000;
 
 const endOf = ({ lastTermination }: Container): number => lastTermination?.finishedAtMs ?? 0;
 
-/** @param lastEndMs when any container of the pod last terminated */
+/**
+ * Returns whether a container has restarted several times, and has had no stable run since.
+ * @param lastEndMs when any container of the pod last terminated
+ */
 const restartsRepeatedly = (
   { restartCount, startedAtMs, lastTermination }: Container,
   lastEndMs: number,
@@ -32,6 +35,7 @@ export const crashingContainers = ({
 }: ObservedPod): readonly Container[] => {
   const lastEndMs = Math.max(...facts.containers.map(endOf));
   const isWaiting = ({ name }: Container): boolean => name === obstacle?.container;
+  // The strongest sign is first: it keeps restarting; it has terminated at all; it is not Ready.
   const signs: readonly ((container: Container) => boolean)[] = [
     (container) => isWaiting(container) || restartsRepeatedly(container, lastEndMs),
     (container) => isWaiting(container) || container.lastTermination !== null,

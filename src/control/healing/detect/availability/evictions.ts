@@ -10,8 +10,8 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
 
 /**
- * An eviction loop is over when a replacement has lived twice as long as the last evicted pod, within these bounds.
- * `afterThree` replaces `most` after three evictions in a row.
+ * An eviction loop is over when a replacement has lived twice as long as the last evicted pod. That time is kept
+ * between `least` and `most`. After three evictions in a row, the upper bound is `afterThree`.
  */
 const CALM_MS = { least: 120_000, most: 600_000, afterThree: 86_400_000 } as const;
 const MAX_EVICTIONS = 8;
@@ -29,10 +29,13 @@ interface Eviction {
 export const hasEnded = ({ phase }: PodFacts): boolean =>
   phase === 'Failed' || phase === 'Succeeded';
 
-/** Returns the pod's eviction, if any. A node shutdown ends pods in the same way, but is as ordinary as a drain. */
+/**
+ * Returns the eviction of a pod that has ended, as a list of at most one. A node shutdown ends pods in the same way,
+ * but is as ordinary as a drain, and does not count.
+ */
 const evictionOf = ({ facts, obstacle }: ObservedPod): readonly Eviction[] => {
   if (!hasEnded(facts) || /Terminated|Shutdown/.test(obstacle?.reason ?? '')) return [];
-  // A deleted pod ends too, in every rollout.
+  // Every rollout deletes pods, and those end too. Without a reason in its status, such a pod was not evicted.
   if (facts.deleting && obstacle === undefined) return [];
   const ends = facts.containers.map(({ lastTermination }) => lastTermination?.finishedAtMs ?? 0);
   const atMs = Math.max(facts.createdAtMs, facts.notReadySinceMs ?? 0, ...ends);
@@ -65,9 +68,11 @@ export class Evictions {
   /** Newest first. */
   #recent: readonly Eviction[] = [];
 
+  /** Adds the evictions that the pods show now to the remembered ones. */
   follow(pods: readonly ObservedPod[]): void {
     const all = [...pods.flatMap(evictionOf), ...this.#recent];
     if (all.length === 0) return;
+    // The map keeps the last entry for each pod, so an eviction stays as it was first seen.
     this.#recent = [...new Map(all.map((each) => [each.pod.uid, each])).values()]
       .sort((a, b) => b.atMs - a.atMs)
       .slice(0, MAX_EVICTIONS);
@@ -84,17 +89,20 @@ export class Evictions {
     // Two evictions that are hours apart may be chance, but three are not.
     const mostMs = this.#predecessorOf(previous) ? CALM_MS.afterThree : CALM_MS.most;
     const calmMs = Math.min(mostMs, Math.max(CALM_MS.least, 2 * livedMs));
+    // No loop: the last pod lived too long for one, or its replacement has by now.
     if (livedMs >= calmMs || nowMs - last.atMs >= calmMs) return null;
-    // The previous eviction is quoted while the Events of the last one are being read.
+    // The Events of the last eviction may not have been read yet. The previous eviction is quoted until they are.
     const lastExplanation = explanationOf(last, evaluation);
     const previousExplanation = explanationOf(previous, evaluation);
     const explanation = lastExplanation ?? previousExplanation;
+    // Nothing confirms that the kubelet ended these pods.
     if (explanation === undefined) return null;
     const finding = findingOf(
       lastExplanation ? last : previous,
       previous.atMs,
       `${explanation}; that happens to the replacements too`,
     );
+    // After a long time without an eviction, the workload probably serves. Any other finding then matters more.
     return { ...finding, isLatent: nowMs - last.atMs >= CALM_MS.most };
   }
 
@@ -109,7 +117,8 @@ export class Evictions {
   /** Reports the eviction as the reason, if the pod that finds no node replaces an evicted pod. */
   explain(finding: Finding, evaluation: Evaluation): Finding {
     const [pod] = finding.pods ?? [];
-    if (pod?.nodeName !== null) return finding;
+    const waitsForNode = pod?.nodeName === null;
+    if (!waitsForNode) return finding;
     const eviction = this.#recent.find(
       ({ atMs }) => Math.abs(pod.createdAtMs - atMs) <= SAME_TIME_MS,
     );

@@ -94,7 +94,9 @@ export const quoted = ({ reason, message }: Pick<ObjectEvent, 'reason' | 'messag
   return line === '' ? reason : `${reason} (${line})`;
 };
 
-/** Builds a message from our fact and a quote of Kubernetes. `parts` has the two separately. */
+/**
+ * Builds a message from our fact and a quote of Kubernetes, with `joint` between them. `parts` has the two separately.
+ */
 export const saying = (
   fact: string,
   event: Pick<ObjectEvent, 'reason' | 'message'> | undefined,
@@ -110,6 +112,10 @@ export const saying = (
   };
 };
 
+/**
+ * Each pattern captures a name, as in `exceeded quota: compute`, `configmap "app" not found` or `couldn't find key url
+ * in Secret shop/db`.
+ */
 const NAMED_OBJECTS = [
   { kind: 'ResourceQuota', pattern: /(?:exceeded|failed) quota: ([\w.-]+)/ },
   { kind: 'ConfigMap', pattern: /(?:configmap "|in ConfigMap [\w-]+\/)([\w.-]+)/ },

@@ -33,7 +33,9 @@ interface Entry<T = unknown> {
   readonly read: () => Promise<readonly T[] | null>;
   /** The longest time between two reads. */
   readonly mostMs: number;
+  /** When it was first requested. */
   readonly firstMs: MonoMs;
+  /** When the next read is due; `Infinity` while one is under way. */
   dueMs: MonoMs;
   items: readonly T[] | null;
 }
@@ -51,7 +53,9 @@ export const eventOf = (raw: unknown): ObjectEvent => ({
 
 export class Lookups {
   readonly #ports: Ports;
+  /** The entries that were requested before the last `refresh`. */
   #entries = new Map<string, Entry>();
+  /** The entries that have been requested since. */
   #requested = new Map<string, Entry>();
   #reading = 0;
 
@@ -85,6 +89,7 @@ export class Lookups {
     );
   }
 
+  /** Counts the requests to a Service that have failed at an ingress controller. */
   readonly failuresAt: Evaluation['failuresAt'] = ({ namespace, name }, fromMs) => {
     const counts = this.#lookUp(`${namespace}/${name}`, namespace, async () => {
       const { analysis, clock } = this.#ports;
@@ -95,6 +100,7 @@ export class Lookups {
         name,
         sinceMs,
       });
+      // The cache holds lists, so the count is wrapped in one.
       return [count];
     });
     return counts?.[0] ?? null;
@@ -133,6 +139,7 @@ export class Lookups {
     );
   }
 
+  /** Returns the cached items, and records the request so that the next `refresh` keeps the entry and reads it. */
   #lookUp<T>(
     key: string,
     namespace: string | undefined,

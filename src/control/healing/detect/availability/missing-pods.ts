@@ -20,7 +20,7 @@ export interface Vacancy {
  * @param describe the kubectl arguments that describe the pod's owner
  */
 export const refusalFinding = (refusal: string, describe: string): Omit<Finding, 'sinceMs'> => {
-  // Each attempt has another pod name, which says nothing.
+  // Drop a prefix such as `pods "web-x7k2p" is `. Each attempt has another pod name, which would change the message.
   const detail = refusal.replace(/^.*?pods "[^"]*" is /, '');
   const description = saying('its pods cannot be created', {
     reason: 'FailedCreate',
@@ -68,12 +68,14 @@ export const missingPodsFinding = (
   // A ReplicaSet reports a refusal in a condition. StatefulSets and DaemonSets report it only in Events.
   const reportsInEvents = workloadKind(ref.kind)?.revisions === 'controllerrevisions';
   const events = reportsInEvents ? eventsOf(ref) : [];
+  // A refusal from before the newest pod was created is outdated: the controller has succeeded since.
   const newestMs = pods.reduce((most, { facts }) => Math.max(most, facts.createdAtMs), 0);
   if (events === null) return null;
   const refusal =
     createFailure ??
     events.find(({ reason, lastMs }) => reason === 'FailedCreate' && lastMs >= newestMs)?.message;
   if (refusal !== undefined) return { ...refusalFinding(refusal, command), sinceMs };
+  // Without a refusal the controller may just be slow, so it gets the longer time of the progress deadline.
   if (waitedMs < deadlineMs) return null;
   const stuck = leaving[0]?.facts.name;
   if (stuck)

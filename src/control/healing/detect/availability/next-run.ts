@@ -27,11 +27,17 @@ const withoutLongStep = (whole: string, first: string, step: number, index: numb
   return first === '*' ? String(FIRST_VALUES[index]) : first;
 };
 
-/** Rewrites what Kubernetes reads differently from croner: a wildcard in a list or with a step of one, and `5/10`. */
+/**
+ * Rewrites the forms that Kubernetes reads differently from croner, the library that parses the schedule.
+ * @param index the position of the field in the schedule
+ */
 const normalizedField = (field: string, index: number): string => {
+  // One item of the list is `*` or `*/1`, as in `5,*`.
   const matchesEveryValue = /(?:^|,)\*(?:\/1)?(?:,|$)/.test(field);
   if (matchesEveryValue) return '*';
+  // A single value with a step runs to the end of the range: the minutes `5/10` become `5-59/10`.
   const withRanges = field.replaceAll(/(?<=^|,)(\w+)\//g, `$1-${LAST_VALUES[index]}/`);
+  // Matches each item with a step, such as `*/90` or `5-59/90`, and captures its first value and the step.
   return withRanges.replaceAll(/(\*|\w+)(?:-\w+)?\/(\d+)/g, (whole, first, step) =>
     withoutLongStep(whole, first, Number(step), index),
   );
@@ -45,7 +51,9 @@ const parsed = (text: string): Schedule => {
 const nextOnWall = (schedule: Schedule, wallMs: number): number =>
   MINUTE_MS * nearestMinute(schedule, Math.floor(wallMs / MINUTE_MS) + 1, 1);
 
-/** A time that daylight saving skips has no run. */
+/**
+ * Returns the next run in a known time zone. A time that daylight saving skips has no run, so the next one is tried.
+ */
 const nextInZone = (zone: string, schedule: Schedule, afterMs: UnixMs): UnixMs => {
   let wallMs = afterMs + zoneOffsetMs(zone, afterMs);
   for (let skipped = 0; skipped <= MAX_SKIPPED_RUNS; skipped += 1) {
@@ -67,10 +75,11 @@ const nextInZone = (zone: string, schedule: Schedule, afterMs: UnixMs): UnixMs =
 const nextInUnknownZone = (schedule: Schedule, lastMs: UnixMs, afterMs: UnixMs): UnixMs => {
   const next = (fromMs: UnixMs, offsetMs: number) =>
     nextOnWall(schedule, fromMs + offsetMs) - offsetMs;
+  // An offset fits if the schedule, read with that offset, has a run at exactly `lastMs`. 0 means no known run.
   const fitting = OFFSETS_MS.filter((each) => lastMs > 0 && next(lastMs - 1, each) === lastMs);
   const offsets = fitting.length > 0 ? fitting : OFFSETS_MS;
   const nextMs = Math.max(...offsets.map((each) => next(afterMs, each)));
-  // Outside UTC, daylight saving may end before the run, which delays it by an hour.
+  // If the zone may be another than UTC, daylight saving may end before the run. That delays it by an hour.
   return offsets.includes(0) && nextMs === next(afterMs, 0) ? nextMs : nextMs + HOUR_MS;
 };
 
@@ -84,6 +93,7 @@ export const nextRunMs = (
   }: Pick<CronFacts, 'schedule' | 'timeZone' | 'scheduledMs' | 'editedMs'>,
   afterMs: UnixMs,
 ): UnixMs => {
+  // A schedule may begin with its zone, as in `CRON_TZ=Europe/Paris 0 3 * * *`. Otherwise `timeZone` applies.
   const [, zone = timeZone, text = ''] =
     /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.{1,512})$/s.exec(schedule.trim()) ?? [];
   try {

@@ -14,9 +14,12 @@ import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, saying } f
 import { schedulingFinding } from './scheduling.ts';
 import { isVolumeEvent, MISSING_CONFIG, startFailureIn, volumeHolder } from './start-failure.ts';
 
-/** The time allowed for a start, if neither a startup probe nor an earlier pod of the template shows it. */
+/**
+ * The time allowed for a start if no pod of the same template has shown how long it takes. A pod whose probes allow
+ * more gets that time instead.
+ */
 const UNKNOWN_START_MS = 240_000;
-/** Replaces `UNKNOWN_START_MS` if a probe uses a port that the pod does not declare. */
+/** The shorter time allowed if a probe uses a port that the pod does not declare, and so will probably never pass. */
 const DOUBTFUL_START_MS = 30_000;
 
 /** What the workload knows about one of its pods. */
@@ -30,9 +33,9 @@ export interface PodContext {
   readonly deadlineMs: number;
   /** How long the containers of its template have taken to become Ready. */
   readonly usualStartMs: number | undefined;
-  /** Overrides `UNKNOWN_START_MS`. */
+  /** Overrides `UNKNOWN_START_MS`: the time for the first start of a template, whose duration is not known yet. */
   readonly firstStartMs?: number | undefined;
-  /** Overrides `DOUBTFUL_START_MS`. */
+  /** Overrides `DOUBTFUL_START_MS`: the time for such a first start if the port of a probe looks wrong. */
   readonly doubtfulStartMs?: number | undefined;
   /** Ports on which probes of the workload have passed. */
   readonly provenPorts: readonly Port[];
@@ -42,6 +45,7 @@ export interface PodContext {
 
 type Reason = Omit<Finding, 'sinceMs' | 'command'> & Partial<Pick<Finding, 'command'>>;
 
+/** Matches waiting reasons such as `ErrImagePull`, `RegistryUnavailable` and `SignatureValidationFailed`. */
 const IMAGE_FAILURE = /Image|Registry|Signature/;
 const CONFIG_FIX =
   'create the ConfigMap or Secret with that name and key, or correct the reference';
@@ -103,6 +107,7 @@ const wrongProbePort = (
 ): Reason | null => {
   const { facts, ports, readyContainers } = pod;
   const { declared = [], probed = [] } = ports ?? {};
+  // Declaring ports is optional. If the pod declares none, any port may be right.
   if (declared.length === 0) return null;
   const isFailing = (container: string): boolean =>
     isCrashing
@@ -119,6 +124,8 @@ const wrongProbePort = (
     // An HTTP status shows that something listens on the port.
     if (failure?.message.includes('statuscode')) continue;
     const hasKilled = events.some(({ message }) => message.includes(`failed ${kind} probe`));
+    // The probe must fit the symptom. A crash loop needs an Event that this probe killed the container. A pod that is
+    // only unready cannot be due to its liveness probe.
     const explainsFailure = isCrashing ? hasKilled : probe !== 'livenessProbe';
     if (!explainsFailure) continue;
     return {
@@ -144,7 +151,8 @@ const killedByProbe = (pod: ObservedPod, events: readonly ObjectEvent[]): Reason
     );
     const kind = /failed (liveness|startup) probe/.exec(kill?.message ?? '')?.[1];
     if (!kill || !kind || end === null || end.reason === 'OOMKilled') continue;
-    // The kubelet limits how often it repeats an Event, so an old Event still counts if the container was stopped.
+    // A kill long before the container ended is about an earlier run. But the kubelet limits how often it repeats an
+    // Event, so the old Event still counts if the last run was also stopped from outside.
     const isAboutEarlierRun = kill.lastMs < end.finishedAtMs - graceMs - KILL_SLACK_MS;
     if (isAboutEarlierRun && !end.isStopped) continue;
     const failure = probeFailureIn(events, kind);
@@ -177,7 +185,10 @@ const crashReason = (pod: ObservedPod): Reason => {
   return { reason: 'Crashing', message, cites: lastTermination?.reason, fix, command, container };
 };
 
-/** Explains a pod in which no container runs. Its status says only `ContainerCreating`, so this needs its Events. */
+/**
+ * Explains a pod in which no container runs. Its status says only `ContainerCreating`, so this needs its Events. A
+ * missing config or a broken volume is reported at once. Anything else may still pass, and waits for `isOverdue`.
+ */
 const notStarted = (
   { facts }: ObservedPod,
   isOverdue: boolean,
@@ -259,12 +270,14 @@ const runningButUnready = (
   const wrongPort = wrongProbePort(pod, context, events);
   const { startupMs = 0 } = pod;
   const { firstStartMs = UNKNOWN_START_MS, doubtfulStartMs = DOUBTFUL_START_MS } = context;
-  const unknownMs = wrongPort === null ? firstStartMs : doubtfulStartMs;
-  const expectedMs = usualStartMs === undefined ? unknownMs : 2 * usualStartMs;
+  // A pod gets twice the time that earlier pods of its template took. If there were none, it gets a fixed time.
+  const fixedAllowanceMs = wrongPort === null ? firstStartMs : doubtfulStartMs;
+  const expectedMs = usualStartMs === undefined ? fixedAllowanceMs : 2 * usualStartMs;
   if (runMs < Math.max(startupMs, expectedMs)) return null;
   return wrongPort ?? notReady(pod, events);
 };
 
+/** The checks follow the life of a pod: its node, the creation of its containers, crashes, volumes, and readiness. */
 const reasonOf = (pod: ObservedPod, context: PodContext, evaluation: Evaluation): Reason | null => {
   const { nowMs, afterMs, eventsOf } = evaluation;
   const { facts, trouble } = pod;
@@ -284,13 +297,16 @@ const reasonOf = (pod: ObservedPod, context: PodContext, evaluation: Evaluation)
     };
   const stuck = containerNotCreated(pod);
   if (stuck !== null) return stuck;
+  // The checks above need only the status. Events cost a read, so they are requested only now.
   const events = eventsOf(facts);
   if (events === null) return null;
+  // A probe that kills the container says more than the crash itself, and a wrong port says why that probe fails.
   if (context.isCrashing)
     return wrongProbePort(pod, context, events) ?? killedByProbe(pod, events) ?? crashReason(pod);
   const held = volumeHeldByPeer(pod, context, events);
   if (held !== null) return held;
   const startedMs = facts.phase === 'Pending' ? null : startedAtMs(pod);
+  // The wait `afterMs` comes on top of the time allowed for a start, so it is taken off the time that the pod has run.
   if (startedMs !== null)
     return runningButUnready(pod, context, { runMs: nowMs - startedMs - afterMs, events });
   const isPastDeadline = nowMs - context.sinceMs >= context.deadlineMs;

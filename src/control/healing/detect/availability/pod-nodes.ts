@@ -26,15 +26,16 @@ export const leftOnStoppedNodes = (
   pods: readonly ObservedPod[],
   { nodes, nowMs, afterMs }: Pick<Evaluation, 'nodes' | 'nowMs' | 'afterMs'>,
 ): readonly ObservedPod[] => {
-  const bound = pods.filter(
+  // Looking at half of `afterMs` starts the read of the Nodes early, so that they are known before a finding is due.
+  const troubledNodePods = pods.filter(
     ({ facts, trouble }) =>
       trouble &&
       (isOnEachNode(ref.kind) || facts.isStatic) &&
       nowMs - trouble.sinceMs >= afterMs / 2,
   );
-  if (bound.length === 0) return bound;
+  if (troubledNodePods.length === 0) return troubledNodePods;
   const stopped = new Set(nodes()?.flatMap(({ name, isStopped }) => (isStopped ? name : [])));
-  return bound.filter(({ facts }) => stopped.has(facts.nodeName ?? ''));
+  return troubledNodePods.filter(({ facts }) => stopped.has(facts.nodeName ?? ''));
 };
 
 const nodesOf = (pods: readonly PodFacts[]) =>
@@ -65,6 +66,7 @@ export const withNodes = (
       (pod) => serves(pod) && pod.templateHash === pods[0]?.templateHash && !pods.includes(pod),
     ),
   );
+  // The nodes explain nothing if the template works nowhere, or also works on a node where it fails.
   if (working.size === 0 || [...failing].some((name) => working.has(name))) return finding;
   const failingPlatforms = platformsOf(failing, evaluation);
   const workingPlatforms = platformsOf(working, evaluation);

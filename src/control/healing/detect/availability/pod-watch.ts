@@ -20,7 +20,7 @@ import { isGated } from './scheduling.ts';
 
 /** A pod has settled, and its start is over, when it has been Ready for this long. */
 const SETTLED_MS = 30_000;
-/** A pod that has been Ready for less than this may still begin an outage. */
+/** A pod that was unready and has been Ready for less than this still counts as failing, if it is in a crash loop. */
 const JUST_READY_MS = 10_000;
 /** A pod that took longer to start has probably lost its readiness in between. */
 const LONGEST_START_MS = 1_800_000;
@@ -96,7 +96,8 @@ export class PodWatch {
       const current = { sinceMs: pod.trouble?.sinceMs ?? nowMs, restarts: restartsOf(pod) };
       this.#unsettled.set(pod.facts.uid, previous.get(pod.facts.uid) ?? current);
     }
-    // A scan cannot watch restarts happen. This count makes `isCrashing` true for the pods that it names.
+    // A scan cannot watch restarts happen, so it names the crashing pods itself. A first count of minus infinity makes
+    // any restart count look like a crash loop to `isCrashing`.
     for (const [uid, sinceMs] of past?.crashingSinceMs ?? [])
       this.#unsettled.set(uid, { sinceMs, restarts: Number.NEGATIVE_INFINITY });
   }
@@ -115,7 +116,8 @@ export class PodWatch {
   learn(serving: readonly ObservedPod[], nowMs: UnixMs): void {
     const [newest] = serving.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
     if (newest === undefined) return;
-    // A pod is Ready for a while even if its liveness probe never passes.
+    // A pod is Ready for a while even if its liveness probe never passes. So the port of that probe is proven only
+    // after the container has run for long.
     const hasSurvived = nowMs - (startedAtMs(newest) ?? nowMs) >= LONGEST_START_MS;
     this.#provenPorts = (newest.ports?.probed ?? [])
       .filter(({ probe }) => hasSurvived || probe !== 'livenessProbe')
@@ -167,23 +169,28 @@ export class PodWatch {
   ): readonly FailingPod[] {
     const { nowMs, past, nodeWithinMs } = evaluation;
     const onStoppedNodes = leftOnStoppedNodes(workload, pods, evaluation);
-    // A scheduling gate is a fault only if it keeps a workload down that has been serving.
+    // A queue holds pods behind a scheduling gate on purpose. That is a fault only if the gates keep all pods of a
+    // workload back that has served before, or that already has an outage.
     const isInterrupted = isDown && (hasServed || hasOutage);
     const areGatesFaults = isInterrupted && pods.every((pod) => isGated(pod) || pod.facts.deleting);
-    // A pod that is Ready again will soon have crashed or settled, so no outage begins with it meanwhile.
+    // A crashing pod that is Ready again will soon either crash or settle, so no outage begins with it meanwhile. It
+    // still counts for an outage that is open, and in a scan, which cannot wait.
     const isReadyAgain = (pod: ObservedPod): boolean =>
       !pod.trouble && readyForMs(pod, nowMs) >= JUST_READY_MS;
-    // A node that is being removed shuts down with the pods of its DaemonSets still on it.
+    // A node that is being removed shuts down with the pods of its DaemonSets still on it. Such a pod is given
+    // `nodeWithinMs` to disappear with its node.
     const mayBeNodeRemoval = ({ pod, sinceMs }: FailingPod): boolean =>
       isOnEachNode(workload.ref.kind) &&
       pod.trouble?.state === 'NodeLost' &&
       nowMs - sinceMs < nodeWithinMs;
+    const isScan = past !== undefined;
     return pods
       .filter((pod) => !onStoppedNodes.includes(pod))
-      .filter((pod) => hasOutage || past || !isReadyAgain(pod))
+      .filter((pod) => hasOutage || isScan || !isReadyAgain(pod))
       .filter((pod) => areGatesFaults || !isGated(pod))
       .flatMap((pod) => {
         const isCrashing = !pod.facts.deleting && this.isCrashing(pod);
+        // A crash loop is dated from its beginning, because the pod's status starts anew with each restart.
         const failure = isCrashing ? this.#unsettled.get(pod.facts.uid) : pod.trouble;
         return failure === undefined ? [] : [{ pod, isCrashing, sinceMs: failure.sinceMs }];
       })

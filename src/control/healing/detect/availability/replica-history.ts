@@ -26,6 +26,7 @@ export const withReplicas = (
   const stored = before?.workload === outage.workload ? (before.replicas ?? []) : [];
   const { replicas = [] } =
     evidence.find(({ subject }) => subject.workload?.name === outage.workload) ?? {};
+  // `withCount` skips the counts that the stored history already has.
   const history = [...replicas.reduce(withCount, stored)];
   return history.length === 0 ? outage : { ...outage, replicas: history };
 };

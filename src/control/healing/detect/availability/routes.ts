@@ -18,12 +18,18 @@ import type { WithChanges } from './stopped.ts';
 const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
   kind === 'Ingress' && found?.targetPorts.includes(port) === true;
 
+/**
+ * Returns whether a broken backend was meant to lead to this workload. The surest sign decides: an open Incident, then
+ * the selector that the Service has or had, and only then a similar name.
+ */
 const isMeantForWorkload = (
   backend: BrokenBackend,
   { workload, pods, recalled }: ServiceContext,
 ): boolean => {
   const { found: existingService, ledTo: previousSelector, service, name, isOnly } = backend;
-  if (service === recalled) return true;
+  const isNamedInIncident = service === recalled;
+  if (isNamedInIncident) return true;
+  // No edit has broken this backend, so it has probably always named the targetPort, with a controller that accepts it.
   if (namesTargetPort(backend) && previousSelector === undefined) return false;
   const selector = existingService?.selector ?? previousSelector;
   if (selector !== undefined)
@@ -32,7 +38,8 @@ const isMeantForWorkload = (
     );
   const workloadStem = stemOf(workload.ref.name);
   if (stemOf(service) === workloadStem) return true;
-  // Charts have paths for components that are turned off, so the route's name counts only if it has one backend.
+  // Last, try the route's own name. A route with several backends does not count: charts often keep paths for
+  // components that are turned off.
   return isOnly && name.replace(/-(?:ingress|route)$/, '') === workloadStem;
 };
 
@@ -54,7 +61,10 @@ export const routeFinding = (backend: BrokenBackend, sinceMs: UnixMs): Finding =
   };
 };
 
-/** An edit has broken the only backend of a route that worked. A deleted Service may be the start of an uninstall. */
+/**
+ * Returns whether a recent edit, of the Service or of the route, has broken the route's only backend. A deleted Service
+ * does not count, because it may be the start of an uninstall.
+ */
 const wasMisdirected = (
   backend: BrokenBackend,
   { changesSince }: WithChanges,
@@ -74,7 +84,10 @@ const wasMisdirected = (
 export class RouteWatch {
   #sinceMs: UnixMs | undefined;
 
-  /** Returns a backend that has stayed broken; `pending`: there is one, but it has not lasted yet. */
+  /**
+   * Returns a backend that has stayed broken; `pending`: there is one, but it has not lasted yet. It remembers when it
+   * first saw the backend broken.
+   */
   look(
     context: ServiceContext & WithChanges,
     { nowMs, afterMs, afterChangeMs = Infinity, past }: Evaluation,
@@ -86,6 +99,7 @@ export class RouteWatch {
       this.#sinceMs = undefined;
       return null;
     }
+    // A scan has no earlier round, so it dates the fault by the last change of the route or the Service.
     const changedMs =
       past &&
       Math.max(

@@ -32,6 +32,7 @@ const BLOCKING_MS = 3_600_000;
 const PILE_UP_RUNS = 3;
 /** A run may start this late, because the controller manager may be electing a leader. */
 const LATE_MS = 60_000;
+/** The reasons of the Events in which the CronJob controller says why it started no run. */
 const SCHEDULE_EVENTS = /^(?:FailedCreate|MissSchedule|TooManyMissedTimes|UnknownTimeZone)$/;
 
 /** What the checks read. A run is one Job. */
@@ -99,6 +100,7 @@ const failedRun = ({ state, workload, runs, succeededMs, past }: History): Findi
     const fix = `${cure}, then delete the Job and, if that is safe, create it again`;
     return { ...failure, fix, command: inspect };
   }
+  // The command of a CronJob's finding starts a new run, so the command that shows the failure goes into the text.
   const hint = last.isDeleted ? '' : ` (see kubectl ${inspect} -n ${workload.ref.namespace})`;
   return {
     ...failure,
@@ -112,6 +114,7 @@ const deletedRun = (cron: CronFacts, history: History): Finding | null => {
   const { workload, runs, succeededMs, nowMs, afterMs } = history;
   const { scheduledMs: sinceMs } = cron;
   const isRunGone = sinceMs > succeededMs && runs.every(({ startMs }) => startMs < sinceMs);
+  // The missing success proves nothing while a run is active, or if Jobs are deleted before their success is recorded.
   if (!isRunGone || cron.isActive || cron.mayMissSuccess || nowMs - sinceMs < afterMs) return null;
   return {
     reason: 'JobFailed',
@@ -128,6 +131,8 @@ const startFailure = ({ uid, name, startMs }: Run, history: History): Finding | 
   const all = state.podsOf(uid).toSorted((a, b) => a.facts.createdAtMs - b.facts.createdAtMs);
   const pods = all.filter(({ facts }) => !hasEnded(facts) && !facts.deleting);
   const pod = pods.find((each) => !isGated(each)) ?? pods[0];
+  // The Job has no live pod. Its newest Event about creating one, `SuccessfulCreate` or `FailedCreate`, says whether
+  // the API server refuses them.
   if (pod === undefined) {
     const sinceMs = Math.max(startMs, all.at(-1)?.facts.createdAtMs ?? 0);
     const events = nowMs - sinceMs < afterMs ? [] : eventsOf({ ...workload.ref, uid });
@@ -136,7 +141,8 @@ const startFailure = ({ uid, name, startMs }: Run, history: History): Finding | 
       ? { ...refusalFinding(last.message, `describe job/${name}`), sinceMs }
       : null;
   }
-  // The pods of a parallel Job may take turns, and a queue may hold them back.
+  // A Pending pod is no fault while another one runs, since the pods of a parallel Job may take turns. Nor is a pod
+  // that a queue holds back.
   const isRunning = pods.some(({ facts }) => facts.phase !== 'Pending');
   if (isRunning || isGated(pod)) return null;
   const context = {
@@ -174,6 +180,7 @@ const overlongRun = (
   const limitMs = Math.max(OVERDUE.leastMs, OVERDUE.factor * usualMs);
   const command = `describe job/${oldest.name}`;
   const sinceMs = oldest.startMs + limitMs;
+  // A replaced run never gets old, so this comes before the check of the age.
   if (isReplacing && unfinished.length >= PILE_UP_RUNS) {
     const message = `the last ${unfinished.length} runs were replaced before they had finished`;
     const fix = 'find out why they take so long, or schedule them less often';
@@ -192,6 +199,7 @@ const overlongRun = (
       reason: 'RunsPileUp',
       message: `${unfinished.length} runs are active, and ${running}`,
     };
+  // Kubernetes ends a run with `activeDeadlineSeconds` itself, and it is then reported as failed.
   if (oldest.hasDeadline) return null;
   if (durations.length >= OVERDUE.leastRuns)
     return {
@@ -199,6 +207,7 @@ const overlongRun = (
       reason: 'RunTooLong',
       message: `${running}, but recent runs took at most ${humanDuration(usualMs)}`,
     };
+  // Too few runs have succeeded to know their usual time. The run is then a fault only if it blocks the next ones.
   const isBlocking =
     cron.concurrencyPolicy === 'Forbid' && nowMs - nextRunMs(cron, oldest.startMs) >= BLOCKING_MS;
   if (!isBlocking) return null;
@@ -209,6 +218,7 @@ const overlongRun = (
   };
 };
 
+/** Caches the next due time of a CronJob, which is costly to compute. */
 const nextScheduled = oncePer((cron: CronFacts) => ({
   atMs: nextRunMs(cron, Math.max(cron.scheduledMs, cron.editedMs)),
 }));
@@ -219,7 +229,8 @@ const missedSchedule = (cron: CronFacts, history: History): Finding | null => {
   const isLate = (atMs: UnixMs): boolean => nowMs - atMs >= afterMs + LATE_MS;
   const isExclusive = cron.concurrencyPolicy === 'Forbid';
   if (!isLate(nextScheduled(cron).atMs) || (isExclusive && cron.isActive)) return null;
-  // A run by hand makes up for a missed one, and Forbid skips those that are due during another.
+  // No run is missed up to `coveredMs`. A run that was started by hand makes up for the earlier ones, and the policy
+  // Forbid skips those that are due while another is active.
   const coveredMs = runs.reduce(
     (most, run) => Math.max(most, run.startMs, isExclusive ? run.endMs : 0),
     succeededMs,
@@ -243,6 +254,9 @@ const missedSchedule = (cron: CronFacts, history: History): Finding | null => {
 
 export interface RunsResult {
   readonly finding: Finding | null;
+  /**
+   * An open outage may end. The lack of a finding is not enough for that: a CronJob, for example, must succeed again.
+   */
   readonly isWell: boolean;
   /** The state to report if there is no finding. */
   readonly note: string;
@@ -256,6 +270,7 @@ const evaluateJob = (history: History, isReported: boolean): RunsResult => {
     nowMs,
   } = history;
   if (run?.state === 'Active') {
+    // A Job that was reported has recovered only once one of its pods runs.
     const isWell =
       !isReported || state.podsOf(run.uid).some(({ facts }) => facts.phase === 'Running');
     return { finding: startFailure(run, history), isWell, note: 'the Job is active' };
@@ -275,22 +290,24 @@ export const evaluateRuns = (
 ): RunsResult => {
   const { cron, ref } = workload;
   if (cron?.isSuspended) return { finding: null, isWell: true, note: 'the CronJob is suspended' };
-  // A replay shows each object from its creation on, with the status that it had later.
-  const isPast = (atMs: UnixMs): boolean =>
+  // A replay of a recording shows each object with the status that it had later. So a run that ends in the future is
+  // still active. A scan takes all times as they are.
+  const hasHappened = (atMs: UnixMs): boolean =>
     evaluation.past !== undefined || atMs <= evaluation.nowMs;
   const runs = state
     .runsOf(ref)
-    ?.map((run): Run => (isPast(run.endMs) ? run : { ...run, state: 'Active', endMs: 0 }));
+    ?.map((run): Run => (hasHappened(run.endMs) ? run : { ...run, state: 'Active', endMs: 0 }));
   if (runs === undefined)
     return { finding: null, isWell: false, note: 'its Jobs cannot be watched' };
   const succeededMs = runs
     .flatMap((run) => (run.state === 'Succeeded' ? run.endMs : []))
     .concat(cron?.succeededMs ?? 0)
-    .filter(isPast)
+    .filter(hasHappened)
     .reduce((most, ms) => Math.max(most, ms), 0);
   const active = runs.filter((run) => run.state === 'Active');
   const history = { ...evaluation, state, workload, runs, active, succeededMs };
   if (cron === undefined) return evaluateJob(history, failingFromMs !== undefined);
+  // What is wrong now comes before the last failure. `deletedRun` is last, because it can say the least.
   const finding =
     (active[0] && startFailure(active[0], history)) ??
     failedRun(history) ??

@@ -49,7 +49,7 @@ const LATE_FILTER_OBSTACLES: readonly Obstacle[] = [
   },
 ];
 
-/** The most informative first. */
+/** The most informative first. The comments give the words of the scheduler that each pattern is meant for. */
 const OBSTACLES: readonly Obstacle[] = [
   ...LATE_FILTER_OBSTACLES,
   {
@@ -59,6 +59,7 @@ const OBSTACLES: readonly Obstacle[] = [
     mayPass: true,
   },
   {
+    // A taint that Kubernetes sets itself, as in `taint {node.kubernetes.io/not-ready: }`.
     reason: 'TaintNotTolerated',
     pattern: /taint \{node\.kubernetes\.io\//,
     fix: 'repair the nodes that are not Ready or under pressure, or add one',
@@ -66,16 +67,19 @@ const OBSTACLES: readonly Obstacle[] = [
   },
   {
     reason: 'AffinityUnmet',
+    // `didn't match Pod's node affinity/selector`, but not pod affinity or anti-affinity.
     pattern: /(?<!anti-|pod )affinity|node selector/,
     fix: 'correct its nodeSelector or affinity, or label a node',
   },
   {
     reason: 'TaintNotTolerated',
+    // Any taint other than those of Kubernetes and of the control plane, as in `taint {gpu: true}`.
     pattern: /taint(?! \{node(?:-role)?\.kubernetes\.io\/)/,
     fix: 'remove the taint, or give the pod a toleration',
   },
   {
     reason: 'TaintNotTolerated',
+    // All nodes belong to the control plane: `\1` demands that the two counts are equal.
     pattern: /^0\/(\d+) nodes are available: \1 node\(s\) had [a-z ]*taint \{node-role\./,
     fix: 'add a worker node, or remove the taint of the control plane',
     mayPass: true,
@@ -89,6 +93,7 @@ const REFUSED = ['NotTriggerScaleUp', 'FailedScaleUp'];
 /** Larger placement rules cost too much to evaluate on every node. */
 const MAX_RULE_CHARS = 2_048;
 
+/** Caches `simulatedMessage` by placement rules, for as long as the list of Nodes stays the same. */
 const messageCacheFor = oncePer((_: readonly NodeFacts[]) => new Map<string, string>());
 
 /** Builds the message that the scheduler would give for only the nodes that the pod selects; empty: not known. */
@@ -110,6 +115,7 @@ const simulatedMessage = (nodes: readonly NodeFacts[], pod: PodFacts): string =>
   const words = [...keys].map((key) =>
     key === 'node.kubernetes.io/unschedulable' ? 'were unschedulable' : `taint {${key}}`,
   );
+  // The words need only match the patterns of `OBSTACLES`. They are never shown.
   const message = selected.length === 0 ? 'affinity' : words.join();
   messageCacheFor(nodes).set(rules, message);
   return message;
@@ -150,10 +156,12 @@ const isOrdinary = (
   autoscaler: string,
   isDown: boolean,
 ): boolean => {
-  // Without a refusal by the scheduler, the pod waits behind a gate that a queue opens.
+  // No obstacle means that the scheduler has named no known one, as for a pod behind a gate that a queue will open.
   const mayPass = obstacles.length === 0 || obstacles.some((each) => each.mayPass);
+  // An autoscaler's refusal to add a node does not matter for cordoned nodes, which come back after their drain.
   const isRefused =
     REFUSED.includes(autoscaler) && !obstacles.some(({ reason }) => reason === 'NodesCordoned');
+  // A node that was announced is worth waiting for even if the workload is down.
   return ANNOUNCED.includes(autoscaler) || (mayPass && !isDown && !isRefused);
 };
 
@@ -165,6 +173,7 @@ export const schedulingFinding = (
 ): Finding | null => {
   const { nowMs, afterMs, nodeWithinMs, eventsOf } = evaluation;
   if (nowMs - sinceMs < afterMs) return null;
+  // Cut off what the scheduler appends about resource claims and preemption. It does not say why the pod fits no node.
   const message = (obstacle?.message ?? '').replace(/ (?:no new claims to|preemption:).*/s, '');
   const events = eventsOf(facts);
   const obstacles = obstaclesOf(facts, message, evaluation);

@@ -37,14 +37,17 @@ export const stemOf = (name: string): string =>
  * selector.
  */
 const indexOf = oncePer((services: readonly ServiceFacts[]) => {
-  const uses = Map.groupBy(
+  const selectorLabels = Map.groupBy(
     services.flatMap(({ namespace, selector }) =>
       pairsOf(selector).map((pair) => `${namespace}/${pair}`),
     ),
     (key) => key,
   );
+  // A Service selects a pod only if the pod has all its labels, so one is enough for the index. The rarest gives the
+  // fewest false candidates.
   const rarest = ({ namespace, selector }: ServiceFacts): string | undefined => {
-    const countOf = (pair: string): number => uses.get(`${namespace}/${pair}`)?.length ?? 0;
+    const countOf = (pair: string): number =>
+      selectorLabels.get(`${namespace}/${pair}`)?.length ?? 0;
     return pairsOf(selector).toSorted((a, b) => countOf(a) - countOf(b))[0];
   };
   const indexBy = (keyOf: (service: ServiceFacts) => string | undefined) => {
@@ -98,15 +101,14 @@ export const selectedBy = (
 /** Returns whether the Service selects other pods, or would select those of another workload that has none Ready. */
 const leadsElsewhere = (service: ServiceFacts, context: ServiceContext): boolean =>
   selectedBy(service, context).length > 0 ||
-  context.state
-    .workloads(service.namespace)
-    .some(
-      (other) =>
-        other.ref.uid !== context.workload.ref.uid &&
-        other.ref.name !== context.workload.argo?.workloadRef?.name &&
-        other.readyReplicas === 0 &&
-        fitsLabels(service, other),
-    );
+  context.state.workloads(service.namespace).some(
+    (other) =>
+      other.ref.uid !== context.workload.ref.uid &&
+      // An Argo Rollout may take its template from a Deployment, which then has no pods on purpose.
+      other.ref.name !== context.workload.argo?.workloadRef?.name &&
+      other.readyReplicas === 0 &&
+      fitsLabels(service, other),
+  );
 
 const selectorMismatch = ({ name, selector }: ServiceFacts, { facts }: ObservedPod): Mismatch => {
   const labels = Object.entries(selector)
@@ -131,7 +133,10 @@ export class ServiceWatch {
   #matches = new Map<string, Match>();
   #brokenSinceMs = new Map<string, UnixMs>();
 
-  /** Returns a mismatch that has lasted; `pending`: there is one, but it has not lasted yet. */
+  /**
+   * Returns a mismatch that has lasted; `pending`: there is one, but it has not lasted yet. It remembers which Services
+   * work, and since when the others have been broken.
+   */
   look(context: ServiceContext, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
     const [newest] = context.pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
     if (newest === undefined) return null;
@@ -150,6 +155,9 @@ export class ServiceWatch {
     return broken.find(({ sinceMs }) => nowMs - sinceMs >= afterMs) ?? 'pending';
   }
 
+  /**
+   * Lists the Services that may be meant for the workload: those known from before, similarly named, or selecting it.
+   */
   #candidates({ state, workload, recalled }: ServiceContext, { facts }: ObservedPod) {
     const { named, alike, selecting } = indexOf(state.services());
     const { namespace, name } = workload.ref;
@@ -169,6 +177,9 @@ export class ServiceWatch {
     return this.#checkProtocol(service, context, pod) ?? this.#checkPorts(service, context, pod);
   }
 
+  /**
+   * Decides whether a Service that selects none of the workload's pods should do so. If not, the Service is forgotten.
+   */
   #checkSelector(
     service: ServiceFacts,
     context: ServiceContext,
@@ -176,13 +187,15 @@ export class ServiceWatch {
   ): Mismatch | null {
     const { name, selector } = service;
     const before = this.#matches.get(name);
-    // A label such as `role=replica` comes and goes without a change of the Service or the template.
+    // A Service that used to select the pods is broken only if its selector or the pod template has changed since.
+    // Otherwise a label such as `role=replica` has moved, which is normal.
     const hasChanged =
       before !== undefined &&
       (before.selector !== pairsOf(selector).join() || before.template !== pod.facts.templateHash);
     const isMeant =
       hasChanged || name === context.recalled || stemOf(name) === stemOf(context.workload.ref.name);
-    // The preview Service of an aborted Rollout has no pods on purpose.
+    // The preview Service of an aborted Argo Rollout has no pods on purpose. Its selector then differs from the labels
+    // of the pods only in Argo's hash, which the destructuring drops.
     const { [ARGO_HASH]: _, ...withoutHash } = selector;
     const isParked = context.workload.argo !== undefined && isPartOf(withoutHash, pod.facts.labels);
     if (isMeant && !isParked && !leadsElsewhere(service, context))
@@ -192,8 +205,9 @@ export class ServiceWatch {
   }
 
   /**
-   * Finds a Service that forwards no TCP to a TCP port. Many UDP ports omit their protocol, so a change or a probe
-   * must show it.
+   * Finds a Service that forwards only UDP or SCTP to a port that the pods declare as TCP. TCP is also the default, and
+   * many UDP ports just omit their protocol. So it counts only if the Service used to forward TCP, or a probe uses the
+   * port.
    */
   #checkProtocol(
     { name, protocol, targetPorts = [] }: ServiceFacts,
@@ -201,14 +215,17 @@ export class ServiceWatch {
     pod: ObservedPod,
   ): Mismatch | null {
     const port = targetPorts.find((each) => listensOn(pod, each));
+    // `protocol` is set only if the Service has no TCP port.
     if (protocol === undefined || port === undefined || pod.ports?.hasOtherProtocol) return null;
-    const hasChanged = name === context.recalled || this.#matches.get(name)?.isTcp === true;
-    if (!hasChanged && !pod.ports?.probed.some((each) => each.port === port)) return null;
+    const usedToForwardTcp = name === context.recalled || this.#matches.get(name)?.isTcp === true;
+    if (!usedToForwardTcp && !pod.ports?.probed.some((each) => each.port === port)) return null;
     return {
       reason: 'ServiceProtocol',
       message: `Service ${name} forwards only ${protocol} to port ${port}, but the pods declare TCP`,
       fix: "correct the protocol of the Service's port, or of the container's",
-      ...(!hasChanged && { doubt: 'a container may use a protocol that it does not declare' }),
+      ...(!usedToForwardTcp && {
+        doubt: 'a container may use a protocol that it does not declare',
+      }),
     };
   }
 
@@ -235,12 +252,16 @@ export class ServiceWatch {
     const selected =
       missing.length > 0 && (hasWorkedBefore || isSuspect) ? selectedBy(service, context) : [];
     const port = missing.find((each) => !selected.some((other) => listensOn(other, each)));
+    // `selected` is empty unless the missing port is to be reported.
     if (selected.length > 0 && port !== undefined) {
       const mismatch = portMismatch(name, port, declared);
+      // A named port must be declared to work. A number need not be, so the finding is sure only if the Service worked
+      // before.
       if (hasWorkedBefore || isNamedPort(port)) return mismatch;
       return { ...mismatch, doubt: 'a container may listen on a port that it does not declare' };
     }
-    // During a rollout, the last working state is kept for comparison.
+    // Remember the Service as working only when all pods are alike. During a rollout, the state from before it is kept,
+    // so that a port which the new template drops is noticed.
     const isSettled = context.pods.every(
       ({ facts }) =>
         facts.templateHash === pod.facts.templateHash && isPartOf(selector, facts.labels),

@@ -7,9 +7,13 @@ import { type PodFacts, serves } from '../../../../base/domain/actions/healing.t
 import type { ObjectEvent } from './finding.ts';
 
 const START_FAILURES = ['FailedMount', 'FailedAttachVolume', 'FailedCreatePodSandBox'];
-/** The kubelet's summary, which follows the Event with the cause. */
+/**
+ * The kubelet's summary of a failed mount. It follows the Event with the cause, so it is used only if there is no
+ * other.
+ */
 const MOUNT_TIMEOUT = 'Unable to attach or mount volumes';
 
+/** Matches `secret "db" not found`, `couldn't find key url in ConfigMap` and `references non-existent config key`. */
 export const MISSING_CONFIG =
   /(?:configmap|secret) "[^"]+" not found|couldn't find key|non-existent \w+ key/i;
 
@@ -29,8 +33,9 @@ export const isVolumeEvent = ({ reason, message }: ObjectEvent): boolean =>
   /Mount|Volume/.test(reason) && !MISSING_CONFIG.test(message);
 
 /**
- * Finds the replica that keeps a volume on another node. A rolling update does not stop it before the new pod is
- * Ready.
+ * Finds the serving replica that holds the volume on another node, from an Event such as `Multi-Attach error for volume
+ * "data" Volume is already used by pod(s) web-1`. This wait never ends: a rolling update does not stop that replica
+ * before the new pod is Ready.
  */
 export const volumeHolder = (
   failure: ObjectEvent | undefined,

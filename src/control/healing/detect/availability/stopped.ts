@@ -27,23 +27,31 @@ export interface WithChanges extends Omit<ServiceContext, 'pods'> {
   readonly stoppedRoutes?: () => readonly StoppedRoute[];
 }
 
-/** Without endpoints, Traefik responds with 404, or with a 503 that no series of the Service counts. */
+/**
+ * Returns whether the proxy has rejected the requests for a Service since the scaling. `failuresAt` misses these with
+ * Traefik: without endpoints, it responds with 404, or with a 503 that it counts for no Service.
+ */
 const isRejected = (name: string, { stoppedRoutes }: WithChanges, scaledMs: UnixMs): boolean =>
   (stoppedRoutes?.() ?? []).some(
     ({ service, sign, latestMs }) =>
       service === name && (sign === 'proxy' || sign === 'totals') && latestMs >= scaledMs,
   );
 
-/** Once reported, the finding lasts until the Service has pods or is deleted: clients that give up are no recovery. */
+/**
+ * Finds a Service of a workload without replicas whose requests keep failing. Once reported, the finding lasts until
+ * the Service has pods or is deleted, because clients that give up are no recovery.
+ */
 export const stoppedFinding = (
   input: WithChanges,
   { nowMs, afterMs, failuresAt }: Evaluation,
 ): Finding | null => {
   const { state, workload, recalled, changesSince } = input;
   const { kind, namespace, name } = workload.ref;
+  // A scan cannot count failed requests, and a downscaler stops workloads on purpose.
   if (failuresAt === undefined || DOWNSCALER_SAVED in workload.annotations) return null;
   const scaling = changesSince?.(nowMs - WATCHED_MS).findLast((each) => each.kind === 'Replicas');
   const sinceMs = scaling?.atMs ?? nowMs - WATCHED_MS;
+  // The scaling is old, and no open Incident blames it.
   if (!scaling && !recalled) return null;
   // kube-green scales workloads down on a schedule.
   if (scaling?.manager === 'kube-green' || nowMs - sinceMs < afterMs) return null;

@@ -82,9 +82,9 @@ interface Pods {
 interface OpenOutage {
   readonly sinceMs: UnixMs;
   finding?: Finding;
-  /** When the workload was last seen unhealthy. */
+  /** When the workload last had a finding, or fewer healthy pods than it should have now. */
   seenMs: UnixMs;
-  /** The lowest desired count since the last finding. */
+  /** The lowest desired count of replicas since the last finding. Pods beyond it were added after the outage. */
   replicas?: number;
 }
 
@@ -94,18 +94,22 @@ interface OpenOutage {
  */
 const repeats = (previous: Finding, next: Finding): boolean => {
   if (previous.pods?.[0]?.uid !== next.pods?.[0]?.uid) return false;
+  // A container that cannot be created is also reported as a crash with `StartError`. That is the same fault.
   if (previous.reason === 'ContainerNotCreated' && next.cites === 'StartError') return true;
   if (previous.reason !== next.reason) return false;
   if (next.cites === 'ImagePullBackOff') return true;
+  // Changed numbers, such as counts, are no news. For a Service they are, since they may be ports.
   return (
     next.service === undefined && withoutNumbers(previous.message) === withoutNumbers(next.message)
   );
 };
 
 /**
- * Returns whether a failing pod counts although the workload has all its replicas Ready. A fault that only Events show
- * (a missing volume or mounted config) counts at once. Other faults count only after the rollout's progress deadline,
- * because the triggers of a rollback see them too.
+ * Returns whether a failing pod counts although the workload has all its replicas Ready, as when the new pod of a
+ * rollout fails beside the old ones.
+ * - A missing volume or mounted config counts at once, because only Events show it and no other trigger reads them.
+ * - Other known causes count after the progress deadline. Until then they are left to the triggers of a rollback.
+ * - A lost node never counts, nor does a program that just crashes or stays unready.
  */
 const blocksRollout = (
   { reason, sinceMs, container }: Finding,
@@ -159,7 +163,7 @@ export class WorkloadWatch {
   look(input: WatchInput, evaluation: Evaluation): AvailabilityVerdict {
     const { state, workload } = input;
     const { nowMs, past } = evaluation;
-    // A scan evaluates only once, so it cannot wait for a confirmation.
+    // A scan evaluates only once and cannot wait for a confirmation, so its findings count as having always been there.
     if (past) this.#findingsSinceMs = Number.NEGATIVE_INFINITY;
     if (isBatch(workload.ref)) {
       const runs = evaluateRuns(state, workload, evaluation, this.#outage?.sinceMs);
@@ -168,6 +172,7 @@ export class WorkloadWatch {
     const allPods = past?.pods ?? state.podsOf(workload.ref.uid);
     const pods = allPods.filter(({ facts }) => !hasEnded(facts));
     const onStoppedNodes = leftOnStoppedNodes(workload, pods, evaluation).length;
+    // Update the memory of the pods first: `#isServing` asks it which of them are in a crash loop.
     this.#evictions.follow(allPods);
     this.#pods.follow(pods, evaluation);
     const serving = pods.filter((pod) => this.#isServing(workload, pod));
@@ -176,21 +181,24 @@ export class WorkloadWatch {
     const desired = workload.desiredReplicas;
     if (desired === 0) return { ...this.#scaledToZeroVerdict(input, evaluation), ready };
 
-    // A pod of a DaemonSet stays on a node that is tainted later. It must not make up for a pod that is missing.
+    // A pod of a DaemonSet stays on a node that is tainted later, although it is no longer desired. It must not make up
+    // for a missing pod, so the count in the DaemonSet's status, which leaves it out, is the upper limit.
     const countedReady = isOnEachNode(workload.ref.kind)
       ? Math.min(ready, workload.readyReplicas)
       : ready;
     // A queue holds gated pods back on purpose, so they count as healthy while another pod serves.
     const gated =
       ready === 0 ? 0 : pods.filter((pod) => isGated(pod) && !pod.facts.deleting).length;
-    const { findings, isHealthy } = this.#findings(
+    const { findings, isHealthy } = this.#runChecks(
       input,
       { pods, serving, lacksReplicas: countedReady < desired },
       evaluation,
     );
-    const healthy = isHealthy ? countedReady + gated + onStoppedNodes : 0;
-    this.#followOutage(healthy, desired, nowMs);
-    const verdict = this.#verdict(findings, healthy >= desired, nowMs);
+    // Ready pods are of no use while there is a fault such as a broken Service, so none of them counts then.
+    const healthyPods = isHealthy ? countedReady + gated + onStoppedNodes : 0;
+    // This comes before the verdict, which is `available` only if no outage is open any more.
+    this.#trackRecovery(healthyPods, desired, nowMs);
+    const verdict = this.#verdict(findings, healthyPods >= desired, nowMs);
     return { ...verdict, ready, endedMs: this.#endedMs };
   }
 
@@ -201,38 +209,55 @@ export class WorkloadWatch {
     );
   }
 
-  /** Runs every check. `isHealthy`: there is no finding, and no broken Service or route is pending either. */
-  #findings(
+  /**
+   * Runs every check, each of which also updates what it remembers.
+   * @returns `isHealthy`: there is no finding, and no broken Service or route is waiting to become one
+   */
+  #runChecks(
     input: WatchInput,
     { pods, serving, lacksReplicas }: Pods & { readonly lacksReplicas: boolean },
     evaluation: Evaluation,
   ): { readonly findings: readonly Finding[]; readonly isHealthy: boolean } {
     const { workload } = input;
-    const route = this.#routes.look({ ...input, pods }, evaluation);
-    // An Incident about a route names a Service too, but does not blame that Service's selector or ports.
-    const recalled = ROUTE_REASONS.includes(input.recalledReason) ? undefined : input.recalled;
-    const service = this.#services.look({ ...input, recalled, pods: serving }, evaluation) ?? route;
+    const routeFault = this.#routes.look({ ...input, pods }, evaluation);
+    // The Service in an open Incident is held to stricter checks, since it is known to have been broken. That is not
+    // true if the Incident is about a route, which only names the Service.
+    const blamedService = ROUTE_REASONS.includes(input.recalledReason) ? undefined : input.recalled;
+    // What keeps requests from reaching the pods: a finding, `pending` if it has not lasted yet, or `null`.
+    const accessFault =
+      this.#services.look({ ...input, recalled: blamedService, pods: serving }, evaluation) ??
+      routeFault;
     const hasNoReadyPod = serving.length === 0;
-    const isDown = hasNoReadyPod || service !== null;
+    const hasAccessFault = accessFault !== null;
+    const isCutOff = hasNoReadyPod || hasAccessFault;
+    const isScan = evaluation.past !== undefined;
+    // While all replicas are Ready, a failing pod is an extra one, as in a rollout. A scan reports it anyway.
     const isRelevant = (finding: Finding): boolean =>
-      lacksReplicas ||
-      evaluation.past !== undefined ||
-      blocksRollout(finding, workload, evaluation.nowMs);
+      lacksReplicas || isScan || blocksRollout(finding, workload, evaluation.nowMs);
+    // The order breaks ties in `mostRelevant`. Findings after a change come first, because they are confirmed sooner.
     const findings = [
-      ...this.#afterChange({ ...input, recalled }, { pods, serving, isDown }, evaluation),
-      service === 'pending' ? null : service,
+      ...this.#findingsAfterChange(
+        { ...input, recalled: blamedService },
+        { pods, serving, isDown: isCutOff },
+        evaluation,
+      ),
+      accessFault === 'pending' ? null : accessFault,
       this.#evictions.loop(evaluation),
       this.#missingPods(workload, pods, evaluation),
       ...this.#failingPods(workload, pods, { isDown: hasNoReadyPod }, evaluation).filter(
         isRelevant,
       ),
     ].filter((each) => each !== null);
-    const isFaulty = findings.length > 0 || service !== null;
+    const isFaulty = findings.length > 0 || hasAccessFault;
     findings.push(...this.#stoppedResponses(input, isFaulty, evaluation));
-    return { findings, isHealthy: service === null && findings.length === 0 };
+    return { findings, isHealthy: !hasAccessFault && findings.length === 0 };
   }
 
-  /** Stopped responses count only some time after any other fault, because telemetry shows a recovery late. */
+  /**
+   * Returns the finding that good responses have stopped, and remembers when the objects last showed a fault. Such a
+   * fault stops the responses too, and telemetry shows the recovery late. So the stop counts only if it is still seen
+   * `CALM_MS` after that fault.
+   */
   #stoppedResponses(
     { stop }: WatchInput,
     isFaulty: boolean,
@@ -242,17 +267,22 @@ export class WorkloadWatch {
     return stop && stop.seenMs > this.#lastFaultMs + CALM_MS ? [stop.finding] : [];
   }
 
-  /** Ends the open outage once the workload has been healthy for long enough. */
-  #followOutage(healthy: number, desired: number, nowMs: UnixMs): void {
+  /**
+   * Updates the two times of an open outage, and closes it after `CALM_MS` with all desired pods healthy. `#endedMs` is
+   * the end that is reported, and `seenMs` is when the calm began.
+   */
+  #trackRecovery(healthyPods: number, desired: number, nowMs: UnixMs): void {
     const outage = this.#outage;
     if (outage === undefined) return;
-    // An autoscaler often adds pods after an outage. Their start is no part of it.
+    // An autoscaler often adds pods after an outage, say from 2 to 5. The harm ends when 2 are healthy, so the reported
+    // end uses the lowest desired count. The outage is closed only when all 5 are.
     outage.replicas = Math.min(outage.replicas ?? desired, desired);
-    if (healthy < outage.replicas) this.#endedMs = nowMs;
-    if (healthy < desired) outage.seenMs = nowMs;
+    if (healthyPods < outage.replicas) this.#endedMs = nowMs;
+    if (healthyPods < desired) outage.seenMs = nowMs;
     if (nowMs - outage.seenMs >= CALM_MS) this.#outage = undefined;
   }
 
+  /** Forgets the workload's past, since it will start anew. It is unavailable only if requests still arrive for it. */
   #scaledToZeroVerdict(
     input: WatchInput,
     evaluation: Evaluation,
@@ -260,63 +290,85 @@ export class WorkloadWatch {
     this.#shortage = undefined;
     this.#hasServed = false;
     this.#downSinceMs = undefined;
-    const recalled = input.recalledReason === 'ScaledToZero' ? input.recalled : undefined;
-    const finding = stoppedFinding({ ...input, recalled }, evaluation);
+    // An open Incident keeps this finding alive only if it is about the scaling itself.
+    const blamedService = input.recalledReason === 'ScaledToZero' ? input.recalled : undefined;
+    const finding = stoppedFinding({ ...input, recalled: blamedService }, evaluation);
     if (finding === null) this.#outage = undefined;
     return this.#verdict(finding ? [finding] : [], true, evaluation.nowMs);
   }
 
-  /** Runs the checks again with the shorter wait `afterChange`, if a total outage follows a change. */
-  #afterChange(
+  /**
+   * Reports a total outage sooner if it follows a change, by running the checks again with the shorter wait
+   * `afterChange`. It also updates `#hasServed` and `#downSinceMs`, so it must be called in every round.
+   * `isCutOff` means that no pod is Ready, or that a broken Service or route keeps requests from the pods.
+   */
+  #findingsAfterChange(
     input: WatchInput,
-    { pods, serving, isDown }: Pods & { readonly isDown: boolean },
+    { pods, serving, isDown: isCutOff }: Pods & { readonly isDown: boolean },
     evaluation: Evaluation,
   ): readonly Finding[] {
     const { workload, changesSince } = input;
-    const { nowMs, afterChangeMs: afterMs } = evaluation;
-    this.#hasServed ||= !isDown;
-    this.#downSinceMs = isDown ? (this.#downSinceMs ?? nowMs) : undefined;
-    if (afterMs === undefined || this.#downSinceMs === undefined) return [];
+    const { nowMs, afterChangeMs } = evaluation;
+    this.#hasServed ||= !isCutOff;
+    this.#downSinceMs = isCutOff ? (this.#downSinceMs ?? nowMs) : undefined;
+    if (afterChangeMs === undefined || this.#downSinceMs === undefined) return [];
     const changes = (changesSince?.(this.#downSinceMs - CHANGED_MS) ?? []).filter((each) =>
       mayBreak(each, this.#hasServed),
     );
-    const isChanged = changes.length > 0;
-    const withShorterWait = { ...evaluation, afterMs };
-    // A new pod may take twice as long to start as the previous pods did, including the wait `afterMs`.
+    const hasRecentChange = changes.length > 0;
+    const withShorterWait = { ...evaluation, afterMs: afterChangeMs };
+    // How long a new template takes to start is not known, so it gets twice the time of the previous one. The check of
+    // a pod adds the wait `afterChangeMs` to that time, so it is subtracted here.
     const { usualStartMs } = this.#pods;
-    const startMs =
-      usualStartMs === undefined ? undefined : Math.max(0, 2 * usualStartMs - afterMs);
+    const allowedStartMs =
+      usualStartMs === undefined ? undefined : Math.max(0, 2 * usualStartMs - afterChangeMs);
     const startAllowances = {
-      doubtfulStartMs: startMs ?? 0,
-      firstStartMs: explainsGap(workload, changes, this.#downSinceMs) ? undefined : startMs,
+      // For a pod whose probe uses a port that it does not declare. Without a previous start, it gets no extra time.
+      doubtfulStartMs: allowedStartMs ?? 0,
+      // For any other pod. If the update strategy itself causes the gap, as Recreate does, the outage is expected, and
+      // `undefined` leaves the pod the long default time.
+      firstStartMs: explainsGap(workload, changes, this.#downSinceMs) ? undefined : allowedStartMs,
     };
+    // With serving pods, the fault lies in front of them. Routes apply the shorter wait themselves, in `RouteWatch`.
     const results =
       serving.length > 0
         ? [this.#services.look({ ...input, pods: serving }, withShorterWait)]
         : [
             this.#missingPods(workload, pods, withShorterWait),
-            ...this.#failingPods(workload, pods, { isDown, ...startAllowances }, withShorterWait),
+            ...this.#failingPods(
+              workload,
+              pods,
+              { isDown: isCutOff, ...startAllowances },
+              withShorterWait,
+            ),
           ];
-    // The shorter wait applies only to findings that are certain, and that a change can have caused.
+    // The shorter wait applies only to findings that are certain, and that a change can have caused. A lost node is
+    // never due to a change of the workload.
     return results.flatMap((each) => {
       if (each === null || each === 'pending' || each.doubt || each.reason === 'NodeLost')
         return [];
-      // Secrets are not watched, so their deletion is no recorded change. A workload that has served had its Secrets.
-      const isDeleted = this.#hasServed && each.reason === 'ConfigMissing';
-      return isChanged || isDeleted ? { ...each, followsChange: true } : [];
+      // Secrets are not watched, so no change is recorded when one is deleted. But a workload that has served had its
+      // config, so config that is missing now must have been deleted.
+      const wasConfigDeleted = this.#hasServed && each.reason === 'ConfigMissing';
+      return hasRecentChange || wasConfigDeleted ? { ...each, followsChange: true } : [];
     });
   }
 
+  /** Returns the verdict for a Job or CronJob, and closes its outage once it has recovered. */
   #batchVerdict({ finding, isWell, note }: RunsResult, { nowMs }: Evaluation): AvailabilityVerdict {
     // A recovery needs confirmation too: the Events behind a finding may not have been read yet.
     const isConfirmed = nowMs - (this.#outage?.seenMs ?? 0) >= CONFIRMATION_MS;
     if (!finding && isWell && isConfirmed) this.#outage = undefined;
-    // The previous message must not be kept, because the Job that it names may have been deleted.
+    // `#verdict` keeps the previous message if only its numbers differ. The names of a CronJob's Jobs differ only in
+    // numbers, and the previous Job may have been deleted, so its finding is dropped first.
     if (this.#outage && finding?.reason === 'JobFailed') delete this.#outage.finding;
     return { ...this.#verdict(finding ? [finding] : [], isWell, nowMs), ready: 0, note };
   }
 
-  /** Picks the finding to report, and opens an outage or continues the open one. */
+  /**
+   * Picks the finding to report, and opens an outage or continues the open one. Without a finding, or before the
+   * findings are confirmed, the outage is left as it is.
+   */
   #verdict(
     findings: readonly Finding[],
     isWell: boolean,
@@ -354,8 +406,8 @@ export class WorkloadWatch {
   }
 
   /**
-   * Finds that the workload has fewer pods than it should. This includes a rollout whose new pods the API server
-   * refuses, because no pod then exists that another trigger could evaluate.
+   * Finds that the workload has fewer pods than it should, and remembers since when. This includes a rollout whose new
+   * pods the API server refuses, because no pod then exists that another trigger could evaluate.
    */
   #missingPods(
     workload: WorkloadFacts,
@@ -364,7 +416,8 @@ export class WorkloadWatch {
   ): Finding | null {
     const { desiredReplicas, readyReplicas, createFailure, observedGeneration } = workload;
     const staying = pods.filter(({ facts }) => !facts.deleting);
-    // The status must agree, because the watch of pods may lag behind.
+    // The watch of pods may lag behind, so the workload's status must show too few pods as well. A generation of 0
+    // means that its controller has not written that status yet.
     const isMissing =
       createFailure !== undefined ||
       (observedGeneration > 0 && Math.max(staying.length, readyReplicas) < desiredReplicas);

@@ -28,8 +28,8 @@ const LATE_MS = 120_000;
 /** Without any metrics of a proxy for this long, an open Incident ends. */
 const UNSEEN_MS = 3_600_000;
 /**
- * The trigger `errorRate` may learn up to this share as normal. Below it, only that trigger reports a workload's own
- * errors.
+ * The trigger `errorRate` may learn up to this share of errors as normal for a workload. A lower share of one
+ * workload's own errors is therefore left to that trigger, and not reported for the route.
  */
 const USUAL_SHARE = 0.12;
 
@@ -77,11 +77,15 @@ export class FailingRoutes {
     return this.#watched.map(({ policy }) => policy);
   }
 
-  /** Whether the lack of a finding means that a route has recovered. */
+  /**
+   * Whether the lack of a finding means that a route has recovered. It does while the proxy's metrics arrive, and after
+   * they have been missing for `UNSEEN_MS`.
+   */
   get isKnown(): boolean {
     return this.#isObserved || this.#ports.clock.wallMs() - this.#observedMs > UNSEEN_MS;
   }
 
+  /** Notes which errors the firing symptoms of workloads explain, and starts the next query of the analysis. */
   round(watched: readonly WatchedPolicy[], store: EvidenceStore): void {
     const nowMs = this.#ports.clock.wallMs();
     this.#watched = watched.filter(({ policy }) => toleranceOf(policy).share !== undefined);
@@ -105,7 +109,7 @@ export class FailingRoutes {
     }
   }
 
-  /** The worst first. */
+  /** Returns the findings, the worst first. It also updates `#explainedMs` with what the objects explain. */
   findings(scope: Scope): readonly PlatformFinding[] {
     return this.#failing.flatMap((each) =>
       each.to.kind === 'route'
@@ -117,7 +121,8 @@ export class FailingRoutes {
   #routeFindings(failing: FailingRoute, to: ToRoute, { open }: Scope): readonly PlatformFinding[] {
     const { state, clock } = this.#ports;
     const object = objectOf(to, state.routes);
-    // If the route was deleted, its missing responses are no fault.
+    // The route was deleted. If errors were only inferred from its missing requests, the deletion explains those, even
+    // if its Service is still there.
     if (object === undefined || (failing.byProxy === 'inferred' && object.kind === 'Service'))
       return [];
     const services = to.services.map((name) => ({ namespace: to.namespace, name }));
@@ -133,8 +138,10 @@ export class FailingRoutes {
       object,
       backends.map(({ ref }) => ref),
     );
+    // A route that is already reported stays so for as long as it fails.
     if (open.has(objectKey(object))) return [finding];
-    // A workload without a Ready pod is starting, stopped on purpose, or reported as unavailable.
+    // A workload without a Ready pod is starting, stopped on purpose, or reported as unavailable. Each of these
+    // explains the errors of its route.
     if (backends.every(({ readyReplicas }) => readyReplicas === 0))
       for (const { ref } of backends) this.#explainedMs.set(ref.uid, clock.wallMs());
     const keys = [...services.map(serviceKey), ...backends.map(({ ref }) => ref.uid)];
@@ -165,7 +172,8 @@ export class FailingRoutes {
   ): readonly PlatformFinding[] {
     const { to, proxy } = failing;
     const finding = proxyFinding(failing);
-    // Errors that the proxy counts for no backend may be those of a Service without Ready pods.
+    // Errors that the proxy counts for no backend (`none`) may be those of a Service without Ready pods. Errors for an
+    // unknown backend may be those of a namespace that is not watched. Neither is the proxy's fault.
     const mayBelongToWorkload =
       to.kind === 'none'
         ? to.mayLackPods && (!seesAllNamespaces || this.#hasEmptyBackend())

@@ -37,6 +37,7 @@ export const objectOf = (
       name: existing.name,
       uid: '',
     };
+  // The proxy named only a Service, and no watched route leads to it.
   return !route && routes.hasService(namespace, service)
     ? { apiVersion: 'v1', kind: 'Service', namespace, name: service, uid: '' }
     : undefined;
@@ -107,6 +108,7 @@ export const proxyFinding = (failing: FailingRoute): PlatformFinding => {
   return {
     ...common(failing),
     reason: 'ProxyFailing',
+    // If the proxy's workload is not known, its namespace stands for it.
     object: workload ?? {
       apiVersion: 'v1',
       kind: 'Namespace',

@@ -40,7 +40,10 @@ const hasFrozen = (
   return seenMs - usedMs >= STILL_MS && usedMs >= Math.max(sinceMs - NOTICED_MS, startedAtMs);
 };
 
-/** @param sinceMs the earliest time at which the fault may have begun */
+/**
+ * Returns one clue about the CPU use of a workload, or none if it was not measured.
+ * @param sinceMs the earliest time at which the fault may have begun
+ */
 export const cpuClues = (
   workload: WorkloadRef,
   pods: readonly ObservedPod[],
@@ -54,6 +57,7 @@ export const cpuClues = (
         .filter(({ podUid, container }) => podUid === pod.facts.uid && container === name)
         .some((history) => hasFrozen(history, startedAtMs, sinceMs)),
     );
+    // Whether a readiness or liveness probe checks a frozen container. A startup probe no longer runs.
     const isProbed = (pod.ports?.probed ?? []).some(
       ({ container, probe }) =>
         probe !== 'startupProbe' && frozen.some(({ name }) => name === container),

@@ -22,6 +22,7 @@ export const crashLineClues = (
   const crash = state
     .incidents(ref.namespace)
     .filter(({ spec }) => spec.subject.workload.uid === ref.uid)
+    // The line in memory is preferred, because the stored one has had its data removed.
     .flatMap(({ metadata, status }) => crashLineOf?.(metadata.uid) ?? status?.crashLog ?? [])
     .findLast(({ time }) => Date.parse(time) >= sinceMs);
   const pod = pods.find(({ facts }) => facts.name === crash?.pod);
@@ -30,7 +31,9 @@ export const crashLineClues = (
   const { classes, host, port, path } = error;
   const atMs = Date.parse(crash.time);
   const end = pod.facts.containers.find(({ name }) => name === crash.container)?.lastTermination;
+  // The host is text from the log, so it is passed on only if it names a workload.
   const isKnownHost = host && peers.resolve(host, port).some(({ server }) => server);
+  // If the run that crashed began after the onset, a restart has not helped. An unknown start counts as long ago.
   const crashedRunStartMs = end ? end.finishedAtMs - (end.ranMs ?? Infinity) : -Infinity;
   return [
     {

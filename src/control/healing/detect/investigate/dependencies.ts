@@ -38,6 +38,7 @@ const settingLinks = (
   { workload, pods, uses }: Consumer,
 ): readonly Link[] => {
   const [newest] = pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+  // Without a pod there are no settings, which is treated like a failed read.
   const settings = newest ? reader.settingsOf(newest.facts) : 'Failed';
   const configMaps = Map.groupBy(
     uses.filter(({ kind }) => kind === 'ConfigMap'),
@@ -45,6 +46,7 @@ const settingLinks = (
   );
   const configMapHosts = [...configMaps].slice(0, MAX.configMaps).flatMap(([name, used]) => {
     const hosts = reader.hostsIn(name, workload.ref);
+    // Only the keys that the pods use count. A use that lists no keys takes the whole ConfigMap, as `envFrom` does.
     return (isRead(hosts) ? hosts : [])
       .filter(({ key }) => used.some(({ keys }) => keys.length === 0 || keys.includes(key)))
       .map(({ host, key }) => ({ host, key: `${name}/${key}` }));
@@ -67,18 +69,23 @@ const linksOf = (
       .resolve(host, port)
       .map((each) => ({ ...each, source: { type: 'Error', name: host } }));
   });
-  const wasService = (host: string): boolean =>
+  const wasRecentService = (host: string): boolean =>
     state.changes
       .in(client.workload.ref.namespace, onsetMs - BEFORE_MS.change)
       .some(({ object }) => object.kind === 'Service' && object.name === host);
-  // A setting may be any word, so it counts only if it names a Service, one that existed recently, or a logged host.
+  // A host from a setting is only a guess, and may be any word. It counts if it leads to something in the namespace, if
+  // an error names it too, or if it is the name of a Service that was deleted recently.
   const isConfirmed = (link: Link): boolean => {
-    if (link.state === undefined || link.state === 'Down') return true;
+    // A link has no state if it leads to a workload, and `Down` if it leads to a Service without one.
+    const existsInNamespace = link.state === undefined || link.state === 'Down';
+    if (existsInNamespace) return true;
     if (logged.some(({ host }) => host === link.host)) return true;
-    return link.state === 'Missing' && wasService(link.host);
+    return link.state === 'Missing' && wasRecentService(link.host);
   };
   const configured = settingLinks(inquiry, client).filter(isConfirmed);
   const named = [...configured, ...logged].filter(({ server }) => server !== client);
+  // Workloads that share a Secret or release are always candidates. Data stores are guessed by their port only if none
+  // is named.
   const hasStore = named.some(({ server }) => server && peers.isStore(server));
   const shared = peers.sharing(client);
   const guessed = hasStore ? [] : peers.stores(client, shared);
@@ -96,6 +103,7 @@ const stateOf = (ready: number, desired: number): DependencyClue['state'] => {
   return ready < desired ? 'Degraded' : 'Ready';
 };
 
+/** Describes the state of a backend's workload, and whether it was restarted or changed around the onset. */
 const healthOf = ({ state, onsetMs }: Inquiry, { workload, pods }: Consumer) => {
   const live = pods.map(({ facts }) => facts).filter((each) => !hasEnded(each));
   const ready = live.filter((each) => each.ready).length;
@@ -123,18 +131,24 @@ const interestOf = ({ sources, state, restartedMs, changes }: DependencyClue): n
   2 * Number(state !== 'Ready') +
   Number(restartedMs !== undefined || changes.length > 0);
 
+/**
+ * Returns one clue for each backend of a client, the most interesting first.
+ * @param hop how far these backends are from the failing workload
+ */
 export const dependenciesOf = (
   inquiry: Inquiry,
   client: Consumer,
   errors: readonly ErrorClue[],
   hop: DependencyClue['hop'],
 ): readonly DependencyClue[] => {
+  // Several links may lead to one backend. They are grouped by its workload, or by the host if it has none.
   const byBackend = Map.groupBy(
     linksOf(inquiry, client, errors),
     ({ server, host }) => server ?? host,
   );
   const clues = [...byBackend.values()].map((links): DependencyClue => {
-    const { host, server, state = 'Down' } = links[0] as Link;
+    // A link without a workload always says why it has none, so the default only satisfies the compiler.
+    const { host, server, state: whyNoServer = 'Down' } = links[0] as Link;
     const firstOfEachType = links
       .map(({ source }) => source)
       .filter(({ type }, index, all) => all.findIndex((each) => each.type === type) === index);
@@ -144,13 +158,16 @@ export const dependenciesOf = (
       hop,
       host,
       sources: firstOfEachType,
-      ...(server ? healthOf(inquiry, server) : { state, changes: [] }),
+      ...(server ? healthOf(inquiry, server) : { state: whyNoServer, changes: [] }),
     };
   });
   return clues.sort((a, b) => interestOf(b) - interestOf(a)).slice(0, MAX.backends);
 };
 
-/** Adds the backend that the error's host leads to, or else the only one with its port. */
+/**
+ * Adds to an error the backend that it is about: the one that its host leads to or, if it names no host, the one that
+ * listens on its port. The error is unchanged if several fit, or the workload itself does.
+ */
 export const withServer = (
   error: ErrorClue,
   peers: Peers,

@@ -13,10 +13,17 @@ import type { Mount } from './settings.ts';
 
 /** The kernel reports these limits with the same error as a full disk. */
 const NO_DISK = /inotify|watcher|shared memory|semget|semaphore|shmget/i;
-/** A client repeats these for the disk of its database, which may be outside the cluster. */
+/**
+ * Words of database servers and their drivers. A client that logs them repeats an error about the disk of its database,
+ * which may be outside the cluster.
+ */
 const DATABASE_SERVER_ERROR =
   /SQL ?STATE|psycopg|asyncpg|\bpq:|PG::|PSQL|mysql|mongo|MISCONF|could not extend|table .* is full/i;
 
+/**
+ * Returns the claim that is full, as a list of at most one.
+ * @param isStore the workload is a data store, so an error of a database is about its own disk
+ */
 export const fullClaim = (
   error: ErrorClue,
   podMounts: readonly Mount[],
@@ -24,6 +31,7 @@ export const fullClaim = (
 ): readonly VolumeClue[] => {
   const { workload, container, path, host } = error;
   const text = textOfError(error);
+  // An error that names a host is about the disk of that host.
   if (host !== undefined || NO_DISK.test(text)) return [];
   const mounts = podMounts.filter((each) => each.container === container);
   const clueOf = (mount: Mount | undefined, match: VolumeClue['match']): readonly VolumeClue[] =>

@@ -45,6 +45,7 @@ const MEASURED_PODS = 16;
  */
 export type Baselines = Map<string, readonly RunLog[]>;
 
+/** Finds the full claim behind a workload's "no space left" errors; at most one. */
 const fullClaimsOf = (
   { reader, peers }: Inquiry,
   subject: Consumer,
@@ -81,6 +82,7 @@ const examine = (
   const baselines = baselinesIn([...logs, ...knownBaselines], sinceMs);
   baselinesByWorkload.set(workload.uid, baselines);
   const compared = { workload, logs, baselines, sinceMs, onsetMs };
+  // If logs may not be read, the crash line that an Incident quotes is all there is.
   const errors = logReads.includes('Disabled')
     ? crashLineClues(inquiry, subject, sinceMs)
     : newErrors(compared);
@@ -112,6 +114,7 @@ const examine = (
   };
 };
 
+/** Examines a workload and its backends, level by level, and each of them once. It updates `baselines`. */
 export const investigate = (
   inquiry: Inquiry,
   workload: WorkloadRef,
@@ -136,6 +139,7 @@ export const investigate = (
   };
   const results = [...examined.values()];
   const clues = results.flatMap((result) => {
+    // The failing workload is no backend of its own backends, even if they call it.
     const backends = result.backends.filter(({ server }) => server?.uid !== workload.uid);
     // A client may only repeat the error of its full database. Its own claim then counts only if the error has its path.
     const claims = result.claims.filter(

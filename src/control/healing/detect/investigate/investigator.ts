@@ -49,6 +49,7 @@ type Ports = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'log' | 'readPod
 interface Followed {
   readonly workload: WorkloadRef;
   readonly baselines: Baselines;
+  /** When it was first investigated. `askedMs` is when it last was. */
   readonly firstMs: MonoMs;
   askedMs: MonoMs;
   /** The onset for which its first reads are under way. */
@@ -97,11 +98,15 @@ export class Investigator {
     for (const queue of [this.#logs, this.#objects, this.#metrics]) queue.prune();
     for (const symptoms of Map.groupBy(firing, ({ subject }) => subject.workload?.uid).values()) {
       const workload = symptoms[0]?.subject.workload;
+      // The result is not needed here. The call queues the reads, and keeps the workload followed.
       if (workload) this.cluesOf(workload, Math.min(...symptoms.map(beganAtMs)));
     }
     this.#startReads();
   }
 
+  /**
+   * Returns what is known about a workload now. It also starts the reads that are missing, and follows the workload.
+   */
   readonly cluesOf: CluesOf = (workload, onsetMs) => {
     try {
       const { results, ...tenant } = this.#tenant(workload.namespace);
@@ -117,6 +122,7 @@ export class Investigator {
     }
   };
 
+  /** Returns the state of a namespace, and replaces its cache if that is too old. */
   #tenant(namespace: string): Tenant {
     const known = this.#tenants.get(namespace);
     const atMs = this.#ports.clock.monoMs();
@@ -148,6 +154,7 @@ export class Investigator {
     };
     followed.set(workload.uid, entry);
     entry.askedMs = nowMs;
+    // The reader below sets this again if a read is still missing, but only during the first `PENDING_MS`.
     entry.pendingOnsetMs = undefined;
     const reader = this.#reader(workload.namespace, onsetMs, (read) => {
       if (read === 'Pending' && nowMs - entry.firstMs < PENDING_MS) entry.pendingOnsetMs = onsetMs;
@@ -160,8 +167,8 @@ export class Investigator {
   }
 
   /**
-   * Parses logs one at a time. One can take 100 ms, and an equal pause follows it, so that many at once cannot delay
-   * the renewal of the Lease.
+   * Parses logs one at a time. One can block the process for 100 ms, so an equally long pause follows it. Otherwise
+   * many logs at once could delay the renewal of the leader's Lease.
    */
   #parse(log: string, request: LogRequest): Promise<LogSample> {
     const { clock } = this.#ports;
@@ -231,7 +238,7 @@ export class Investigator {
       );
     return {
       settingsOf: ({ name, uid }) => get(uid, { resource: 'pods', name }, podSettings),
-      // The permission is optional, and the change log knows whether it is granted.
+      // The permission to read ConfigMaps is optional. It is granted if the change log has been able to read this one.
       hostsIn: (name, user) => {
         const isReadable = state.changes
           .configMapReads(user)
@@ -260,7 +267,8 @@ export class Investigator {
       logOf: ({ uid }, request) => {
         if (readPodLog === undefined) return 'Disabled';
         const { container, hasEnded, previous, sinceMs } = request;
-        // The tail of a log is read again. A part from a fixed time does not change.
+        // A request without `sinceMs` is for the tail of a log, which grows and is read again. A part from a fixed time
+        // does not change, and is read once.
         const key = [uid, container, hasEnded ?? previous, sinceMs].join();
         return notePending(
           this.#logs.ask(namespace, key, sinceMs === undefined ? maxAgeMs : Infinity, () =>

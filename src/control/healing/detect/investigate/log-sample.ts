@@ -38,8 +38,9 @@ const timeOf = (line = ''): UnixMs | undefined =>
   Date.parse(/^\d{4}-\d\d-\d\dT\S+/.exec(line)?.[0] ?? '') || undefined;
 
 /**
- * Picks the record to quote for an error. Its records may differ in a name, as refused logins do, and the oldest may
- * then be a usual one. So a text that recent records repeat comes first.
+ * Picks the record to quote for an error. Its records may differ in a detail, as refused logins do in the user's name,
+ * and the oldest may have nothing to do with the fault. So the text that recent records repeat most is preferred. If
+ * none repeats, the oldest record is used.
  */
 const typicalOf = (newestFirst: readonly LoggedError[]): LoggedError => {
   const recentByText = Map.groupBy(newestFirst.slice(0, RECENT_RECORDS), textOfError);
@@ -48,6 +49,7 @@ const typicalOf = (newestFirst: readonly LoggedError[]): LoggedError => {
 };
 
 export const sampleOf = (log: string, { sinceMs }: LogRequest, nowMs: UnixMs): LogSample => {
+  // The API server stops at the limit of bytes, so a log of that size lacks its end.
   const isCut = Buffer.byteLength(log) >= LOG_PART.bytes;
   // The last, incomplete line is dropped: a secret in it may no longer be recognized and masked.
   const text = isCut ? log.slice(0, log.lastIndexOf('\n') + 1) : log;
@@ -61,6 +63,7 @@ export const sampleOf = (log: string, { sinceMs }: LogRequest, nowMs: UnixMs): L
   const kept = newestFirst.filter(
     (records, index) => index < MAX_ERRORS || frequent.includes(records),
   );
+  // A line that reports a state, rather than an event, is always kept.
   const errors = [...states.map((each) => [each]), ...kept.reverse()].map((records) => ({
     ...typicalOf(records),
     times: records.map(({ atMs = lastMs }) => atMs).sort((a, b) => a - b),

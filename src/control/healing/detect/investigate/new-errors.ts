@@ -48,7 +48,7 @@ const timesIn = ({ errors, toMs }: RunLog, key: string): readonly UnixMs[] =>
 const healthyUntil = ({ part, toMs }: RunLog, sinceMs: UnixMs): UnixMs =>
   part === 'Crash' ? Math.min(sinceMs, toMs - BEFORE_EXIT.ms) : sinceMs;
 
-/** How many milliseconds of healthy time a log covers. */
+/** How many milliseconds of healthy time a log covers; zero or less if it covers none. */
 const coveredBefore = (log: RunLog, sinceMs: UnixMs): number =>
   Math.min(log.toMs, healthyUntil(log, sinceMs)) - Math.max(log.fromMs, sinceMs - BASELINE_MS);
 
@@ -88,6 +88,7 @@ const continues = (occurrence: Occurrence): boolean => {
   if (explainsExit(occurrence)) return !log.hasRecovered;
   // A line that reports a state is logged only once, and that state lasts until the container ends.
   if (error.isState) return log.part === 'Early' || log.part === 'Tail';
+  // An early part does not reach to the present, and a single record has no interval to judge a silence by.
   if (log.part === 'Early' || times.length < 2) return false;
   const lastMs = Math.max(...times);
   const spanMs = lastMs - Math.min(...times);
@@ -109,8 +110,10 @@ const usualRate = (baselines: readonly RunLog[], key: string, after: number, sin
     // A partial sample lacks some errors, but has all records of those that it kept.
     const isComplete = !log.isPartial || log.errors.some((each) => each.key === key);
     const showsAbsence = isComplete && (minutes >= 1 || minutes * after >= MIN_EXPECTED);
+    // A log that cannot show the absence gives no rate, which `flatMap` expresses as an empty list.
     if (times.length === 0) return showsAbsence ? 0 : [];
-    // Measured from the first record, since the traffic may have begun, or the log been rotated, just before it.
+    // The rate is measured from the first record, not over the whole baseline. The traffic may have begun, or the log
+    // been rotated, just before that record, and the usual rate would then look too low.
     const spanMs = Math.max(MIN_SPAN_MS.baseline, Math.min(log.toMs, sinceMs) - Math.min(...times));
     return times.length / Math.min(minutes, spanMs / MINUTE_MS);
   });
@@ -118,8 +121,8 @@ const usualRate = (baselines: readonly RunLog[], key: string, after: number, sin
 };
 
 /**
- * Returns whether a steady error follows a long pause. Its earlier records then belong to a start, or to another
- * fault.
+ * Returns whether an error is steady now, and had paused for long in every baseline. Its earlier records then belong to
+ * a start or to another fault, and do not make it a usual error.
  */
 const hasReturned = (
   occurrences: readonly Occurrence[],
@@ -186,11 +189,12 @@ const clueOf = (occurrences: readonly Occurrence[], compared: Compared): ErrorCl
   const { key, classes, quote, textWithData, host, port, path } = error;
   const baselines = compared.baselines.filter((each) => each.container === container);
   const rateOf = ({ log, times }: Occurrence): number => {
-    // One record in a run of a second is not sixty a minute.
+    // A few records are averaged over a longer time: one record in a run of a second is not sixty a minute.
     const shortestMs =
       times.length < MIN_RECORDS ? MIN_SPAN_MS.fewRecords : MIN_SPAN_MS.manyRecords;
     return (MINUTE_MS * times.length) / Math.max(coveredAfter(log, sinceMs), shortestMs);
   };
+  // The rates during and before the fault. `before` is 0 if the error is new, and `null` if that is not known.
   const after = Math.max(...occurrences.map(rateOf));
   const before = usualRate(baselines, key, after, sinceMs);
   const hasRisen = occurrences.some(
@@ -224,6 +228,7 @@ const clueOf = (occurrences: readonly Occurrence[], compared: Compared): ErrorCl
     pods: podsOf(affected.map(({ log }) => log)),
     cleanPods: podsOf(compared.logs.filter(hasShownAbsence)),
     perMinute: {
+      // A rare error that is missing from a short baseline is not known to be new.
       before: before === 0 && mayBeChance(compared, container, times.length) ? null : before,
       after,
     },
@@ -238,10 +243,13 @@ const clueOf = (occurrences: readonly Occurrence[], compared: Compared): ErrorCl
 /** The criteria by which clues are sorted, the most important first. A higher value ranks first. */
 const RANKS: readonly ((clue: ErrorClue) => number | boolean)[] = [
   (clue) => clue.continues,
+  // The cause of a crash, or a reported state, says more than an ordinary line.
   ({ source }) => source !== 'Log',
+  // It is known to be new or more frequent.
   ({ perMinute }) => perMinute.before !== null,
   ({ count }) => count >= MIN_RECORDS,
   ({ classes }) => classes.length > 0,
+  // Of the errors before a crash the last matters most, and of the others the most frequent.
   ({ source, count, lastMs }) => (source === 'Crash' ? lastMs : count),
   ({ lastMs }) => lastMs,
 ];
@@ -283,7 +291,8 @@ export const newResponses = ({ logs, baselines, ...rest }: Compared): readonly R
   const asErrors = (all: readonly RunLog[]): readonly RunLog[] =>
     all.map((log) => ({
       ...log,
-      // A failed request never explains an exit.
+      // A failed request never explains an exit, so the log is relabelled: only a `Crash` log is searched for such a
+      // cause.
       part: log.part === 'Crash' ? 'Killed' : log.part,
       isPartial: false,
       errors: log.failures.map(({ status, times }) => ({

@@ -18,20 +18,28 @@ const STORE_PORT =
   /^(?:1433|1521|2379|3306|4222|5432|5672|6033|6379|6432|6446|8123|9042|9092|9200|11211|22121|26257|26379|27017)$|postgres|pgbouncer|mysql|mariadb|redis|valkey|mongo|memcache|amqp|kafka/;
 /** A Secret or release that more workloads than this share says nothing about any two of them. */
 const MAX_SHARING = 3;
+/** Only digits and dots (IPv4), or any colon (IPv6). */
 const IP = /^[\d.]+$|:/;
+/** The pod's own addresses: `localhost`, `127.*`, `0.0.0.0`, `::` and `::1`. */
 const LOCAL = /^(?:localhost|127\.|0\.0\.0\.0$|::1?$)/;
 
 /** Clients connect from this port and those above. */
 const FIRST_EPHEMERAL_PORT = 32_768;
 
-/** How far behind the front end a workload is. Calls go from a lower depth to a higher. */
+/**
+ * How far behind the front end a workload is. Calls go from a lower depth to a higher. A workload with a route is a
+ * front end, and one without a Service is a worker; no other workload calls either.
+ */
 const DEPTH = { frontOrWorker: 0, service: 1, storeOrItsProxy: 2, storeWithData: 3 } as const;
 
 /** What a host leads to. */
 export interface Target {
   readonly host: string;
   readonly server?: Consumer | undefined;
-  /** Why there is no server. */
+  /**
+   * Why there is no server. `Down`: the Service has no pods or workload. `Missing`: no Service has that name.
+   * `Outside`: the host is not known to be in this namespace.
+   */
   readonly state?: 'Down' | 'Missing' | 'Outside';
 }
 
@@ -79,7 +87,9 @@ export class Peers {
   readonly #all: readonly Consumer[];
   /** The shortest name first. */
   readonly #services: readonly ServiceFacts[];
-  /** The Services by one label of their selector. */
+  /**
+   * The Services by the last label of their selector, as `key,value`. A pod must have all labels, so any one will do.
+   */
   readonly #byLabel: ReadonlyMap<string, readonly ServiceFacts[]>;
   /** The names of the Services that a route leads to. */
   readonly #routed: ReadonlySet<string>;
@@ -108,6 +118,7 @@ export class Peers {
    * itself.
    */
   resolve(address: string, port?: number): readonly Target[] {
+    // Drop the brackets of an IPv6 address, and the final dot of a full DNS name.
     const host = address.toLowerCase().replace(/^\[|[\].]$/g, '');
     if (LOCAL.test(host)) return [];
     return IP.test(host) ? this.#byAddress(host, port) : this.#byName(host);
@@ -119,14 +130,19 @@ export class Peers {
     const labels = host.replace(/\.svc(?:\..*)?$/, '').split('.');
     const namesOwnNamespace = labels.length > 1 && labels.at(-1) === this.#namespace;
     if (/\.svc(?:\.|$)/.test(host) && !namesOwnNamespace) return outside;
+    // Read from the right, `db-0.db` gives the Service `db` and the pod `db-0`.
     const [name = '', pod, extraLabel] = (
       namesOwnNamespace ? labels.slice(0, -1) : labels
     ).reverse();
-    // Only the pod of a StatefulSet, such as `db-0`, may come before the Service.
+    // Only the pod of a StatefulSet, such as `db-0`, may come before the Service. Any other name with dots, such as
+    // `api.example.com`, is outside.
     if (pod !== undefined && (extraLabel !== undefined || !/-\d+$/.test(pod))) return outside;
     const service = this.#services.find((each) => each.name === name);
     if (service) return this.#behind(service);
+    // Programs often log the name of their own pod, or of a client's.
     if (this.#state.pods(this.#namespace).some(({ facts }) => facts.name === name)) return [];
+    // A Service is called missing only if the name must be in this namespace, and the list of Services is current.
+    // `hasService` also knows those without a selector.
     const isMissing =
       (namesOwnNamespace || pod === undefined) &&
       this.#state.isCurrent(['services'], this.#namespace) &&
@@ -149,6 +165,7 @@ export class Peers {
     const behind = this.#deeper(client, Math.max(DEPTH.service, depth));
     return [...sharables].flatMap(([key, source]) => {
       const all = behind.filter((each) => this.#role(each).sharables.has(key));
+      // If many workloads share it, only the data stores among them are likely backends.
       const few = all.length > MAX_SHARING ? all.filter((each) => this.isStore(each)) : all;
       return few.length > MAX_SHARING ? [] : few.map((each) => this.#link(each, source));
     });
@@ -174,6 +191,7 @@ export class Peers {
     return { host: this.#role(server).services[0]?.name ?? '', server, source };
   }
 
+  /** Lists the other workloads that have at least this depth. */
   #deeper(client: Consumer, depth: number): readonly Consumer[] {
     return this.#all.filter((each) => each !== client && this.#role(each).depth >= depth);
   }
@@ -199,6 +217,7 @@ export class Peers {
     return { services, ports, storePort, depth, sharables: sharablesOf(peer) };
   });
 
+  /** Finds the workloads behind a Service. Returns nothing if it selects only pods of an unknown workload. */
   readonly #behind = oncePer((service: ServiceFacts): readonly Target[] => {
     const all = this.#all.filter((each) => this.#role(each).services.includes(service));
     // A workload without pods is left out if another has some: it may be the idle half of a blue-green pair.
@@ -216,6 +235,7 @@ export class Peers {
     const service = this.#services.find(({ ips }) => ips.includes(host));
     if (service) return this.#behind(service);
     const server = this.#all.find(({ pods }) => pods.some(({ ips }) => ips.includes(host)));
+    // A pod's address names a backend only with a port on which it listens. Otherwise it may be that of a client.
     if (server) return this.listensOn(server, port) ? [{ host, server }] : [];
     return port !== undefined && port < FIRST_EPHEMERAL_PORT ? [{ host, state: 'Outside' }] : [];
   }

@@ -41,8 +41,8 @@ export const podRefOf = ({ facts: { namespace, name, uid } }: ObservedPod): PodR
 });
 
 /**
- * Failing pods come first. The oldest pod's log covers the time before the fault, and the newest shows whether a
- * restart helps.
+ * Picks up to `count` pods that have a log. Failing pods come first. One place is kept for the oldest pod, whose log
+ * covers the time before the fault. The newest follow, since they show whether a restart helps.
  */
 export const podsToRead = (all: readonly ObservedPod[], count: number): readonly ObservedPod[] => {
   const pods = all
@@ -78,9 +78,10 @@ const runsOf = (
   if (end !== null && !hasRunSinceBeforeFault)
     runs.push({
       part: end.isStopped || end.reason === 'OOMKilled' ? 'Killed' : 'Crash',
+      // The kubelet serves an ended run as the previous one once the next has started, or is waiting to.
       previous: isRunning || pod.obstacle?.container === name,
       startedMs: end.finishedAtMs - (end.ranMs ?? 0),
-      // The status has whole seconds.
+      // The status has only whole seconds, so the last lines may be up to a second later.
       endedMs: end.finishedAtMs + 1_000,
     });
   if (isRunning)
@@ -88,7 +89,10 @@ const runsOf = (
   return runs;
 };
 
-/** Returns false while a container whose last run was short has not yet run twice as long. */
+/**
+ * Returns whether a container is no longer just between two crashes. After a run of up to a minute, the current run
+ * must have lasted twice as long.
+ */
 const isPastCrashLoop = ({ startedAtMs, lastTermination }: Container, atMs: UnixMs): boolean => {
   const lastRunMs = lastTermination?.ranMs;
   if (lastRunMs === undefined || lastRunMs > MINUTE_MS) return true;
@@ -97,9 +101,11 @@ const isPastCrashLoop = ({ startedAtMs, lastTermination }: Container, atMs: Unix
 
 /** Returns the time from which a sample has all that a run logged. */
 const coveredFromMs = (sample: LogSample, startedMs: UnixMs): UnixMs => {
-  // The kubelet serves only the newest file, so the silence before a busy log may be a rotation.
+  // The kubelet serves only the newest log file. If the run is old enough to have filled one, the time before the first
+  // line may have been rotated away, and is not known to be silent.
   const mayBeRotated = sample.firstMs - startedMs >= sample.rotationMs;
   const firstErrorTimes = sample.errors.flatMap(({ times }) => times[0] ?? []);
+  // The sample covers nothing before the run began, unless it has errors from then.
   return Math.max(
     mayBeRotated ? sample.firstMs : sample.fromMs,
     Math.min(startedMs, ...firstErrorTimes),
@@ -133,20 +139,23 @@ const containerLogs = (
       container: container.name,
       part: sample === tail ? part : 'Early',
       hasRecovered: pod.facts.ready && isPastCrashLoop(container, tail.toMs),
-      // Until it is read again, the sample may be of an earlier run.
+      // A cached sample that ends before this run began is of an earlier run, whose start is not known. The creation of
+      // the pod stands in for it.
       startedMs: sample.toMs < startedMs ? pod.facts.createdAtMs : startedMs,
       fromMs: coveredFromMs(sample, startedMs),
       toMs: Math.min(sample.toMs, untilMs),
     });
     if (tail.isUndated) return [atItsEnd(logOf(tail, endedMs))];
     const coversBaseline = tail.fromMs <= sinceMs - BASELINE_MS.required;
+    // A run that began during the fault has no earlier part.
     const startedDuringFault = startedMs >= sinceMs;
     if (coversBaseline || startedDuringFault) return [logOf(tail, endedMs)];
     // Rounded, so that the cached read is still used when the estimate of the onset moves.
     const fromMs = Math.floor((sinceMs - BASELINE_MS.lookBack) / MINUTE_MS) * MINUTE_MS;
     const early = reader.logOf(ref, { ...place, sinceMs: fromMs });
-    // Without a baseline, the usual errors would be reported as new until this read is done.
+    // Hold the tail back until the earlier part has been read. Without a baseline, the usual errors would look new.
     if (early === 'Pending' && !hasBaseline) return [early];
+    // The earlier part is cut where the tail begins, so that no record counts twice.
     return [...(isRead(early) ? [logOf(early, tail.fromMs - 1)] : []), logOf(tail, endedMs)];
   });
 

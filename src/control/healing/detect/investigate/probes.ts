@@ -11,16 +11,21 @@ import type { ObjectEvent } from '../availability/finding.ts';
 import { podRefOf } from './pod-logs.ts';
 
 const MAX = { clues: 3, quote: 200 } as const;
+/** Captures the probe, the outcome and the output, as in `Readiness probe failed: dial tcp ...`. */
 const MESSAGE = /^(Readiness|Liveness|Startup) probe (failed|warning|errored)[^:]*:\s*(.*)/s;
 const STATUS = /^HTTP probe failed with statuscode: (\d{3})/;
 
-/** Only the kubelet's own words match. A command that fails to reach a database prints similar ones. */
+/**
+ * Classifies the output of a probe. The patterns are anchored at its start, so that only the kubelet's own words match.
+ * The command of an exec probe prints similar ones if it fails to reach a database.
+ */
 const RESULTS: readonly { readonly result: ProbeClue['result']; readonly pattern: RegExp }[] = [
   { result: 'Status', pattern: /^HTTP probe failed with statuscode|^service unhealthy/ },
   { result: 'Redirect', pattern: /^Probe terminated redirects/ },
   { result: 'Refused', pattern: /^(?:Get "|dial tcp ).*connection refused/ },
   {
     result: 'Timeout',
+    // The timeout of an HTTP, TCP, exec or gRPC probe.
     pattern:
       /^(?:Get "|dial tcp |command |rpc error).*(?:timeout|timed out|deadline exceeded)|^timeout: /i,
   },
@@ -51,6 +56,7 @@ export const withQuotedOutput = <Event extends ObjectEvent>(
   return { ...event, message: event.message.slice(0, -output.length) + shown };
 };
 
+/** Parses the Event of a probe into a list of at most one result. `Failed` stands for any output of no known form. */
 const resultOf = ({ message, lastMs }: ObjectEvent) => {
   const [, probe, outcome, output = ''] = MESSAGE.exec(message) ?? [];
   const result = RESULTS.find(({ pattern }) => pattern.test(output))?.result ?? 'Failed';
@@ -69,7 +75,11 @@ const resultOf = ({ message, lastMs }: ObjectEvent) => {
   ];
 };
 
-/** Probes fail during an ordinary start, and those of some programs are always redirected. */
+/**
+ * Returns whether the Event of a probe belongs to the fault. Failures during the ordinary start of a new pod do not. A
+ * warning, which is about a redirect, counts only if it began with the fault in an older pod, because the probes of
+ * some programs are always redirected.
+ */
 const indicatesFault = (
   { reason, lastMs, firstMs = lastMs }: ObjectEvent,
   { facts, readySinceMs }: ObservedPod,
@@ -84,6 +94,7 @@ const indicatesFault = (
   return lastMs >= sinceMs && !hasStartedWell;
 };
 
+/** Returns one clue for each way in which probes fail, the newest first. */
 export const probeClues = (
   workload: WorkloadRef,
   pods: readonly { readonly pod: ObservedPod; readonly events: readonly ObjectEvent[] }[],

@@ -20,6 +20,7 @@ export interface ReadLimits {
 
 /** Once the cache has `all` entries, only a namespace with fewer than `assured` gets more. */
 const MAX_ENTRIES = { all: 4_096, assured: 48 } as const;
+/** An entry that nobody has asked for in this time is forgotten. */
 const UNUSED_MS = 60_000;
 /** The kubelet has no log for a moment while it replaces a container. */
 const FIRST_RETRY_MS = 5_000;
@@ -40,6 +41,7 @@ class Allowance {
     this.#limit = limit;
   }
 
+  /** Refills the bucket for the time that has passed, and returns whether a read may start. */
   allowsRead(nowMs: MonoMs): boolean {
     const { atOnce, burst, perSecond } = this.#limit;
     this.#tokens = Math.min(burst, this.#tokens + (perSecond * (nowMs - this.#atMs)) / 1_000);
@@ -61,7 +63,7 @@ interface Entry {
   read: () => Promise<Read<object>>;
   value: Read<object>;
   askedMs: MonoMs;
-  /** `Infinity` while it is being read. */
+  /** When it was last read; `Infinity` while it is being read, so that it is never due then. */
   readMs: MonoMs;
   failures: number;
 }
@@ -76,8 +78,8 @@ interface Tenant {
 }
 
 /**
- * Returns whether a namespace waits for a first read, and so for a diagnosis. A namespace that floods the queue does
- * not count.
+ * Returns whether a namespace waits for a first read, and so for a diagnosis. Such a namespace is served first. One
+ * with many entries does not count, or it could keep that priority by flooding the queue.
  */
 const hasNewFault = ({ entries, due }: Tenant): boolean =>
   entries.size <= MAX_ENTRIES.assured && [...due].some(({ value }) => value === 'Pending');
@@ -120,6 +122,7 @@ export class ReadQueue {
     this.#tenants.set(namespace, tenant);
     let entry = tenant.entries.get(key);
     if (entry === undefined) {
+      // The cache is full. Nothing is queued, and the caller will ask again.
       if (this.#size >= MAX_ENTRIES.all && tenant.entries.size >= MAX_ENTRIES.assured)
         return 'Pending';
       entry = { read, value: 'Pending', askedMs: nowMs, readMs: -Infinity, failures: 0 };
@@ -162,7 +165,7 @@ export class ReadQueue {
 
   async #read(namespace: string, tenant: Tenant): Promise<void> {
     const { due, allowance } = tenant;
-    // A new fault does not wait until the old ones have been read again.
+    // An entry that has never been read goes first, so that a new fault does not wait behind the rereads of old ones.
     const entry = ([...due].find(({ value }) => value === 'Pending') ??
       due.values().next().value) as Entry;
     due.delete(entry);

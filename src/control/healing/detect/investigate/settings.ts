@@ -27,34 +27,50 @@ export interface PodSettings {
   readonly mounts: readonly Mount[];
 }
 
-/** Each pattern captures a host, or a list of hosts, in a line of lower case. */
+/**
+ * Each pattern captures a host, or a list of hosts, in a line of lower case. The lookarounds with `[\w.-]` make sure
+ * that a whole name is matched, and not a part of one.
+ */
 const ADDRESSES = [
-  // In a URL or a connection string, as `://db`, `user@db` or `tcp(db`. What comes before an `@` is a user.
+  // After `://`, `@` or `tcp(`, as in `redis://db`, `user@db` or `tcp(db:3306)`. A word with an `@` later in the same
+  // address is skipped: in `://app:secret@db`, `app` is the user.
   /(?::\/\/|@|tcp\()([a-z\d][a-z\d.-]*)(?![\w.-]|[^\s/,]{0,200}@)/g,
-  // With a port, as `db:5432`.
+  // With a port, as in `db:5432`. Again not before an `@`, where it is a user with a numeric password.
   /(?<![\w./-])([a-z\d][a-z\d.-]*):\d{2,5}(?![\w.-]|[^\s/,]{0,200}@)/g,
   // The DNS name of a Service, as `db.shop.svc`.
   /(?<![\w.-])([a-z\d][a-z\d.-]*\.svc)\b/g,
-  // A bare name, as `db_host=db`. It needs such a key, because users and databases are often named like a Service.
+  // A bare name, as in `db_host=db`, `"servers": "a,b"` or `-h db`. It needs such a key, because users and databases
+  // are often named like a Service. The parts are:
+  // - a key that ends in a word such as `host` or `url`, also in the plural, or the option `-h`;
+  // - a separator such as `=`, `: ` or ` => `, with any quotes or bracket around it;
+  // - the names, unless `:/` follows, which makes the word the scheme of a URL.
   /(?:(?:host(?:_?name)?|addr(?:ess)?|server|endpoint|url|upstream|backend|broker|data source)s?|\s-h)["']?[\s=:>]{1,20}["'[]{0,2}([a-z\d][a-z\d.,-]*)(?![\w.-]|:\/)/g,
 ];
 
-/** Lines to skip: comments, hosts that the program does not call, and telemetry backends, which it can do without. */
+/**
+ * Matches the lines to skip. The first alternative is a comment, which begins with `#`, `;` or `//`. The second is a
+ * line whose key has a word for:
+ * - hosts that the program does not call, as in `no_proxy`, `allowed_hosts` or `image:`;
+ * - a telemetry backend that it can do without, as in `otel_endpoint` (but not `hotel_url`) or `sentry_dsn`.
+ */
 const NO_DEPENDENCY =
   /^\s*(?:#|;|\/\/)|^[\s"'-]*[\w.-]{0,60}?(?:no_proxy|allowed|trusted|cors|advertise|image["']?\s?[=:]|(?<![a-z])otel|otlp|jaeger|zipkin|statsd|sentry.?dsn|tracing)/;
 
-const mayBeService = ({ host }: SettingHost): number => Number(/^[^.]+$|\.svc\b/.test(host));
+/** For sorting: 1 if the host has no dot or has `.svc`, as the name of a Service does, and otherwise 0. */
+const serviceRank = ({ host }: SettingHost): number => Number(/^[^.]+$|\.svc\b/.test(host));
 
 interface Setting {
   readonly key: string;
   readonly value: string;
 }
 
+/** Finds the hosts in settings. If there are too many, those that look like a Service are kept. */
 const hostsOf = (settings: readonly Setting[]): readonly SettingHost[] => {
   const distinct = new Map<string, SettingHost>();
   let charactersLeft: number = MAX.characters;
   for (const { key, value } of settings) {
-    // A value with several lines is a file, and its key is only the file's name.
+    // The patterns read lines of the form `key=value`. But a value with several lines is a file, and its key is only
+    // the file's name. That goes on a line of its own, so that it is not taken for the key of the first line.
     const separator = value.trim().includes('\n') ? '\n' : '=';
     const text = `${key}${separator}${value}`.slice(0, charactersLeft);
     charactersLeft -= text.length;
@@ -67,31 +83,35 @@ const hostsOf = (settings: readonly Setting[]): readonly SettingHost[] => {
       .flatMap(([, list = '']) => list.split(','));
     for (const host of hosts) distinct.set(`${key} ${host}`, { host, key });
   }
-  // The clone frees the settings: a substring keeps its whole string in memory.
+  // In V8, a substring keeps its whole string in memory. The clone copies the hosts, so that the settings can be freed.
   return structuredClone(
-    [...distinct.values()].sort((a, b) => mayBeService(b) - mayBeService(a)).slice(0, MAX.hosts),
+    [...distinct.values()].sort((a, b) => serviceRank(b) - serviceRank(a)).slice(0, MAX.hosts),
   );
 };
 
 export const configMapHosts = (raw: unknown): readonly SettingHost[] =>
   hostsOf(Object.entries(textsAt(raw, 'data')).map(([key, value]) => ({ key, value })));
 
+/** Returns the name of the claim that a mount writes to; empty if there is none. */
 const claimOf = (pod: unknown, mount: unknown): string => {
   const name = textAt(mount, 'name');
   const volume = listAt(pod, 'spec', 'volumes').find((each) => at(each, 'name') === name);
   if (at(mount, 'readOnly') === true) return '';
+  // Kubernetes names the claim of an ephemeral volume `POD-VOLUME`.
   return at(volume, 'ephemeral')
     ? `${textAt(pod, 'metadata', 'name')}-${name}`
     : textAt(volume, 'persistentVolumeClaim', 'claimName');
 };
 
+/** Lists a container's variables, and its command line as one more setting. */
 const settingsOf = (container: unknown): readonly Setting[] => {
   const variables = listAt(container, 'env').map((each) => ({
     key: textAt(each, 'name'),
     value: textAt(each, 'value'),
   }));
+  // The empty first item puts a space before the first word, so that an option there is found like the others.
   const commandLine = ['', ...listAt(container, 'command'), ...listAt(container, 'args')].join(' ');
-  // Each option gets its own line, since whole lines are skipped.
+  // Each option gets its own line. `NO_DEPENDENCY` skips whole lines, and one option must not hide the others.
   return [...variables, { key: 'args', value: commandLine.replaceAll(' -', '\n -') }];
 };
 

@@ -125,7 +125,9 @@ const merged = (all: readonly Investigation[]): Omit<Investigation, 'isPending'>
   checked: firstForEachWorkload(all.map(({ checked }) => checked)),
 });
 
-/** A backend that is Ready again keeps the state that it had earlier in the fault. */
+/**
+ * Adds `earlierState` to the row of a backend that is Ready again, so that the Incident still shows that it was not.
+ */
 const withEarlierState = (
   row: IncidentInvestigation['dependencies'][number],
   before: IncidentInvestigation,
@@ -153,8 +155,8 @@ const workloadsOf = (symptoms: readonly Evidence[], subjectUid: string): readonl
 };
 
 /**
- * Updates the stored rows, which are kept when the pods or the symptoms are gone. Symptoms in other namespaces are
- * left out.
+ * Returns the rows to store. The stored rows are kept when the symptoms are gone, while reads are pending, and where
+ * they say more than the new ones. Symptoms in other namespaces are left out.
  */
 const newestRows = (
   cluesOf: CluesOf,
@@ -170,24 +172,27 @@ const newestRows = (
   const investigations = workloadsOf(symptoms, spec.subject.workload.uid).map((each) =>
     cluesOf(each, onsetMs),
   );
-  const before = stored && onsetMs - Date.parse(stored.since) < SAME_FAULT_MS ? stored : undefined;
-  if (investigations.some(({ isPending }) => isPending)) return before;
+  // Rows with a much earlier onset are about a previous fault, and are dropped.
+  const rowsOfThisFault =
+    stored && onsetMs - Date.parse(stored.since) < SAME_FAULT_MS ? stored : undefined;
+  if (investigations.some(({ isPending }) => isPending)) return rowsOfThisFault;
   const rows = investigationRows(merged(investigations), onsetMs);
-  if (before === undefined) return rows;
-  const { since, errors, fullClaims } = before;
+  if (rowsOfThisFault === undefined) return rows;
+  const { since, errors, fullClaims } = rowsOfThisFault;
   return {
     ...rows,
     since,
-    dependencies: rows.dependencies.map((row) => withEarlierState(row, before)),
-    probes: rows.probes.length > 0 ? rows.probes : before.probes,
-    // A symptom fires for a while after its fault, and what the pods log then must not replace the reason.
+    dependencies: rows.dependencies.map((row) => withEarlierState(row, rowsOfThisFault)),
+    probes: rows.probes.length > 0 ? rows.probes : rowsOfThisFault.probes,
+    // A symptom goes on firing for a while after its fault has ended. The logs then say less, and must not replace the
+    // errors that explained it.
     ...(weightOf(rows.errors) < weightOf(errors) && { errors, fullClaims }),
   };
 };
 
 /**
- * Withholds text last, so that a `no-log-quotes` mark that is set during the fault also removes the lines that were
- * stored before it.
+ * Returns `status.investigation` for an Incident. Text is withheld last, so that a `no-log-quotes` mark that is set
+ * during the fault also removes the lines that were stored before it.
  */
 export const investigationStatus = (
   cluesOf: CluesOf,

@@ -18,8 +18,8 @@ type State = Pick<ClusterState, 'allWorkloads' | 'podsOf' | 'runsOf'> & {
 export type Withholds = (workload: Pick<WorkloadRef, 'kind' | 'namespace' | 'name'>) => boolean;
 
 /**
- * A namespace that has not been seen counts as marked. A mark on a pod counts too, since a Job's annotations are not
- * watched.
+ * Builds the test for the mark on a workload, its namespace or its pods. A namespace that has not been seen counts as
+ * marked, to be safe. Pods are checked because a Job's annotations are not watched.
  */
 export const withholdsIn =
   (state: State): Withholds =>
@@ -37,7 +37,10 @@ export const withholdsIn =
     return [workload, ...pods].some(forbidsLogQuotes);
   };
 
-/** A backend's log repeats what its client has sent, so the mark of either one withholds it. */
+/**
+ * Removes the quoted lines and probe outputs that must be withheld. A backend's log may repeat what its client has
+ * sent, so the mark of the Incident's subject withholds the text of its backends too.
+ */
 export const withoutWithheldText = (
   investigation: IncidentInvestigation,
   subject: WorkloadRef,

@@ -9,7 +9,7 @@ import type { ExaminedWorkload } from './finding.ts';
  * container, and a crash then counts for another ten.
  */
 export const AFTERMATH_MS = 900_000;
-/** A probe that has begun to fail may still kill its container. */
+/** A crash this long after the fault is still due to it: a probe that had begun to fail may yet kill its container. */
 const PROBE_MS = 30_000;
 
 /** When a workload was a victim, and the text that named the cause. */
@@ -30,6 +30,7 @@ export const isAftermath = (
   const crashedDuringHarm = crashedMs >= fromMs && crashedMs <= untilMs + PROBE_MS;
   const hasLaterSymptom = symptomMs > untilMs + PROBE_MS;
   const hasOtherFault = finding !== undefined && finding.reason !== 'Crashing';
+  // A pod that was created after the fault cannot have been harmed by it.
   const hasNewPod = pods.some(({ facts }) => facts.createdAtMs > untilMs);
   return crashedDuringHarm && !hasLaterSymptom && !hasOtherFault && !hasNewPod;
 };

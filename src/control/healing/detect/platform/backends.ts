@@ -29,7 +29,9 @@ const byName = oncePer(
 export const serviceOf = (state: View['state'], namespace: string, name: string) =>
   byName(state.services()).get(`${namespace}/${name}`);
 
-/** The status of a workload counts if its pods were not read. */
+/**
+ * Returns whether a pod is Ready. If no pod is known, they may not have been read, so the workloads' status decides.
+ */
 const isServing = (pods: readonly ObservedPod[], workloads: readonly WorkloadFacts[]): boolean =>
   pods.length > 0
     ? pods.some(({ facts }) => facts.ready)
@@ -50,7 +52,8 @@ export const absenceOf = (
   const finding = subjects.find((each) => each.workload.ref.uid === workload?.ref.uid)?.finding;
   const backends = workloads.map(({ ref }) => ref);
   const times = pods.flatMap(({ trouble }) => trouble?.sinceMs ?? []);
-  // Without pods, a scan dates the fault by the last change of the Service or its workloads.
+  // Without pods, nothing dates the fault. A scan, which alone has `changedAtMs`, then uses the last change of the
+  // Service or its workloads.
   if (changedAtMs && pods.length === 0) times.push(...[service, ...backends].map(changedAtMs));
   const isStopped = workload?.desiredReplicas === 0 && hasReplicas(workload.ref.kind);
   const why = isStopped
@@ -60,6 +63,7 @@ export const absenceOf = (
   return {
     message: `has no Ready pod${why ? `: ${why}` : ''}`,
     sinceMs: finding?.sinceMs ?? (times.length > 0 ? Math.max(...times) : null),
+    // A workload's own finding has already lasted long enough.
     waitMs: finding ? 0 : waitMs,
     backends,
     inspect: describe(workload?.ref ?? { ...service, apiVersion: 'v1', uid: '' }),
@@ -89,6 +93,7 @@ export const backendOf = (
     };
   }
   const facts = serviceOf(view.state, namespace, name);
+  // The Service exists but has no selector, so its endpoints are managed in some other way.
   if (facts === undefined) return none;
   const pods = selectedBy(facts, view);
   const workloads = view.state.workloads(namespace).filter((each) => fitsLabels(facts, each));

@@ -27,11 +27,12 @@ const namespaceBlocker = ({ ref, deletion }: PlatformObject, { objects }: View):
     message: parts.join('; ') || 'its contents are still being deleted',
     fix: `repair the API that does not answer, or ${FINALIZER_ADVICE}`,
     inspect: blockedContents[0] && describe(blockedContents[0]),
-    // Its pods may have a long grace period.
+    // If nothing is named as a blocker, its pods may just have a long grace period.
     isSlow: parts.length === 0,
   };
 };
 
+/** Finds what blocks a deletion. The special cases come first, since their advice warns of a loss of data. */
 const blockerOf = (object: PlatformObject, view: View): Blocker => {
   const { ref, deletion, trouble } = object;
   if (ref.kind === 'Namespace') return namespaceBlocker(object, view);
@@ -48,6 +49,7 @@ const blockerOf = (object: PlatformObject, view: View): Blocker => {
       message: 'the finalizer kubernetes.io/pv-protection keeps it while a claim is bound to it',
       fix: 'the volume goes as soon as its claim does, and with the reclaim policy Delete so does its data. To keep the data, first set that policy to Retain',
     };
+  // No finalizer is left, so this is a pod whose kubelet has not confirmed its end.
   if (!deletion?.finalizers.length)
     return {
       message: 'its grace period is over, and its end has not been confirmed',
@@ -67,7 +69,8 @@ export const stuckDeletions = (view: View): readonly PlatformFinding[] => {
   );
   return deleted.flatMap((object) => {
     const { ref, deletion, needs } = object;
-    // The pods of a lost node stay until the node goes.
+    // A pod on a lost node stays until the node goes, and a namespace waits for its contents. In both cases the node or
+    // the namespace is reported instead.
     const isOnLostNode =
       ref.kind === 'Pod' && view.state.pod(ref.uid)?.trouble?.state === 'NodeLost';
     if (deletedNamespaces.has(ref.namespace) || isOnLostNode) return [];

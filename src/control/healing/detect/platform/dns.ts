@@ -37,7 +37,7 @@ export const DNS_LISTS = [STANDARD, OPENSHIFT].map(({ namespace, label, value })
   labelSelector: `${label}=${value}`,
 }));
 
-/** A server may fail this long before its probe says so. */
+/** A server may have been failing for this long before its probe says so, so the outage is dated that much earlier. */
 const PROBE_MS = 60_000;
 
 /**
@@ -61,6 +61,7 @@ const isHarmedByDns = ({ finding, symptomMs = 0 }: ExaminedWorkload, fromMs: num
   return fitsFailedLookup && follows(sinceMs);
 };
 
+/** Returns the finding for one place where DNS servers may run, if it has servers and none of them is Ready. */
 const findingsAt = (
   { namespace, service: name, label, value }: DnsLocation,
   view: View,
@@ -78,8 +79,10 @@ const findingsAt = (
       ({ podLabels, ref, desiredReplicas }) =>
         podLabels[label] === value && (desiredReplicas > 0 || ref.name !== value),
     );
+  // This distribution does not run its DNS here.
   if (pods.length === 0 && workloads.length === 0) return [];
   const absence = absenceOf(service, pods, workloads, view);
+  // The Service may also select other pods than those with the label, and one of them may be Ready.
   if (!absence || backendOf(service, view).pods.some(({ facts }) => facts.ready)) return [];
   if (nodesHaveOwnDns(view)) return [];
   const isStopped =
@@ -100,7 +103,7 @@ const findingsAt = (
       impact: 'no pod can look up a name',
       fix: 'repair the DNS servers before anything else: what has failed since may recover with them',
       ...(harmed.length > 0 && { waitMs: 0 }),
-      // Another DNS may have replaced these servers.
+      // Servers that were scaled to zero without harm may have been replaced by another DNS, so they are only noted.
       ...(isStopped && harmed.length === 0 && { note: 'DNS servers that are scaled to zero' }),
       victims: harmed.map(explained),
       forVictims: "the cluster's DNS was already down when this began",

@@ -35,7 +35,9 @@ const SANDBOX_FAILURE = /^(?:FailedCreatePodSandBox|NetworkNotReady|FailedCreate
 interface Failure extends Placed {
   readonly sinceMs: number;
   readonly text: string;
+  /** The pod points to its node, as the header explains. */
   readonly isWitness: boolean;
+  /** It has failed for long enough to be reported. */
   readonly isOverdue: boolean;
 }
 
@@ -51,6 +53,7 @@ const hasOwnFault = (
   obstacle?.reason === 'CreateContainerConfigError' ||
   facts.containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled');
 
+/** Returns the Event that a Pending pod gets no sandbox or network, unless an image pull or a start has followed it. */
 const sandboxFailure = ({ facts, trouble }: ObservedPod, eventsOf: View['eventsOf']) => {
   if (trouble?.state !== 'Starting' || facts.phase !== 'Pending') return undefined;
   const last = eventsOf(facts)?.find(
@@ -72,6 +75,8 @@ const failureOf = (placed: Placed, { nowMs, afterMs, eventsOf }: View): readonly
   const sinceMs = Math.min(trouble?.sinceMs ?? nowMs, finding?.sinceMs ?? nowMs);
   const failingForMs = nowMs - sinceMs;
 
+  // A pod without a sandbox has run no code of its own, so it is always a witness. Its Events are requested at half of
+  // the wait, so that they are known in time.
   const event = failingForMs >= afterMs / 2 ? sandboxFailure(pod, eventsOf) : undefined;
   if (event) {
     const isOverdue = failingForMs >= Math.min(SANDBOX_MS, 2 * afterMs);
@@ -79,6 +84,7 @@ const failureOf = (placed: Placed, { nowMs, afterMs, eventsOf }: View): readonly
       { ...placed, sinceMs, text: `not started: ${quoted(event)}`, isWitness: true, isOverdue },
     ];
   }
+  // An ordinary start.
   if (trouble?.state === 'Starting' && !finding) return [];
 
   const elsewhere = subject.pods.filter(
@@ -86,6 +92,8 @@ const failureOf = (placed: Placed, { nowMs, afterMs, eventsOf }: View): readonly
       each.facts.nodeName !== facts.nodeName && each.facts.templateHash === facts.templateHash,
   );
   const isWitness = elsewhere.filter((each) => each.facts.ready).length > elsewhere.length / 2;
+  // A pod that is no witness still counts if it has no peer on another node to compare with. An image that cannot be
+  // pulled does not: its name is more likely wrong.
   const wouldFailAnywhere = elsewhere.length > 0 || /Image/.test(pod.obstacle?.reason ?? '');
   if (!isWitness && wouldFailAnywhere) return [];
   const isOverdue = finding !== undefined || failingForMs >= afterMs;
@@ -101,7 +109,8 @@ const isEnough = (failures: readonly Failure[], hasWorkingPod: boolean): boolean
   const witnesses = subjectsOf(failures.filter(({ isWitness }) => isWitness));
   if (witnesses.length >= LEAST_WORKLOADS.withWitness) return true;
   const harmed = subjectsOf(failures);
-  // Single replicas of one namespace may all fail because of their database.
+  // Without enough witnesses, the node is blamed only if nothing works on it, and several namespaces are affected. The
+  // single replicas of one namespace may all fail because of their database.
   return (
     !hasWorkingPod &&
     harmed.length >= LEAST_WORKLOADS.withoutWitness &&
@@ -109,6 +118,7 @@ const isEnough = (failures: readonly Failure[], hasWorkingPod: boolean): boolean
   );
 };
 
+/** @param isShared more than one namespace shows the fault, or the node reports it itself */
 const levelOf = (
   harmed: readonly ExaminedWorkload[],
   isShared: boolean,
@@ -117,7 +127,10 @@ const levelOf = (
   return harmed.some(({ ready }) => ready === 0) ? 'Outage' : 'Failing';
 };
 
-/** A node that has just become Ready gets more time: after a reboot, all its pods start again. */
+/**
+ * Says since when the fault counts, and how long it must last. If pods failed before the node became Ready, it has
+ * probably rebooted, and they get time to start again. Otherwise the fault is due as soon as one pod is overdue.
+ */
 const timingOf = ({ node }: Node, sinceMs: number, failures: readonly Failure[]) => {
   const readyMs = node.ready?.sinceMs ?? 0;
   if (sinceMs < readyMs) return { sinceMs: readyMs, waitMs: SETTLE_MS };
@@ -132,7 +145,8 @@ const findingOf = (node: Node, view: View): readonly PlatformFinding[] => {
     .sort((a, b) => a.sinceMs - b.sinceMs);
   const [first, second] = failures;
   if (!first || !second) return [];
-  // If only new pods fail, older ones prove nothing: they already have their address and their image.
+  // If only Pending pods fail, the node may be unable to start new pods. Older pods that work prove nothing then, since
+  // they already have their address and image. So only pods created since the second failure count as working.
   const fromMs = failures.every(({ pod }) => pod.facts.phase === 'Pending') ? second.sinceMs : 0;
   const workingPods = all.filter(
     (each) =>
@@ -152,6 +166,7 @@ const findingOf = (node: Node, view: View): readonly PlatformFinding[] => {
     namespaces.size > 2 ||
     isEnough(
       failures.filter(({ pod }) => pod.facts.namespace === namespace),
+      // As if a pod worked on the node, so that only witnesses count.
       true,
     );
   const isShared = namespaces.size > 1 || node.trouble !== undefined;
@@ -208,6 +223,7 @@ export const failingNodes = (view: View): readonly PlatformFinding[] => {
   const findings = [...counts]
     .filter(([name, { failing }]) => failing > 1 && workingNodes.some((each) => each !== name))
     .map(([name]) => nodesIn(view.objects).find(({ ref }) => ref.name === name) ?? unreadNode(name))
+    // A node that is not Ready is reported by `lostNodes`. One that could not be read is taken to be Ready.
     .filter(({ node }) => !node.isLeaving && (node.ready?.status ?? 'True') === 'True')
     .flatMap((each) => findingOf(each, view));
   // What fails on most nodes is not their fault, and draining them would make it worse.

@@ -113,7 +113,8 @@ export const kubectl = (words: readonly string[], namespace = ''): string =>
 
 /** Names an object for kubectl. A custom kind gets its group, since several operators have a kind such as Cluster. */
 export const targetOf = ({ apiVersion, kind, name }: WorkloadRef): string => {
-  // Built-in groups need no mention: they have no dot, or end in `registration.k8s.io`.
+  // Captures the group of `cert-manager.io/v1`. Built-in groups need no mention and do not match: they have no dot, as
+  // `apps/v1`, or end in `registration.k8s.io`.
   const [, group] = /^(.*\..*)(?<!registration\.k8s\.io)\//.exec(apiVersion) ?? [];
   return `${kind.toLowerCase()}${group ? `.${group}` : ''}/${name}`;
 };
@@ -121,6 +122,7 @@ export const targetOf = ({ apiVersion, kind, name }: WorkloadRef): string => {
 export const describe = (ref: WorkloadRef): string =>
   kubectl(['describe', targetOf(ref)], ref.namespace);
 
+/** Lists a workload as a victim whose whole fault the finding explains. */
 export const explained = ({ workload }: ExaminedWorkload): PlatformVictim => ({
   workload: workload.ref,
   isExplained: true,

@@ -24,15 +24,20 @@ import {
   type View,
 } from './finding.ts';
 
+/** A Node. It has the fields of every platform object, and what only nodes have is under `node`. */
 export type Node = PlatformObject & { readonly node: NodeState };
 
-/** A new node registers before its network plugin runs. A fault within `firstMs` of that is tolerated for `graceMs`. */
+/**
+ * A new node registers before its network plugin runs, so it is unhealthy at first. A fault that begins within
+ * `firstMs` of the node's creation is therefore reported only after `graceMs`.
+ */
 const JOIN = { firstMs: 60_000, graceMs: 600_000 } as const;
 
 export const nodesIn = oncePer((objects: View['objects']) =>
   objects.filter((each): each is Node => each.node !== undefined),
 );
 
+/** Groups the pods that have not ended by the name of their node. */
 const byNode = oncePer((subjects: View['subjects']) =>
   Map.groupBy(
     subjects.flatMap((subject) =>
@@ -42,7 +47,8 @@ const byNode = oncePer((subjects: View['subjects']) =>
   ),
 );
 
-export const podsOn = ({ subjects }: View, node: string) => byNode(subjects).get(node) ?? [];
+export const podsOn = ({ subjects }: View, nodeName: string) =>
+  byNode(subjects).get(nodeName) ?? [];
 
 /** A pod on a node, with its workload. */
 export type Placed = ReturnType<typeof podsOn>[number];
@@ -51,20 +57,24 @@ export type Placed = ReturnType<typeof podsOn>[number];
 export const isMovable = ({ subject, pod }: Placed): boolean =>
   !isOnEachNode(subject.workload.ref.kind) && !pod.facts.isStatic;
 
-/** Lists a workload as a victim of some nodes. One that also fails elsewhere has a fault of its own. */
+/**
+ * Lists a workload as a victim of some nodes. They explain its whole fault only if it has no broken Service, and each
+ * of its failing pods is on one of them or waits for a node.
+ */
 export const victimOn = (
-  nodes: readonly string[],
+  nodeNames: readonly string[],
   { workload, pods, finding }: ExaminedWorkload,
 ): PlatformVictim => ({
   workload: workload.ref,
   isExplained:
     finding?.service === undefined &&
     pods.every(
-      ({ trouble, facts }) => !trouble || facts.nodeName === null || nodes.includes(facts.nodeName),
+      ({ trouble, facts }) =>
+        !trouble || facts.nodeName === null || nodeNames.includes(facts.nodeName),
     ),
 });
 
-/** Advises a drain only if the pods have another worker to go to. */
+/** Advises a drain only if the pods have another worker to go to, and never for the control plane. */
 export const drainAdvice = (
   { ref: { name }, node }: Node,
   { objects }: View,
@@ -86,27 +96,35 @@ export const drainAdvice = (
   };
 };
 
-const isDown = ({ finding, ready, workload }: ExaminedWorkload): boolean =>
+/** Returns whether a workload that should serve has no Ready pod. Jobs and bare pods do not count as an outage. */
+const hasTotalOutage = ({ finding, ready, workload }: ExaminedWorkload): boolean =>
   finding !== undefined &&
   ready === 0 &&
   workload.desiredReplicas > 0 &&
   !isBatch(workload.ref) &&
   workload.ref.kind !== 'Pod';
 
+/** Returns whether a fault that began at `sinceMs` dates from when the node joined the cluster. */
 const isJoining = ({ createdMs }: Node, sinceMs: number | null): boolean =>
   sinceMs !== null && sinceMs - createdMs < JOIN.firstMs;
 
-/** A node that was drained or is being removed may have been shut down on purpose. */
+/**
+ * Returns whether a node may have been shut down on purpose: it is being removed, or it is cordoned and a drain has
+ * left no pod to evict.
+ */
 const isRetired = ({ ref, node }: Node, view: View): boolean =>
   node.isLeaving ||
   (node.isCordoned &&
     !podsOn(view, ref.name).some((each) => isMovable(each) && !each.pod.facts.deleting));
 
+/** Makes one finding for nodes that were lost together. It is filed under the first of them. */
 const lostNodesFinding = (lost: readonly [Node, ...Node[]], view: View): PlatformFinding => {
   const [first] = lost;
   const { text = '', sinceMs = null, status } = first.node.ready ?? {};
   const names = lost.map(({ ref }) => ref.name);
-  const placed = names
+  // The failing pods on these nodes. Kubernetes deletes the pods of a lost node, and they then stay Terminating. Such a
+  // pod counts only while its workload still reports the lost node, and so has not replaced it.
+  const strandedPods = names
     .flatMap((name) => podsOn(view, name))
     .filter(
       ({ pod, subject }) =>
@@ -115,13 +133,17 @@ const lostNodesFinding = (lost: readonly [Node, ...Node[]], view: View): Platfor
   const hasWorker = nodesIn(view.objects).some(
     ({ node }) => node.ready?.status === 'True' && !node.isControlPlane,
   );
-  // With no worker left, pods stay Pending because of the taints of the remaining nodes.
+  // With no worker left, new pods stay Pending because of the taints of the remaining nodes. Their workloads are
+  // victims too, although they have no pod on a lost node.
   const unplaced = view.subjects.filter(
     ({ finding }) => !hasWorker && finding?.reason === 'TaintNotTolerated',
   );
-  const harmed = [...new Set([...placed.map(({ subject }) => subject), ...unplaced])];
-  const isOutage = harmed.some(isDown);
-  const isStillJoining = status === 'False' && isJoining(first, sinceMs) && !placed.some(isMovable);
+  const harmed = [...new Set([...strandedPods.map(({ subject }) => subject), ...unplaced])];
+  const isOutage = harmed.some(hasTotalOutage);
+  // `False` means that the kubelet reports, as it does while a node joins. A node that is gone has `Unknown`. A node
+  // that already had ordinary pods has finished joining.
+  const isStillJoining =
+    status === 'False' && isJoining(first, sinceMs) && !strandedPods.some(isMovable);
   const usualWaitMs = isOutage ? 0 : view.nodeMs;
   return {
     object: first.ref,
@@ -135,6 +157,7 @@ const lostNodesFinding = (lost: readonly [Node, ...Node[]], view: View): Platfor
     waitMs: isStillJoining ? JOIN.graceMs : usualWaitMs,
     victims: harmed.map((each) => ({
       workload: each.workload.ref,
+      // A workload without a finding has no fault that the nodes could explain.
       isExplained: each.finding !== undefined && victimOn(names, each).isExplained,
     })),
     forVictims:
@@ -142,7 +165,7 @@ const lostNodesFinding = (lost: readonly [Node, ...Node[]], view: View): Platfor
   };
 };
 
-/** Nodes that are lost together, as with their zone, are one problem. */
+/** Finds the nodes that are not Ready. Nodes that are lost together, as with their zone, get one finding. */
 export const lostNodes = (view: View): readonly PlatformFinding[] => {
   const sinceOf = ({ node }: Node): number => node.ready?.sinceMs ?? 0;
   const lost = nodesIn(view.objects)
@@ -151,6 +174,8 @@ export const lostNodes = (view: View): readonly PlatformFinding[] => {
     )
     .sort((a, b) => sinceOf(a) - sinceOf(b));
   const groups: [Node, ...Node[]][] = [];
+  // A node joins the latest group with the same Ready status, if it was lost within `SETTLE_MS` of that group's first
+  // node.
   for (const each of lost) {
     const group = groups.findLast(
       ([first]) => first.node.ready?.status === each.node.ready?.status,
@@ -161,6 +186,7 @@ export const lostNodes = (view: View): readonly PlatformFinding[] => {
   return groups.map((each) => lostNodesFinding(each, view));
 };
 
+/** Finds Ready nodes with a bad condition. Those that are not Ready are left to `lostNodes`. */
 export const unhealthyNodes = (view: View): readonly PlatformFinding[] =>
   nodesIn(view.objects).flatMap((each) => {
     const { ref, trouble, node } = each;
@@ -181,7 +207,7 @@ export const unhealthyNodes = (view: View): readonly PlatformFinding[] =>
       ...drainAdvice(each, view),
       sinceMs: trouble.sinceMs,
       waitMs: isStillJoining ? JOIN.graceMs : view.nodeMs,
-      // An evicted pod may itself have used up the node.
+      // An evicted pod may itself have used up the node's memory or disk, so the node does not explain its fault.
       victims: evicted.map(({ workload }) => ({ workload: workload.ref, isExplained: false })),
     };
   });
@@ -198,7 +224,8 @@ export const blockedDrains = (view: View): readonly PlatformFinding[] => {
       (each) => isMovable(each) && !each.pod.facts.deleting,
     );
     const blocked = remaining.flatMap(({ pod: { facts }, subject }) => {
-      // A budget that only waits for a replacement to start does its job.
+      // A budget that only waits for a replacement to start does its job. It blocks the drain if it allows no eviction
+      // although all its pods are healthy (`isFinal`), or if the workload has a fault that will not pass by itself.
       const blocker = budgets
         .get(facts.namespace)
         ?.find(
@@ -211,11 +238,14 @@ export const blockedDrains = (view: View): readonly PlatformFinding[] => {
     });
     const [first] = blocked;
     if (first === undefined) return [];
-    // A cordon alone is no drain. It is taken for one if only pods that may not be evicted remain.
+    // A cordon alone is no drain. But a drain evicts all that it may, so if only protected pods remain, one has
+    // probably run. Otherwise the finding gets a note, and opens no Incident.
     const isDrain = node.isLeaving || blocked.length === remaining.length;
     const sinceMs = node.cordonedMs ?? deletion?.dueMs ?? null;
-    // A scan cannot wait to see whether it lasts.
-    const isUndated = sinceMs === null && view.changedAtMs !== undefined;
+    // Nothing may record when the node was cordoned. The operator then counts from when it first sees it. A scan cannot
+    // wait, so it uses the age of the node.
+    const isScan = view.changedAtMs !== undefined;
+    const isUndated = sinceMs === null && isScan;
     return {
       object: ref,
       reason: 'DrainBlocked',

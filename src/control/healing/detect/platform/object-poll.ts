@@ -58,6 +58,7 @@ const UNREAD = { state: 'Unknown', objects: [], readMs: 0, dueMs: -Infinity } as
 const bounded = (all: readonly PlatformObject[]): readonly PlatformObject[] =>
   [...Map.groupBy(all.filter(isTelling), ({ ref }) => ref.namespace)].flatMap(
     ([namespace, objects]) =>
+      // Objects without a namespace, such as Nodes, are all kept.
       namespace === ''
         ? objects
         : objects.sort((a, b) => Number(a.isWell) - Number(b.isWell)).slice(0, MAX_OBJECTS),
@@ -100,16 +101,19 @@ export class ObjectPoll {
     return this.#collections.flatMap(({ objects }) => objects);
   }
 
-  /** `undefined`: its kind is not polled. */
+  /** Says whether and when a kind was last read; `undefined`: it is not polled. */
   readingOf({
     apiVersion,
     kind,
   }: Pick<WorkloadRef, 'apiVersion' | 'kind'>): Pick<Collection, 'state' | 'readMs'> | undefined {
     const inGroup = this.#collections.filter(
+      // Removing the version leaves the group: `apps` of `apps/v1`, and the empty group of `v1`.
       ({ group }) => group === apiVersion.replace(/\/?[^/]*$/, ''),
     );
     return (
       inGroup.find(({ served }) => served?.kind === kind) ??
+      // Before discovery, the kind of a custom resource is not known, so any such collection of the group may be the
+      // one.
       inGroup.find(({ served, state }) => !served && state === 'Unknown')
     );
   }
@@ -120,6 +124,7 @@ export class ObjectPoll {
     for (const each of this.#collections) {
       const isBeingRead = each.dueMs === Infinity;
       if (each.state !== 'Read' || isBeingRead || !resources.test(each.resource)) continue;
+      // `PAUSE_MS.hurried` after the last read. `readMs` is a wall time, and is converted to the monotonic clock.
       const earliestMs = clock.monoMs() + each.readMs + PAUSE_MS.hurried - clock.wallMs();
       each.dueMs = Math.min(each.dueMs, earliestMs);
     }
@@ -138,7 +143,10 @@ export class ObjectPoll {
     }
   }
 
-  /** @returns the time until the next read */
+  /**
+   * Reads one kind, and updates its collection.
+   * @returns the time until the next read
+   */
   async #read(collection: Collection): Promise<number> {
     const { clock, log } = this.#ports;
     const { group, resource } = collection;
@@ -154,11 +162,13 @@ export class ObjectPoll {
       return Math.min(PAUSE_MS.most, PAUSE_MS.least + PAUSE_MS.perObject * items.length);
     }
     const status = reply?.kind === 'refused' ? reply.status : undefined;
+    // The kind is not installed, so it is known to have no objects. It may come back in another version.
     if (reply === null || status === 404) {
       Object.assign(collection, { state: 'Read', objects: [], readMs });
       if (collection.isCustom) collection.served = undefined;
       return PAUSE_MS.absent;
     }
+    // A passing failure: the last objects are kept, but no longer count as current.
     if (status !== 403) {
       collection.state = 'Unknown';
       return PAUSE_MS.least;

@@ -47,7 +47,7 @@ const failedCondition = (
   view: View,
 ): Fault | undefined => {
   if (trouble === undefined) return undefined;
-  // The check of routes reports a broken backend, and knows which backends matter.
+  // A route with a broken backend is left to availability/routes.ts, which knows which backends matter.
   const isBrokenRoute =
     trouble.type === 'ResolvedRefs' &&
     view.state.routes
@@ -58,12 +58,14 @@ const failedCondition = (
     ...DEFAULT_MEANING,
     ...MEANINGS.get(ref.kind),
   };
+  // An APIService fails if its Service has no Ready pod, which is then added to the message.
   const service = needs?.find(({ kind }) => kind === 'Service' && ref.kind === 'APIService');
   const { absence } = backendOf(service, view);
   const waits = { Failed: view.afterMs, Unclear: view.settleMs, Progressing: progressMs };
-  // KEDA dates no condition. A scan cannot wait, so it goes by the age of the object.
-  const isUndated =
-    trouble.sinceMs === null && trouble.state !== 'Progressing' && view.changedAtMs !== undefined;
+  // Some controllers, such as KEDA, put no time on a condition. A scan cannot wait to see whether it lasts, so it goes
+  // by the age of the object.
+  const isScan = view.changedAtMs !== undefined;
+  const isUndated = trouble.sinceMs === null && trouble.state !== 'Progressing' && isScan;
   return {
     ...absence,
     ...meaning,
@@ -78,13 +80,17 @@ const failedCondition = (
   };
 };
 
-/** cert-manager leaves Ready at True while a renewal hangs, at times beyond the expiry. */
+/**
+ * Finds a Certificate whose renewal is overdue. Its conditions do not show that: cert-manager leaves Ready at True
+ * while a renewal hangs, at times beyond the expiry.
+ */
 const overdueRenewal = (
   { certificate, trouble }: PlatformObject,
   { nowMs }: View,
 ): Fault | undefined => {
   if (certificate === undefined) return undefined;
   const { renewalMs, expiryMs } = certificate;
+  // A short-lived certificate is reported halfway between its renewal time and its expiry.
   const waitMs = Math.min(PROGRESS_MS, (expiryMs - renewalMs) / 2);
   if (nowMs < renewalMs + waitMs) return undefined;
   const hasExpired = nowMs >= expiryMs;
@@ -99,6 +105,7 @@ const overdueRenewal = (
   };
 };
 
+/** Finds a Pending claim that no pod uses, unless it only waits for its first pod. */
 const pendingClaim = (
   { ref, pending, createdMs }: PlatformObject,
   view: View,
@@ -111,6 +118,7 @@ const pendingClaim = (
   const storageClass = view.objects.find(
     (each) => each.ref.kind === 'StorageClass' && each.ref.name === className,
   );
+  // With the binding mode WaitForFirstConsumer, Pending is normal. The newest Event says so, or else the StorageClass.
   const waitsForPod = event ? event.reason.startsWith('WaitFor') : storageClass?.waitsForPod;
   if (waitsForPod) return undefined;
   const isClassKnown = view.hasStorageClasses && className !== '';
@@ -126,6 +134,7 @@ const pendingClaim = (
     fix: 'check that its StorageClass exists and its provisioner runs, or create a matching volume',
     sinceMs: createdMs,
     waitMs: event?.reason.includes('Failed') ? view.afterMs : view.settleMs,
+    // Without an Event or a known class, nothing shows that this is a fault, so it is only noted.
     note: event || isClassKnown ? undefined : 'Pending claims that no pod uses',
   };
 };
@@ -143,7 +152,8 @@ const missingAddress = ({ ref, pending, createdMs }: PlatformObject, view: View)
     ...NO_ADDRESS,
     message: `it is of type LoadBalancer, and has no external address${why ? `: ${why}` : ''}`,
     fix: 'check that the cluster has a load balancer controller, and that this has a free address',
-    // The type may have been changed a moment ago.
+    // The type may have been changed a moment ago, so the age of the Service does not date the fault. A scan uses its
+    // last change, and the operator counts from when it first sees it.
     sinceMs: view.changedAtMs ? Math.max(createdMs, view.changedAtMs(ref)) : null,
     waitMs: why ? view.afterMs : view.settleMs,
   };
@@ -179,7 +189,9 @@ const scalesNothingReady = ({ trouble, needs = [] }: PlatformObject, { subjects 
 
 const faultOf = (object: PlatformObject, view: View): Fault | undefined => {
   const { ref, pending, deletion, node } = object;
+  // Deletions and nodes have rules of their own.
   if (deletion || node || scalesNothingReady(object, view)) return undefined;
+  // Only a Service, an Ingress or a claim can be `pending`: it waits for an address or a volume.
   if (pending === undefined) return overdueRenewal(object, view) ?? failedCondition(object, view);
   if (ref.kind === 'Service') return missingAddress(object, view);
   if (ref.kind === 'Ingress') return missingIngressClass(object, view);
@@ -218,8 +230,8 @@ const isAttempt = ({ object, finding }: FailedObject): boolean =>
   Boolean(object.ownerUid && object.trouble) && !finding.victims && !MEANINGS.has(object.ref.kind);
 
 /**
- * A failed attempt is not reported by itself if its owner is healthy, since it is then history. If the owner has failed
- * too, the newest attempt becomes a detail of the owner's finding.
+ * Returns a finding for each failed object. A failed attempt is not reported by itself if its owner is healthy, since
+ * it is then history. If the owner has failed too, the newest attempt becomes a detail of the owner's finding.
  */
 export const failedObjects = (view: View): readonly PlatformFinding[] => {
   const failed = view.objects.flatMap((object): readonly FailedObject[] => {

@@ -88,6 +88,7 @@ const namespacesIn = (watchers: readonly Watcher[]) =>
 const unseenDnsPods = (lookups: Lookups, sees: View['sees']): View['dnsPods'] => {
   for (const { namespace, labelSelector } of DNS_LISTS) {
     const pods = sees(namespace) ? [] : lookups.pods(namespace, labelSelector);
+    // This list is still being read. The next one is requested only if it turns out to be empty.
     if (pods === null) return [];
     if (pods.length > 0) return pods;
   }
@@ -121,33 +122,37 @@ export class PlatformWatch {
     this.#poll = new ObjectPoll(ports, options.platformKinds ?? []);
   }
 
-  /** Checks routes for every trigger, and the other rules for triggers with `platform`. Only the leader reads. */
+  /**
+   * Runs the rules, and updates `findings`. Routes are checked for every trigger, and the rest only for triggers with
+   * `platform`. A standby only follows which workload serves each Service, so that it knows this when it takes over.
+   */
   look(watchers: readonly Watcher[], lookups: Lookups, isLeading: boolean): void {
     const { state } = this.#ports;
-    const enabled = watchers.filter(({ platform }) => platform);
+    const platformWatchers = watchers.filter(({ platform }) => platform);
     this.watchers = watchers;
-    this.#subjects = byUid(enabled);
+    this.#subjects = byUid(platformWatchers);
     this.#owners.follow(state, namespacesIn(watchers), byUid(watchers));
     if (!isLeading) return;
     const open = this.#openKeys();
-    const view = this.#viewOf(namespacesIn(enabled), lookups, open);
-    if (enabled.length > 0) this.#read(view.subjects);
+    const view = this.#viewOf(namespacesIn(platformWatchers), lookups, open);
+    if (platformWatchers.length > 0) this.#read(view.subjects);
     const ruleFindings =
-      enabled.length > 0
+      platformWatchers.length > 0
         ? [...platformFindings(view), ...this.#slowCrashes(view, open)]
         : emptyRoutes(view);
     const seesAllNamespaces = view.allNamespaces !== undefined;
-    // A finding with a note is not reported, so it is dropped. That of a stopped DNS is kept to remember when it
-    // began; otherwise the DNS would be blamed for every later crash.
+    // A finding with a note may be intended and is never reported, so it is dropped. That of a stopped DNS is kept, to
+    // remember when it began. Otherwise it would seem new in each round, and be blamed for every later crash.
     const objectFindings = ruleFindings.filter(
       ({ note, reason }) => !note || reason === 'DnsUnavailable',
     );
     const keys = new Set(objectFindings.map(({ object }) => objectKey(object)));
-    // A finding from objects says more than one from telemetry.
+    // If an object has a finding from the rules, that says more than the errors which a proxy counts for it.
     const proxyFindings = this.routes
       .findings({ open: this.#openKeys(PROXY_BASED_REASONS), seesAllNamespaces })
       .filter(({ object }) => !keys.has(objectKey(object)));
-    // Of several findings for one object the last is remembered, so the worst must come last.
+    // `#remember` keeps the last of several findings for one object. The proxy's come worst first, so they are
+    // reversed.
     this.#remember([...objectFindings, ...proxyFindings.toReversed()], open, view.nowMs);
     this.#rememberVictims(view.nowMs);
   }
@@ -157,7 +162,7 @@ export class PlatformWatch {
    * reported counts, since a rollback would not wait for that report.
    */
   readonly causeOf = (uid: string): string | undefined => {
-    // The diagnosis handles lost nodes, and the pods elsewhere can still show a bad release.
+    // Lost nodes are left out. The diagnosis handles them, and the pods on other nodes can still show a bad release.
     const findings = [...this.#seen.values()]
       .map(({ finding }) => finding)
       .filter(({ reason }) => reason !== 'NodeNotReady');
@@ -187,6 +192,7 @@ export class PlatformWatch {
       : undefined;
   }
 
+  /** Records until when each victim was harmed, for `#endedCauseOf`, and forgets old records. */
   #rememberVictims(nowMs: UnixMs): void {
     for (const [uid, { sinceMs, forVictims, reason }] of causesOfVictims(this.findings))
       if (forVictims && reason !== 'NodeNotReady')
@@ -195,7 +201,10 @@ export class PlatformWatch {
       if (Math.abs(nowMs - untilMs) >= AFTERMATH_MS) this.#harms.delete(uid);
   }
 
-  /** Adds its cause to the finding of a victim. */
+  /**
+   * Adds its cause to the finding of a victim. A platform fault that explains only a part of the workload's fault is
+   * just mentioned in the message.
+   */
   explained(uid: string, finding: Finding): Finding {
     const cause = this.#causes.get(uid);
     if (cause?.forVictims === undefined) {
@@ -212,6 +221,7 @@ export class PlatformWatch {
     }
     const { kind, name } = cause.object;
     const attributed = { ...finding, causedBy: { kind, name, shared: isShared(cause) } };
+    // This message already names the node, so only the advice changes.
     if (finding.reason === 'NodeLost')
       return {
         ...attributed,
@@ -246,9 +256,11 @@ export class PlatformWatch {
   /** Returns the keys of the objects that have an open Incident, with one of `reasons` if those are given. */
   #openKeys(reasons?: readonly string[]): ReadonlySet<string> {
     const counts = ({ metadata, spec, status }: Violation): boolean => {
+      // Only Incidents of the platform have an `objectRef`.
       if (!('objectRef' in spec)) return false;
       if (reasons && !reasons.includes(status?.platform?.reason ?? '')) return false;
-      // A tenant can name any object in an Incident of its own namespace.
+      // A tenant can name any object in an Incident of its own namespace. So an Incident counts only if it is in the
+      // namespace of its object, or of the operator.
       return [this.#options.operatorNamespace, spec.objectRef.namespace].includes(
         metadata.namespace,
       );
@@ -258,13 +270,20 @@ export class PlatformWatch {
     );
   }
 
-  #viewOf(enabled: ReadonlySet<string>, lookups: Lookups, open: ReadonlySet<string>): View {
+  #viewOf(
+    platformNamespaces: ReadonlySet<string>,
+    lookups: Lookups,
+    open: ReadonlySet<string>,
+  ): View {
     const { state, clock, shard } = this.#ports;
     const { watchNamespaces = [] } = this.#options;
     const sees = (namespace: string): boolean =>
       state.isCurrent(['pods', 'services'], namespace) &&
       shard?.namespaces().has(namespace) !== false;
-    const readsDns = enabled.size > 0 && shard !== undefined && watchNamespaces.length === 0;
+    // A shard does not watch the namespace of the DNS unless it owns it, so it lists those pods. An operator that is
+    // limited to some namespaces may not.
+    const readsDns =
+      platformNamespaces.size > 0 && shard !== undefined && watchNamespaces.length === 0;
     return {
       state,
       sees,
@@ -274,7 +293,7 @@ export class PlatformWatch {
       nodeMs: SETTLE_MS,
       objects: this.#poll
         .objects()
-        .filter(({ ref }) => ref.namespace === '' || enabled.has(ref.namespace)),
+        .filter(({ ref }) => ref.namespace === '' || platformNamespaces.has(ref.namespace)),
       subjects: [...this.#subjects.values()],
       namespaces: namespacesIn(this.watchers),
       eventsOf: lookups.eventsOf,
@@ -283,6 +302,8 @@ export class PlatformWatch {
         shard === undefined && watchNamespaces.length === 0 ? state.namespaces() : undefined,
       seenSinceMs: (object) => this.#seen.get(objectKey(object))?.finding.sinceMs,
       isAbandoned: (service, route) =>
+        // After a restart, the former owner is not known. An open Incident for the route then shows that it was
+        // deleted.
         this.#owners.isOwnerDeleted(state, service) ?? open.has(objectKey(route)),
     };
   }
@@ -315,6 +336,7 @@ export class PlatformWatch {
             each.spec.subject.workload.uid === ref.uid &&
             (isUnresolved(each) || Date.parse(each.status?.closedAt ?? '') > sinceMs),
         );
+      // A crash loop that is already reported stays so, even if another Incident has been opened since.
       if (hasIncident && !open.has(objectKey(ref))) return [];
       return {
         object: ref,
@@ -350,16 +372,19 @@ export class PlatformWatch {
       const key = objectKey(each.object);
       const known = this.#seen.get(key);
       const before = known?.finding.reason === each.reason ? known : undefined;
+      // The same fault keeps its earliest date. One that no object dates begins when it is first seen.
       const finding = {
         ...each,
         sinceMs: Math.min(before?.finding.sinceMs ?? nowMs, each.sinceMs ?? nowMs),
       };
+      // A fault with an open Incident has lasted already, even if this process has only just seen it.
       const isDue = !each.note && (open.has(key) || this.#isDue(finding));
       this.#seen.set(key, { finding, seenMs: nowMs, isDue });
     }
     for (const [key, { seenMs }] of this.#seen)
       if (Math.abs(nowMs - seenMs) >= CALM_MS) this.#seen.delete(key);
     const due = [...this.#seen.values()].filter(({ isDue }) => isDue);
+    // A fault that has paused is not published, but still explains its victims.
     this.findings = due.filter(({ seenMs }) => seenMs === nowMs).map(({ finding }) => finding);
     this.#causes = causesOfVictims(due.map(({ finding }) => finding));
     this.failingNodes = new Set(

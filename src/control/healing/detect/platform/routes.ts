@@ -22,10 +22,13 @@ const INFERRED = {
   doubt: 'the route may no longer be in use',
 } as const;
 
+/** Returns whether nothing serves a route's Service, and no workload's finding already says so. */
 const hasNoWorkload = (service: ServiceFacts, route: WorkloadRef, view: View): boolean => {
   const { namespace, name } = service;
+  // `undefined` in a scan, which cannot know whether a workload was deleted.
   const isAbandoned = view.isAbandoned?.(service, route);
   if (isAbandoned === false || selectedBy(service, view).length > 0) return false;
+  // A workload that is scaled to zero counts as the Service's own, unless the real one is known to have been deleted.
   const mayBeServed = view.state
     .workloads(namespace)
     .some((each) => fitsLabels(service, each) && (each.desiredReplicas > 0 || !isAbandoned));
@@ -48,7 +51,8 @@ export const emptyRoutes = (view: View): readonly PlatformFinding[] =>
         .flatMap(({ service }) => serviceOf(view.state, namespace, service) ?? [])
         .filter((each) => hasNoWorkload(each, object, view));
       const [first] = empty;
-      // Charts have paths for components that are turned off, and only history tells those apart.
+      // Charts often keep paths for components that are turned off. The operator knows which Services once had a
+      // workload. A scan does not, so it reports a route only if all its backends are empty.
       if (first === undefined || (!hasHistory && empty.length < backends.length)) return [];
       const { words, ...certainty } = hasHistory ? SEEN : INFERRED;
       return {

@@ -56,6 +56,7 @@ export const causesOfVictims = <T extends PlatformFinding>(
   findings: readonly T[],
 ): ReadonlyMap<string, T> => {
   const causes = new Map<string, T>();
+  // In reverse, so that the first finding overwrites the later ones.
   for (const finding of findings.toReversed())
     for (const { workload, isExplained } of finding.victims ?? [])
       if (isExplained) causes.set(workload.uid, finding);
@@ -82,6 +83,7 @@ export const rootCauses = <T extends PlatformFinding>(
     const cause = [
       ...needs.map((to) => byName.get(objectText(to))),
       ...backends.map(({ uid }) => byVictim.get(uid)),
+      // A finding that already leads back to this one is skipped, which breaks cycles.
     ].find((other) => other && rootOf(other) !== each);
     if (cause) causes.set(each, rootOf(cause));
   }

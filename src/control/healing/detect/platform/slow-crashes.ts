@@ -21,16 +21,21 @@ const isLooping = (
   { createdAtMs }: PodFacts,
   nowMs: UnixMs,
 ): boolean => {
+  // It must have restarted several times, run now, and have a last run of known length.
   if (restartCount < LEAST_RESTARTS || startedAtMs === null || end?.ranMs === undefined)
     return false;
   const { ranMs, reason, finishedAtMs } = end;
   if (ranMs < RUN_MS.least || ranMs > RUN_MS.most) return false;
   const hasOutlivedLastRun = nowMs - startedAtMs > 2 * ranMs;
   if (hasOutlivedLastRun) return false;
+  // The average of the runs before the last: the time from the pod's creation to the start of that run, by their
+  // number.
   const averageRunMs = (finishedAtMs - ranMs - createdAtMs) / (restartCount - 1);
   if (ranMs > SPREAD * averageRunMs) return false;
+  // An OOM kill is always a crash, and counts even if the last run was much shorter than the average.
   if (reason === 'OOMKilled') return true;
-  // `Completed` does not count: some workers end themselves in order to be restarted.
+  // `Completed` does not count: some workers end themselves in order to be restarted. Nor does an end that a restart of
+  // the node may have caused.
   return reason === 'Error' && !end.mayBeOfNode && averageRunMs <= SPREAD * ranMs;
 };
 

@@ -10,11 +10,15 @@ const hasPodFor = (selector: Selector, namespace: string, { state }: View): bool
   state.pods(namespace).some(({ facts }) => selectorMatches(selector, facts.labels)) ||
   state.workloads(namespace).some(({ podLabels }) => selectorMatches(selector, podLabels));
 
-/** Namespaces and pods that are not known count as a match. */
+/**
+ * Returns whether any object may match the webhook's selectors. Namespaces and pods that are not known count as a
+ * match.
+ */
 export const mayBeCalled = (webhook: Webhook, view: View): boolean => {
   const { namespaceSelector, objectSelector, isNamespaced, isOff, resources } = webhook;
   if (isOff) return false;
   if (!isNamespaced) return true;
+  // A selector that matches an object without labels is taken to match everything.
   const isForSomePods =
     resources.every((each) => each === 'pods') && !selectorMatches(objectSelector, {});
   if (view.allNamespaces === undefined) return true;

@@ -36,7 +36,10 @@ const isOutdated = (
   finding?.webhook?.isConnectionError === true &&
   pods.some(({ readySinceMs }) => (readySinceMs ?? 0) > finding.sinceMs);
 
-/** A webhook that covers pods is an outage from the start, so that the level does not rise with its first victim. */
+/**
+ * A webhook that covers pods, by name or with `*`, is an outage from the start, so that the level does not rise with
+ * its first victim.
+ */
 const levelOf = (
   refused: readonly ExaminedWorkload[],
   resources: readonly string[],
@@ -51,7 +54,8 @@ const noteOn = (all: readonly Webhook[]): string =>
     : 'Webhooks without a backend that match nothing';
 
 /**
- * @param all the webhooks that share one backend
+ * Returns the finding for one backend, if it is down or calls to it fail.
+ * @param all the webhooks that share that backend
  * @param failing the workloads whose pods are refused because a call to any webhook fails
  */
 const findingOf = (
@@ -86,8 +90,10 @@ const findingOf = (
   } as const;
   // First case: the backend has no Ready pod.
   if (absence && service) {
-    // If no object has a date, a scan uses the creation of the configuration.
-    const sinceMs = absence.sinceMs ?? (view.changedAtMs ? 0 : null);
+    // If nothing dates the absence, the operator counts from when it first sees it (`null`). A scan uses 0, which the
+    // `Math.max` below turns into the creation of the configuration.
+    const isScan = view.changedAtMs !== undefined;
+    const sinceMs = absence.sinceMs ?? (isScan ? 0 : null);
     return [
       {
         ...common,
@@ -113,7 +119,8 @@ const findingOf = (
       waitMs: 0,
       backends: workloads.map(({ ref }) => ref),
       inspect: workloads[0] && describe(workloads[0].ref),
-      // Anyone can write an Event in their own namespace.
+      // The refusals may come from Events, which anyone can write in their own namespace. So one namespace alone cannot
+      // declare an outage of the cluster.
       ...(namespacesOf(refused).size < 2 && {
         level: 'Degraded',
         doubt: 'only one namespace shows it',

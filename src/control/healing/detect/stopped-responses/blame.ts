@@ -26,7 +26,10 @@ export interface Blame {
   readonly change?: WorkloadChange;
 }
 
-/** When a change took full effect. In a rollout, good responses go on until the last pod is replaced. */
+/**
+ * When a change took full effect; minus infinity if it has not. In a rollout, good responses go on until the last pod
+ * is replaced, so a new template counts from the newest pod.
+ */
 const appliedMs = (
   { kind, atMs, effectiveMs, loadedMs = atMs }: WorkloadChange,
   newestPodMs: UnixMs,
@@ -35,7 +38,7 @@ const appliedMs = (
   return Math.max(loadedMs, kind === 'Template' ? newestPodMs : atMs);
 };
 
-/** Returns the changes that took effect around the time of the stop, the likeliest cause first. */
+/** Returns the changes that took effect around the time of the stop: the newest first, but mere restarts last. */
 const changesBefore = (
   state: State,
   workload: WorkloadRef,
@@ -59,12 +62,16 @@ const fitsWorkload = (
   { sign, service, sinceMs, latestMs }: StoppedRoute,
 ): boolean => {
   const { kind, object, operation, atMs } = change;
-  // Nothing shows that requests still arrive, so only a rule that changed at that very time counts.
+  // Nothing shows that requests still arrive, so the clients may just have left. Only a change of the route's own rules
+  // counts then, and only if it came right at the stop. If that time is known to within 30 s, say, the change may be
+  // up to 30 s earlier.
   if (sign === 'none') {
     const isAtStop = sinceMs - atMs <= latestMs - sinceMs;
     if (kind !== 'Route' || !isAtStop) return false;
     return operation === 'Deleted' || touches(change, /^spec\.(rules|hostnames|defaultBackend)/);
   }
+  // A new program can only change what the backend responds. A route or Service can also make the proxy reject
+  // requests.
   if (changesProgram(change)) return sign === 'backend';
   return kind === 'Route' || (kind === 'Service' && object.name === service);
 };
@@ -80,14 +87,18 @@ const proxyComesFirst = (
 ): boolean =>
   stop.isOfAllRoutes && (changesProgram(workloadChange) || workloadChange.atMs < proxyChange.atMs);
 
-/** @param isWatched whether a workload can have an Incident */
+/**
+ * Picks the change to blame for a stop, and the workload that gets the Incident; `undefined`: no change explains it.
+ * @param isWatched whether a workload can have an Incident
+ */
 export const blameFor = (
   stop: StoppedRoute,
   state: State,
   isWatched: (uid: string) => boolean,
 ): Blame | undefined => {
   const { workload, service, proxy, sign, seenMs, isOfAllRoutes } = stop;
-  // A proxy may respond with 404 while a Service has no endpoints, as in a Recreate.
+  // A proxy may respond with 404 while a Service has no endpoints, as in a Recreate. That is no stop of this kind, so a
+  // pod must have been Ready for long enough that the proxy knows it.
   const couldServe = state
     .podsOf(workload.uid)
     .some(
@@ -99,6 +110,8 @@ export const blameFor = (
     fitsWorkload(each, stop),
   );
   const workloadBlame = workloadChange && { stop, workload, change: workloadChange };
+  // The proxy is a suspect if most of its routes have stopped while requests still arrive, or if it rejects this one
+  // itself.
   const pointsToProxy = isOfAllRoutes ? sign !== 'none' : sign === 'proxy';
   if (!proxy || !pointsToProxy) return workloadBlame;
   const proxyChange = changesBefore(state, proxy, stop).find(
@@ -106,6 +119,8 @@ export const blameFor = (
   );
   if (!proxyChange) return workloadBlame;
   if (workloadChange && !proxyComesFirst(workloadChange, proxyChange, stop)) return workloadBlame;
+  // The proxy's change is to blame. If only this route suffers, or the proxy can have no Incident, the workload gets
+  // it.
   return isOfAllRoutes && isWatched(proxy.uid)
     ? { stop, workload: proxy, change: proxyChange }
     : { stop, workload };

@@ -39,7 +39,10 @@ const clauseOf = ({ object, operation }: WorkloadChange): string =>
 const routeText = ({ address, service }: StoppedRoute): string =>
   address ? `for ${redact(address).slice(0, MAX_ADDRESS)}` : `from Service ${service}`;
 
-/** The finding for a proxy names no route: those belong to other namespaces. */
+/**
+ * Words the finding for a stop after a change. The finding for a proxy names no route: those belong to other
+ * namespaces.
+ */
 export const findingOf = ({ stop, workload, change }: Blame): Finding => {
   const blamesProxy = workload.uid !== stop.workload.uid;
   const after = change ? clauseOf(change) : 'its ingress controller or gateway was changed';
@@ -50,6 +53,7 @@ export const findingOf = ({ stop, workload, change }: Blame): Finding => {
     ...(!change && {
       fix: 'ask the owner of the ingress controller or gateway about that change, and check the route',
     }),
+    // The stop lies between `sinceMs` and `latestMs`. The time of the change, kept within these, is the best estimate.
     sinceMs: Math.max(stop.sinceMs, Math.min(change?.atMs ?? 0, stop.latestMs)),
     ...(!blamesProxy && { service: stop.service }),
     ...(change && { object: { kind: change.object.kind, name: change.object.name } }),
@@ -70,7 +74,7 @@ export const redirectFinding = (
   const { sign, status, sinceMs, service, workload } = stop;
   if (sign !== 'backend' || !isRedirect(status)) return undefined;
   const fromMs = sinceMs - EARLIER_MS;
-  // A new pod may have been redirected from its start.
+  // Only pods from before the stop count. A new pod may have been redirected from its start, which shows no change.
   const olderPods = pods
     .filter(({ facts }) => serves(facts) && facts.createdAtMs < fromMs)
     .slice(0, MAX_PODS)

@@ -82,6 +82,7 @@ export class StopWatch {
    */
   round(workloads: readonly WorkloadRef[]): void {
     const { state } = this.#ports;
+    // A cluster without routes needs no queries. Once one has been seen they go on, since its deletion is a stop too.
     this.#hasSeenRoutes ||=
       this.#findings.size > 0 ||
       workloads.some(({ namespace }) => state.routes.in(namespace).length > 0);
@@ -97,15 +98,19 @@ export class StopWatch {
     if (!this.#isQuerying) void this.#query();
   }
 
-  /** Records a finding for a stopped route, if a change or a probe explains the stop. */
+  /**
+   * Records a finding for a stopped route, if a change or a probe explains the stop. A workload keeps its first
+   * finding, with the two exceptions below.
+   */
   #explain(stop: StoppedRoute, isWatched: (uid: string) => boolean): void {
     const { state } = this.#ports;
     const blame = blameFor(stop, state, isWatched);
     const { uid } = blame?.workload ?? stop.workload;
     const known = this.#findings.get(uid)?.finding;
-    // The edit of a ConfigMap is found later than the rollout that came with it.
+    // ConfigMaps are polled, so an edit is found later than the rollout that came with it. It is then the better cause.
     const isBetter = blame?.change?.kind === 'ConfigMap' && known?.object?.kind !== 'ConfigMap';
-    // No undo is offered once any of its routes denies access.
+    // A finding with a status may lead to an undo. But a 401 or 403 on any route may be intended, so it replaces that
+    // finding, and no undo is offered.
     const isDenied = known?.status !== undefined && DENIALS.includes(stop.status);
     if (!isWatched(uid) || (known && !isBetter && !isDenied)) return;
     const finding = blame
@@ -122,7 +127,7 @@ export class StopWatch {
     serving: readonly string[],
   ): boolean {
     const { state, clock } = this.#ports;
-    // A finding without a Service is about a proxy.
+    // A finding without a Service is about a proxy. One with a Service ends when that is deleted.
     const { service } = current.finding;
     if (service !== undefined && !state.routes.hasService(namespace, service)) return false;
     const stops = stopped.filter((each) =>
@@ -132,6 +137,7 @@ export class StopWatch {
     );
     current.seenMs = stops.reduce((ms, { seenMs }) => Math.max(ms, seenMs), current.seenMs);
     if (stops.length > 0) return true;
+    // No stop is seen. That is a recovery if good responses are back. Otherwise there may just be no requests.
     return !serving.includes(uid) && clock.wallMs() - current.seenMs < UNSEEN_MS;
   }
 
