@@ -96,9 +96,13 @@ export class SourceController {
     this.#options = options;
   }
 
-  /** Lists the Incidents whose release is not recorded yet, or not completely. */
+  /**
+   * Lists the Incidents whose release is not recorded yet, or not completely. It also cleans up: it forgets what was
+   * tracked for deleted Incidents, and the planned reverts of resolved ones.
+   */
   recordTasks(): readonly Task[] {
     const { argocdNamespace } = this.#options;
+    // The option is absent only in a replay, which does not look for sources.
     if (argocdNamespace === undefined) return [];
     const incidents = this.#ports.state.incidents();
     if (this.#tracked.size > 0) {
@@ -132,6 +136,10 @@ export class SourceController {
       }));
   }
 
+  /**
+   * Returns whether there is anything to ask the Git host. A pull request is followed until it is finished, even after
+   * its Incident is resolved. Nothing is asked before the `retryAt` of the current one.
+   */
   #needsHost(incident: Incident, nowMs: UnixMs): boolean {
     const source = this.#sourceOf(incident);
     if (source === undefined) return false;
@@ -139,18 +147,23 @@ export class SourceController {
     if (Date.parse(pullRequest?.retryAt ?? '') > nowMs) return false;
     if (earlierPullRequests?.some(isUnfinished)) return true;
     if (pullRequest !== undefined) return isUnfinished(pullRequest);
+    // There is no pull request yet. One may still become due after the Incident is resolved, since undoing the release
+    // in the cluster leaves it in Git.
     return (
       incident.status?.state !== 'Resolved' || isBeingUndone(source, this.#actionsOf(incident))
     );
   }
 
+  /** Returns what is remembered about an Incident, for the caller to change. Creates the entry if it is missing. */
   #track({ metadata }: Incident): Tracked {
     const tracked = this.#tracked.get(metadata.uid) ?? { recordAtMs: 0, hostAtMs: 0 };
     this.#tracked.set(metadata.uid, tracked);
     return tracked;
   }
 
+  /** Returns the source that this process last stored, or else the one that the watch shows. */
   #sourceOf({ metadata, status }: Incident): IncidentSource | undefined {
+    // The default applies only to `undefined`. So `null`, for a source that we removed, hides the watch's stale one.
     const { source = status?.source } = this.#tracked.get(metadata.uid) ?? {};
     return source ?? undefined;
   }
@@ -179,7 +192,10 @@ export class SourceController {
     return nowMs + Math.min(POLL_MS.most, Math.max(POLL_MS.least, ageMs / 10));
   }
 
-  /** Searches the cluster for the release of an Incident, and stores what it finds. */
+  /**
+   * Searches the cluster for the release of an Incident, and stores what it finds. The search is skipped if the
+   * recorded source has to stay, or if nothing has changed since the last final result.
+   */
   async #record(incident: Incident, argocdNamespace: string): Promise<void> {
     const { metadata, spec } = incident;
     const tracked = this.#track(incident);
@@ -220,6 +236,7 @@ export class SourceController {
       (!isReleaseKept || result.deploy !== undefined) &&
       replaces(result, before, isRolledBack);
     let isStored = true;
+    // The release did not make the suspect change, so a source that was recorded for it is removed.
     if (result === 'unrelated') isStored = await this.#store(incident, before, undefined);
     if (shouldReplace)
       isStored = await this.#store(incident, before, withPullRequest(result, before));
@@ -228,7 +245,8 @@ export class SourceController {
       typeof result === 'string'
         ? result !== 'unknown'
         : this.#sourceOf(incident)?.missing === undefined;
-    // Until the workload's controller has seen a change, the newest template has no ReplicaSet.
+    // Until the workload's controller has seen a change, the newest template has no ReplicaSet, so the search may have
+    // missed it.
     const isObserved = workload.observedGeneration >= workload.generation;
     if (isStored && isFinal && isObserved) tracked.settledFor = inputs;
     else tracked.recordAtMs = this.#nextPollMs(incident);
@@ -256,11 +274,13 @@ export class SourceController {
   async #recordPullRequest(incident: Incident, before: IncidentSource): Promise<void> {
     const { namespace } = incident.metadata;
     const listed = await this.#ports.git?.repository(before.repository ?? '', namespace);
+    // Without the repository and both commits, there is nothing to revert.
     const state = isKnown(asSynced(before))
       ? { state: 'Pending' as const }
       : { state: 'NotOpened' as const, message: before.missing };
     const pullRequest = { ...state, branch: branchFor(incident, before, listed?.naming) };
     const isStored = await this.#store(incident, before, { ...before, pullRequest });
+    // 0 makes the next task go to the host at once.
     this.#track(incident).hostAtMs = isStored ? 0 : this.#nextPollMs(incident);
   }
 
@@ -273,22 +293,25 @@ export class SourceController {
     const before = this.#sourceOf(incident);
     if (before === undefined) return;
     const subject = this.#subjectOf(incident, before, watched);
-    const status = before.pullRequest;
-    if (status === undefined && subject && isRevertDue(this.#factsOf(incident), subject.policy))
+    const current = before.pullRequest;
+    // This step comes before the check of `hostAtMs`, so that a due pull request does not wait for the next poll.
+    if (current === undefined && subject && isRevertDue(this.#factsOf(incident), subject.policy))
       return this.#recordPullRequest(incident, before);
     const tracked = this.#track(incident);
     if (tracked.hostAtMs > this.#ports.clock.wallMs()) return;
     tracked.hostAtMs = this.#nextPollMs(incident);
+    // If that has stored a new source, `before` is outdated, so the rest is left to the next task.
     if (await this.#followEarlier(incident, before)) return;
     // Without a pull request, the commits are read only once.
     const hasReadCommits = before.files !== undefined;
-    if (!isKnown(asSynced(before)) || (status === undefined && hasReadCommits)) return;
+    if (!isKnown(asSynced(before)) || (current === undefined && hasReadCommits)) return;
     const { namespace } = incident.metadata;
     const source = await readCommits(this.#ports, before, {
       ...incident.spec.subject.workload,
       namespace,
     });
-    if (!isUnfinished(status)) {
+    // With no pull request to advance, only the commits are stored.
+    if (!isUnfinished(current)) {
       await this.#store(incident, before, source);
       return;
     }
@@ -302,17 +325,20 @@ export class SourceController {
         ? await advancePullRequest({
             incident,
             source,
-            status,
+            status: current,
             repository,
             hasPrimary:
               this.#ports.group(incident.spec.subject.workload.uid)?.replication !== undefined,
             ...this.#clusterChecks(incident, source, subject),
           })
-        : { ...status, message };
+        : { ...current, message };
     await this.#store(incident, before, { ...source, pullRequest });
   }
 
-  /** Returns whether one of the earlier pull requests has a new state. */
+  /**
+   * Follows the unfinished earlier pull requests on the host, and stores their states. Returns whether it stored a
+   * change.
+   */
   async #followEarlier(incident: Incident, source: IncidentSource): Promise<boolean> {
     const { earlierPullRequests: before = [], repository: url = '' } = source;
     if (!before.some(isUnfinished)) return false;
@@ -348,6 +374,7 @@ export class SourceController {
     const harm = 'more requests failed with the previous version, so the revert was taken back';
     return {
       nowMs: () => clock.wallMs(),
+      // A harmful revert is reported as if Git no longer had the bad release, which closes its pull request.
       holdsBadTemplate: async () =>
         isHarmful
           ? ({ answer: 'No', message: harm } as const)

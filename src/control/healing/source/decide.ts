@@ -47,7 +47,10 @@ export interface SourceFacts {
 
 const suspectOf = ({ status }: Incident) => status?.changes?.find(({ suspect }) => suspect);
 
-/** A rollback that suspends reconciliation waits for its release to be recorded. */
+/**
+ * True if a rollback was refused for a missing fact. A rollback that suspends reconciliation is refused in that way
+ * until its release is recorded, so the release has to be searched for although no HealingAction exists yet.
+ */
 const isRollbackWaiting = ({ incident, refused }: SourceFacts): boolean =>
   incident.status?.reason === 'FactMissing' && restoresTemplate(refused?.action ?? '');
 
@@ -55,12 +58,13 @@ const hasRollback = (facts: SourceFacts): boolean =>
   facts.actions.some(isLiveRollback) || isRollbackWaiting(facts);
 
 /**
- * Returns the deploy to search for. An Incident with a rollback names that release instead, unless a revert
- * follows.
+ * Returns the deploy to search for, if there is one. An Incident with a rollback names the release of that rollback
+ * instead, unless a revert follows.
  */
 export const deployOf = (facts: SourceFacts): DeployQuery | undefined => {
   const { incident, planned, actions } = facts;
-  // A revert may follow a rollback that has not helped.
+  // A revert may follow a rollback that has not helped. It counts if it is planned to run in the cluster, and no
+  // suspension still depends on the recorded release.
   const doesRevertFollow = planned?.isLeftToGit === false && !actions.some(isSuspending);
   return hasRollback(facts) && !doesRevertFollow ? undefined : deployQuery(incident, planned);
 };
@@ -69,10 +73,13 @@ export const deployOf = (facts: SourceFacts): DeployQuery | undefined => {
 export const isAboutRelease = (facts: SourceFacts): boolean => {
   const { incident, refused } = facts;
   const { spec, status } = incident;
+  // Without the time at which the failure began, no release can be matched with it.
   if (spec.since === undefined) return false;
   if (status?.cause?.type === 'Rollout') return true;
   const diagnosis = status?.diagnosis;
   if (diagnosis?.cause?.kind === 'Rollout' && diagnosis.release !== undefined) return true;
+  // A refusal because Git owns the objects points to a release. The exception is a revert with no suspect change: it
+  // gets a source only if the last line finds a deploy for it.
   const isRevertWithoutSuspect =
     restoresObjects(refused?.action ?? '') && suspectOf(incident) === undefined;
   if (status?.reason === 'OwnedByGit' && !isRevertWithoutSuspect) return true;
@@ -95,7 +102,8 @@ export const otherSuspect = (facts: SourceFacts) => {
 
 /**
  * Returns whether the recorded deploy must stay. It always stays while a suspension depends on it. If a pull request or
- * a revert uses it, only a new plan replaces it: after a change of leader there is no plan, and that must not drop it.
+ * a revert uses it, only a new plan may replace it. Plans are kept in memory, so a new leader has none at first, and
+ * that alone must not drop the deploy.
  */
 export const keepsDeploy = (facts: SourceFacts): boolean => {
   const { source, actions } = facts;
@@ -109,7 +117,9 @@ export const keepsDeploy = (facts: SourceFacts): boolean => {
 export const keepsRelease = (facts: SourceFacts): boolean => {
   const { source, actions } = facts;
   if (!isAboutRelease(facts)) return true;
+  // Nothing is recorded, or `missing` says that the record is incomplete.
   if (source === undefined || source.missing !== undefined) return false;
+  // The source is a deploy, or is about to become one, so there is no release to keep.
   if (source.deploy || deployOf(facts)?.isPlanned) return false;
   return source.pullRequest !== undefined || actions.some(isLiveRollback);
 };
@@ -125,7 +135,9 @@ export const replaces = (
 ) => {
   if (before === undefined) return true;
   if (deployHashOf(latest.deploy) !== deployHashOf(before.deploy)) return true;
+  // Another template is a newer release, unless our own rollback has changed the template.
   if (!latest.deploy && latest.templateHash !== before.templateHash) return !isRolledBack;
+  // It is the same release or deploy. An incomplete record gives way to a result that lacks something else, or nothing.
   return before.missing !== undefined && latest.missing !== before.missing;
 };
 
@@ -133,8 +145,9 @@ export const isUnfinished = (status: PullRequestStatus | undefined): status is P
   status?.state === 'Pending' || status?.state === 'Open';
 
 /**
- * Carries the pull requests of the recorded source over to the one that replaces it. With the same bad commit, an opened
- * pull request stays the current one. Otherwise an unfinished one joins `earlierPullRequests`.
+ * Carries the pull requests of the recorded source over to the one that replaces it. With the same bad commit, an
+ * opened pull request, which has a `url`, stays the current one. Otherwise an unfinished one joins
+ * `earlierPullRequests`.
  */
 export const withPullRequest = (
   latest: IncidentSource,
@@ -142,7 +155,8 @@ export const withPullRequest = (
 ): IncidentSource => {
   const { pullRequest, goodRevision, badRevision, earlierPullRequests = [] } = before ?? {};
   const isSameCommit = pullRequest?.url !== undefined && badRevision === latest.badRevision;
-  // A Pending pull request counts too: it may just have been opened, if its repository was known.
+  // A Pending pull request counts too, because the host may have opened it before we could record that. This cannot
+  // have happened if its repository was unknown.
   const replaced =
     !isSameCommit && before?.repository && isUnfinished(pullRequest)
       ? [
@@ -169,12 +183,13 @@ const wantsPullRequest = (policy: HealingPolicy, action: string, step: string | 
 };
 
 /**
- * Returns whether a rollback was refused only because Git owns the workload, and no revert may still take its
- * place.
+ * Returns whether a rollback was refused only because Git owns the workload, and no revert may still take its place.
  */
 const isRollbackLeftToGit = (facts: SourceFacts, policy: HealingPolicy): boolean => {
   const { status } = facts.incident;
-  // A manual step shows that the rollback would undo only half of a deploy. The pull request of a revert undoes all of it.
+  // A manual step shows that the rollback would undo only half of a deploy, whereas the pull request of a revert would
+  // undo all of it. So if a `revert` step that is no rule asks for pull requests, the planner's decision on that revert
+  // is awaited.
   const awaitsRevert =
     status?.manualStep &&
     !facts.isRevertDecided &&
@@ -190,13 +205,16 @@ export const isRevertDue = (facts: SourceFacts, policy: HealingPolicy): boolean 
   const { source, planned, actions } = facts;
   const wanted = deployOf(facts);
   if (source === undefined) return false;
+  // The planned revert is about another deploy than the recorded one, so the source has to be recorded again first.
   const isSourceOutdated =
     wanted?.isPlanned && deployHashOf(wanted.deploy) !== deployHashOf(source.deploy);
   if (isSourceOutdated) return false;
-  const steps: (string | undefined)[] = actionsAbout(source, actions)
+  const agreedSteps: (string | undefined)[] = actionsAbout(source, actions)
     .filter(isLive)
     .map(({ spec }) => spec.step.name);
-  if (source.deploy && planned?.isLeftToGit) steps.push(planned.step);
-  if (!source.deploy && isRollbackLeftToGit(facts, policy)) steps.push(facts.refused?.name);
-  return steps.some((step) => wantsPullRequest(policy, actionFor(source), step));
+  // A step that was refused has no HealingAction. It is added by name: the revert for a deploy, the rollback for a
+  // release.
+  if (source.deploy && planned?.isLeftToGit) agreedSteps.push(planned.step);
+  if (!source.deploy && isRollbackLeftToGit(facts, policy)) agreedSteps.push(facts.refused?.name);
+  return agreedSteps.some((step) => wantsPullRequest(policy, actionFor(source), step));
 };

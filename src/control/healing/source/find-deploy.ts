@@ -29,7 +29,7 @@ export interface DeployQuery {
 
 type Named = GitDeploy['workload'];
 
-const keyOf = ({ kind, name }: Named): string => `${kind}/${name}`;
+const kindAndName = ({ kind, name }: Named): string => `${kind}/${name}`;
 
 /**
  * Returns the changed keys of a ConfigMap, if all of them are known. Each entry of `fields` begins with a path such as
@@ -37,16 +37,20 @@ const keyOf = ({ kind, name }: Named): string => `${kind}/${name}`;
  */
 const changedKeysOf = (object: Named, suspects: readonly IncidentChange[]): { keys?: string[] } => {
   const paths = suspects
-    .filter((each) => keyOf(each) === keyOf(object))
+    .filter((each) => kindAndName(each) === kindAndName(object))
     .flatMap(({ fields }) => fields);
   const keys = paths.flatMap(
+    // Captures `app.yaml` from `data.app.yaml` or `binaryData.app.yaml`, up to a space or the end of the entry.
     (each) => /^(?:data|binaryData)\.([\w.-]{1,240})(?: |$)/.exec(each)?.[1] ?? [],
   );
   const isComplete = keys.length === paths.length && keys.length < CHANGE_LIMITS.fields;
   return isComplete && keys.length > 0 ? { keys: [...new Set(keys)] } : {};
 };
 
-/** Returns what Git may have changed: the objects of the planned revert, or else a suspected ConfigMap or Service. */
+/**
+ * Returns what Git may have changed, and when: the objects of the planned revert, or else a suspected ConfigMap or
+ * Service. The result is `undefined` if Git has changed none of them.
+ */
 export const deployQuery = (
   { spec, status }: Incident,
   planned?: PlannedRevert,
@@ -57,29 +61,30 @@ export const deployQuery = (
   // Only the first suspect counts: the others may be from an earlier, good commit.
   const firstSuspectFromGit = suspects.slice(0, 1).filter(isFromGit);
   // An empty manager counts too, because nothing records who has deleted an object or a field.
-  const changed = planned?.objects.filter(
+  const plannedFromGit = planned?.objects.filter(
     ({ manager }) => manager === '' || GIT_MANAGERS.has(manager),
   );
   const objects =
-    changed?.map(({ object: { kind, name }, kinds }) => ({
+    plannedFromGit?.map(({ object: { kind, name }, kinds }) => ({
       kind,
       name,
       ...(kinds.includes('Replicas') && { replicas: true }),
     })) ?? firstSuspectFromGit.map(({ kind, name }) => ({ kind, name }));
   if (objects.length === 0) return undefined;
-  // A deletion that was found by polling has no exact time. The revert's object has the earliest possible one, and the
-  // suspect the latest.
+  // The deploy ends with its latest change. A deletion that was found by polling has no exact time: the revert's object
+  // has the earliest possible one, and the suspect the latest. So the suspects' times stand in if the plan has no end.
   const suspectedMs = suspects
-    .filter((each) => objects.map(keyOf).includes(keyOf(each)))
+    .filter((each) => objects.map(kindAndName).includes(kindAndName(each)))
     .map(({ time = '' }) => Date.parse(time) || 0);
   const lastMs = Math.max(
     planned?.lastMs ?? Math.max(...suspectedMs),
-    ...(changed ?? []).map(({ atMs }) => atMs),
+    ...(plannedFromGit ?? []).map(({ atMs }) => atMs),
   );
-  // Commits in quick succession look like one deploy. The commits before the first change that is restored are good.
+  // Commits in quick succession look like one deploy, but those before the first change that is restored are good. So
+  // the deploy begins with that change. Deletions, which have no manager, are left out because their time is inexact.
   const firstMs = Math.min(
     lastMs,
-    ...(changed ?? []).flatMap(({ manager, atMs }) => (manager === '' ? [] : atMs)),
+    ...(plannedFromGit ?? []).flatMap(({ manager, atMs }) => (manager === '' ? [] : atMs)),
   );
   const { kind, name } = planned?.workload ?? spec.subject.workload;
   const deploy = {
@@ -87,12 +92,16 @@ export const deployQuery = (
     time: timeText(lastMs),
     objects: objects
       .map((each) => ({ ...each, ...changedKeysOf(each, suspects) }))
-      .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)),
+      .sort((a, b) => (kindAndName(a) < kindAndName(b) ? -1 : 1)),
   };
   return { deploy, firstMs, isPlanned: planned !== undefined };
 };
 
-/** Finds the application that deploys the objects. For a deleted object, the workload's application is assumed. */
+/**
+ * Finds the application that deploys the objects: that of the first object that has one. A deleted object cannot name
+ * its application, so the workload's is assumed. Returns `none` if Git did not deploy them, and `unknown` if a read
+ * failed.
+ */
 const readDeployer = async (
   ports: ReadPorts,
   { objects, workload }: GitDeploy,
@@ -129,9 +138,11 @@ const findDeploy = async (
   if (typeof application === 'string') return application;
   const times = { previousMs: 0, firstMs, lastMs: Date.parse(deploy.time) };
   const origin = corrected(await readOrigin(ports, application, times, argocdNamespace));
-  const keys = deploy.objects.map(keyOf);
+  const objectNames = deploy.objects.map(kindAndName);
   // A deploy continues an earlier bad one if they share an object, and no good commit is known between them.
-  const sharesObject = earlier?.release.deploy?.objects.some((each) => keys.includes(keyOf(each)));
+  const sharesObject = earlier?.release.deploy?.objects.some((each) =>
+    objectNames.includes(kindAndName(each)),
+  );
   const hasGoodCommitBetween =
     origin.goodRevision !== undefined && origin.goodRevision !== earlier?.release.badRevision;
   const continuesEarlier = sharesObject && !hasGoodCommitBetween;
@@ -147,17 +158,21 @@ const findDeploy = async (
 export const findSource = async (
   ports: ReadPorts,
   query: ReleaseQuery,
-  changed: DeployQuery | undefined,
+  candidate: DeployQuery | undefined,
 ): ReturnType<typeof findRelease> => {
   const release = await findRelease(ports, query);
   const hasRelease = typeof release !== 'string';
-  if (changed === undefined || release === 'unknown') return release;
-  if (hasRelease && !changed.isPlanned) return release;
-  const origin = await findDeploy(ports, query, changed);
+  if (candidate === undefined || release === 'unknown') return release;
+  if (hasRelease && !candidate.isPlanned) return release;
+  const origin = await findDeploy(ports, query, candidate);
   if (origin === 'unknown') return origin;
-  if (origin === 'none' || (origin.badRevision === undefined && !changed.isPlanned)) return release;
-  const { deploy } = changed;
-  const hasTemplate = hasRelease && deploy.objects.map(keyOf).includes(keyOf(query.workload.ref));
+  // A deploy that is only suspected is named only if its bad commit is known.
+  if (origin === 'none' || (origin.badRevision === undefined && !candidate.isPlanned))
+    return release;
+  const { deploy } = candidate;
+  // If the workload itself is one of the deploy's objects, the source also shows the changes of its template.
+  const hasTemplate =
+    hasRelease && deploy.objects.map(kindAndName).includes(kindAndName(query.workload.ref));
   const { templateHash, changes } = hasTemplate ? release : { templateHash: '', changes: [] };
   const source: IncidentSource = { ...origin, deploy, templateHash, changes };
   const revert = revertCommand(source);

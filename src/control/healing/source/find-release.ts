@@ -40,7 +40,11 @@ export interface ReleaseQuery {
   readonly suspect?: IncidentChange | undefined;
 }
 
-/** Returns the earlier bad release if this one follows it directly: the good template is older than its rollback. */
+/**
+ * Returns the earlier bad release if this one follows it directly. That is so if the good template (`to`) is older than
+ * both the bad one (`from`) and the earlier rollback, so that no good template was deployed in between. An earlier
+ * release without a template, such as a changed ConfigMap, does not count.
+ */
 const precededBy = ({ earlier }: ReleaseQuery, { from, to }: Pick<RollbackPlan, 'from' | 'to'>) => {
   if (!earlier?.release.templateHash) return undefined;
   return to.createdAtMs < Math.min(from.createdAtMs, earlier.rolledBackAtMs) ? earlier : undefined;
@@ -48,15 +52,18 @@ const precededBy = ({ earlier }: ReleaseQuery, { from, to }: Pick<RollbackPlan, 
 
 /** Returns the good and the bad revision, in this order; nothing if it is not known which is which. */
 const goodAndBad = ({ from, to, revisions }: RollbackPlan, query: ReleaseQuery) => {
+  // `from` is the current revision, and `to` the one that a rollback would restore. Usually the current one is bad.
+  // That is in doubt if the workload has returned to it, unless Git has only deployed an earlier bad release again.
   const hasReturnedToOldTemplate = from.isReused && precededBy(query, { from, to }) === undefined;
   if (!hasReturnedToOldTemplate) return [to, from];
-  // After Homeostat's rollback, the current template is the good one. After a return by anyone else, either may be bad.
+  // After Homeostat's rollback, the current template is the good one and the one before it is bad, which is the order
+  // of `revisions` (newest first). After a return by anyone else, either may be bad.
   return query.isRolledBack ? revisions : [];
 };
 
 /**
- * Returns the revisions around the release, and when its first step was deployed; `null` if none precedes the
- * failure.
+ * Returns the good and the bad revision, and when the first revision after the good one was deployed. The result is
+ * `null` if they are not known, or if the bad one came only after the failure began.
  */
 const templatesOf = (plan: RollbackPlan, query: ReleaseQuery) => {
   const [good, bad] = goodAndBad(plan, query);
@@ -84,7 +91,11 @@ const unreadOrigin = (workload: unknown, missing: string): Origin => {
       };
 };
 
-/** Returns whether a release also made another change, as when a ConfigMap comes with its checksum. */
+/**
+ * Returns whether a release also made another change, as when a ConfigMap comes with its checksum. A change that no
+ * GitOps tool has written is ruled out. Otherwise both must come from the same commit or, if a commit is unknown, be
+ * close in time.
+ */
 const hasMade = async (
   release: Origin & { readonly atMs: UnixMs },
   { manager, time = '' }: IncidentChange,
@@ -100,8 +111,8 @@ const hasMade = async (
 };
 
 /**
- * Returns `none` if Git did not deploy a release before the failure, `unrelated` if the last one did not make the
- * suspect change, and `unknown` if a read failed.
+ * Returns the release as a source. Otherwise the result is `none` if Git did not deploy a release before the failure,
+ * `unrelated` if the last one did not make the suspect change, and `unknown` if a read failed.
  */
 export const findRelease = async (
   ports: ReadPorts,
@@ -109,18 +120,21 @@ export const findRelease = async (
 ): Promise<IncidentSource | 'none' | 'unrelated' | 'unknown'> => {
   const { workload, argocdNamespace, suspect, corrected = (origin) => origin } = query;
   const places = reads(workload) as Record<'workload' | 'revisions', Place> & { holder?: Place };
-  // Read the workload, and the application that deploys it.
+  // Read the workload, and the application that deploys it. `holder` is the Deployment from which an Argo Rollout takes
+  // its template, if it has a `workloadRef`.
   const raw = await readObject(ports, places.holder ?? places.workload);
   if (raw.kind === 'unknown') return 'unknown';
   const read = await readApplication(ports, raw.value, argocdNamespace);
   if (read.kind === 'unknown') return 'unknown';
-  // A string says why there is no application to read.
+  // A string says why there is no application to read. The search still goes on if a GitOps tool is known to set the
+  // template, and then gives a source without commits.
   const application = read.value;
   if (typeof application === 'string' && gitToolOf(raw.value, 'template') === null) return 'none';
   // Find the good and the bad pod template.
   const revisions = await readList(ports, places.revisions);
   if (revisions.kind === 'unknown') return 'unknown';
-  // An Argo Rollout is rolled back by an abort, but Git needs the previous template as for a Deployment.
+  // For an Argo Rollout, the plan would be an abort. Git needs the previous template instead, so every workload is
+  // passed as a Deployment.
   const plan = planRollback({
     read: { workload: raw.value, revisions: revisions.value },
     workload: { ref: { ...workload.ref, kind: 'Deployment' } },
@@ -141,6 +155,7 @@ export const findRelease = async (
   const origin = corrected(await originAt(firstMs, bad.createdAtMs));
   if (suspect && !(await hasMade({ ...origin, atMs: bad.createdAtMs }, suspect, originAt)))
     return 'unrelated';
+  // After an earlier bad release, the application's history may name the wrong commits, which `originAfter` corrects.
   const earlier = precededBy(query, { from: bad, to: good });
   const repetition = {
     workload: workload.ref,

@@ -68,6 +68,7 @@ const TIMESTAMP_PRECISION_MS = 1_000;
 
 /** Lists the actions that undo a source. Ignores those that were created before its deploy. */
 export const actionsAbout = (source: IncidentSource, actions: readonly HealingAction[]) => {
+  // A source without a deploy gives NaN, with which the comparison is false, so no action is ignored.
   const deployedMs = Date.parse(source.deploy?.time ?? '');
   const predatesDeploy = ({ metadata }: HealingAction): boolean =>
     Date.parse(metadata.creationTimestamp) + TIMESTAMP_PRECISION_MS < deployedMs;
@@ -127,6 +128,7 @@ export const objectionToOpening = async (
       ],
       source,
       live: { uid: textAt(raw.value, 'metadata', 'uid'), annotations },
+      // A rejection no longer counts once another action for the same source is going ahead.
       rejected: isBeingUndone(source, actions) ? undefined : rejected?.metadata.name,
     }) ?? editedPolicy(watched, controls);
   return (

@@ -26,7 +26,10 @@ import type { SourcePorts } from './pull-request-checks.ts';
 const MAX_PATH_LENGTH = 512;
 const MAX_TEXT_LENGTH = 128;
 
-/** With Argo CD's source hydrator, the synced commits are generated. Finds the commits that they were made from. */
+/**
+ * With Argo CD's source hydrator, the synced commits are generated. Finds the commits that they were made from, which
+ * Argo CD calls dry commits. The source is returned unchanged if its commits are known already, or cannot be found.
+ */
 const withDryCommits = async (
   { git }: SourcePorts,
   source: IncidentSource,
@@ -39,6 +42,7 @@ const withDryCommits = async (
   const goodRevision = await readDryCommit(repository, synced.goodRevision, synced.path);
   const badRevision = await readDryCommit(repository, synced.badRevision, synced.path);
   if (!goodRevision || !badRevision || goodRevision === badRevision) return source;
+  // Both commits are known now, so the note about what was missing is dropped.
   const { missing: _, ...rest } = source;
   return { ...rest, goodRevision, badRevision };
 };
@@ -52,10 +56,13 @@ const readNeighbourhood = async (
   const deployer = parent ?? application;
   const raw = deployer && (await readNamed(ports, deployer));
   if (raw === undefined) return null;
+  // A deploy may name another workload than that of the Incident, in the same namespace.
   const main = { ...workload, ...deploy?.workload };
+  // Further workloads or applications that the revert restores.
   const restored = (deploy?.objects ?? [])
     .filter(({ kind, name }) => isReleased(kind) && (kind !== main.kind || name !== main.name))
     .map(({ kind, name }) => ({ kind, namespace: workload.namespace, name }));
+  // With a parent, `raw` lists what the parent deploys. The application is among that, and belongs to this release.
   const own = [main, ...restored, ...(parent && application ? [application] : [])];
   const isOwn = ({ kind, namespace, name }: ObjectName): boolean =>
     own.some((each) => each.kind === kind && each.namespace === namespace && each.name === name);
@@ -66,7 +73,7 @@ const OWNER_ORDER: readonly ReleaseFile['owner'][] = ['Shared', 'Workload', 'Oth
 
 /**
  * Lists each changed file once. Shared files, which block a revert, come first: they must not be lost when the list is
- * cut, or when several commits changed the same file.
+ * cut, or when several commits changed the same file. A path that is too long to store counts as shared.
  */
 const filesOf = (suspects: readonly Suspect[]): readonly ReleaseFile[] =>
   suspects
@@ -85,7 +92,10 @@ const filesOf = (suspects: readonly Suspect[]): readonly ReleaseFile[] =>
     .filter(({ path }, index, all) => all.findIndex((each) => each.path === path) === index)
     .slice(0, MAX_RELEASE_FILES);
 
-/** Adds the commits and files. Without the complete range of commits, the files are not read. */
+/**
+ * Adds the commits, their files and the command that reverts them. Without the complete range of commits, the files are
+ * not read. The source is unchanged if there is no commit, or the application cannot be read.
+ */
 const withCommits = async (
   ports: SourcePorts,
   repository: GitRepository,
@@ -99,19 +109,20 @@ const withCommits = async (
   const suspects = range.isComplete
     ? await readSuspects(repository, source, range, neighbourhood)
     : null;
-  const suspected = suspects?.map(({ commit }) => commit) ?? range.suspects;
+  const suspectCommits = suspects?.map(({ commit }) => commit) ?? range.suspects;
   const commits = range.commits.map((commit) => ({
     revision: commit.sha,
     author: commit.author.name.slice(0, MAX_TEXT_LENGTH),
     subject: commit.subject.slice(0, MAX_TEXT_LENGTH),
-    isSuspect: suspected.includes(commit),
+    isSuspect: suspectCommits.includes(commit),
   }));
   const revert = suspects === null ? revertCommand(source) : revertOfSuspects(source, suspects);
   const automation =
     source.automation ??
     automationOfCommits(
-      suspects ?? suspected.map((commit) => ({ commit, files: [], written: [] })),
+      suspects ?? suspectCommits.map((commit) => ({ commit, files: [], written: [] })),
     );
+  // The old command is dropped even if there is no new one.
   const { revert: _, ...rest } = source;
   return {
     ...rest,
@@ -131,7 +142,8 @@ export const readCommits = async (
   before: IncidentSource,
   workload: ObjectName,
 ): Promise<IncidentSource> => {
-  if (before.files !== undefined) return before;
+  const hasReadCommits = before.files !== undefined;
+  if (hasReadCommits) return before;
   try {
     const source = await withDryCommits(ports, before, workload.namespace);
     const repository = await ports.git?.repository(source.repository ?? '', workload.namespace);

@@ -14,14 +14,16 @@ const MAX_TEXT = 256;
 const isTree = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 /**
- * Returns the members of an object or a list, by their step in a path; `null` for a value that is compared whole. List
- * items such as containers, variables and volumes are matched by name, as their positions may differ.
+ * Returns the members of an object or a list, by their step in a path: `.image` for a field, `[web]` for a list item.
+ * Items such as containers, variables and volumes are matched by name, as their positions may differ. The result is
+ * `null` for a value that is compared whole: a scalar, or a list without unique names.
  */
 const membersOf = (value: unknown): ReadonlyMap<string, unknown> | null => {
   if (!isTree(value)) return null;
   if (!Array.isArray(value))
     return new Map(Object.entries(value).map(([key, each]) => [`.${key}`, each]));
   const named = new Map(value.map((each) => [`[${textAt(each, 'name')}]`, each]));
+  // An item without a name has the key `[]`.
   const hasUniqueNames = named.size === value.length && !named.has('[]');
   return hasUniqueNames ? named : null;
 };
@@ -39,6 +41,7 @@ const mapVersions = <T>(versions: Versions, pick: (value: unknown) => T) => ({
   shownBad: pick(versions.shownBad),
 });
 
+/** Descends through both versions of a field as far as they have members, and lists what differs there. */
 const changesOf = (versions: Versions, field: string): readonly Change[] => {
   const { good, bad, shownGood, shownBad } = versions;
   if (difference(good, bad).length === 0) return [];
@@ -57,6 +60,7 @@ const changesOf = (versions: Versions, field: string): readonly Change[] => {
   }
   return [
     {
+      // Drops the dot with which every path begins.
       field: field.slice(1, MAX_TEXT),
       ...(good !== undefined && { good: textOf(shownGood) }),
       ...(bad !== undefined && { bad: textOf(shownBad) }),
@@ -88,7 +92,9 @@ export const templateChanges = (
     .slice(0, MAX_LISTED);
   const operations = patchBack(good, bad);
   // A patch with values that must be masked is not stored. The plugin rebuilds it from the good revision.
-  if (maskedPatch(operations, good) !== operations) return { changes, goodTemplateHash: good.hash };
+  // `maskedPatch` returns its argument itself if there is nothing to mask.
+  const hasSensitiveValues = maskedPatch(operations, good) !== operations;
+  if (hasSensitiveValues) return { changes, goodTemplateHash: good.hash };
   const patch = JSON.stringify(operations);
   return { changes, ...(patch.length <= MAX_SOURCE_PATCH && { patch }) };
 };

@@ -29,12 +29,14 @@ export const maySuspend = ({ spec }: HealingPolicy): boolean =>
 const isFinal = ({ state }: HealingPorts, incident: Incident): boolean => {
   const { namespace, name } = incident.metadata;
   const actions = state.actions(namespace).filter(({ spec }) => spec.incidentRef.name === name);
+  // A restore from before the recorded deploy undid an earlier one. Without a deploy this is 0, so any restore counts.
   const deployedMs = Date.parse(incident.status?.source?.deploy?.time ?? '') || 0;
   return ofOccurrence(incident, actions).some(
     (each) => isSuspending(each) || (restoredAtMs(each) ?? 0) > deployedMs,
   );
 };
 
+/** Reads the baseline of the Incident's release again, and stores it if it has changed and may still change. */
 const refresh = async (ports: HealingPorts, incident: Incident): Promise<void> => {
   const { metadata, spec, status } = incident;
   const workload = { ...spec.subject.workload, namespace: metadata.namespace };
@@ -42,14 +44,16 @@ const refresh = async (ports: HealingPorts, incident: Incident): Promise<void> =
   const live = await readObject(ports, { ...collectionOf(kind), namespace, name });
   if (live.kind === 'unknown' || live.value === null || status?.source === undefined) return;
   const deployHash = deployHashOf(status.source.deploy);
-  // The label shows a suspension whose HealingAction the watch may not show yet.
+  // Without a `deployHash`, the source is a release, which a rollback undoes. The workload's label shows that such a
+  // rollback has begun, even if the watch does not show its HealingAction yet.
   if (!deployHash && at(live.value, 'metadata', 'labels', SUSPENDED_BY) !== undefined) return;
   const next = {
     ...(await readBaseline(ports, status.source, workload, live.value)),
     ...(deployHash && { deployHash }),
   };
   const before = status.gitBaseline;
-  // A usable baseline of the same release is kept while the host fails, or the application is between two commits.
+  // A baseline with a `refusal` cannot be used. That can be temporary, as while the host fails or the application is
+  // between two commits, so it does not replace a usable baseline of the same release.
   const wouldLoseBaseline =
     next.refusal !== undefined &&
     before?.templateHash === next.templateHash &&

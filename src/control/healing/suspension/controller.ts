@@ -49,12 +49,14 @@ const MAX_NOTE_LENGTH = 1024;
 
 /**
  * Returns whether an action has finished its writes, apart from evictions. A resume must not race with those writes,
- * but need not wait until the action is verified.
+ * but need not wait until the action is verified. `doneAt` has an entry for each write that is done, so the slice is
+ * the remaining ones.
  */
 const hasFinishedWriting = (action: HealingAction): boolean =>
   !isOpen(action) ||
   action.spec.intents.slice(action.status?.doneAt?.length).every(({ verb }) => verb === 'evict');
 
+/** Returns the object that was read: `null` if it does not exist, and `undefined` if the read failed. */
 const objectIn = (fact: Fact<unknown>): unknown => (fact.kind === 'known' ? fact.value : undefined);
 
 /**
@@ -83,7 +85,10 @@ export class SuspensionController {
     this.#orphansDueAtMs = ports.clock.monoMs() + ORPHANS_INTERVAL_MS;
   }
 
-  /** Lists what is due. Without a suspension or a listed Application, it sends no request. */
+  /**
+   * Lists what is due, and schedules the next time, so a second call right away returns nothing. Without a suspension
+   * or a listed Application, the tasks send no request.
+   */
   tasks(): readonly Task[] {
     const { clock, state } = this.#ports;
     const nowMs = clock.monoMs();
@@ -118,12 +123,15 @@ export class SuspensionController {
    */
   async #reportOnIncident(action: HealingAction): Promise<void> {
     const { state, message, error, reason } = action.status?.suspension ?? {};
+    // There is nothing to report before the suspension has a state, or while its action is still running.
     const incident = state === undefined || isOpen(action) ? undefined : this.#incidentOf(action);
     if (incident?.status === undefined) return;
     const isEscalatedHere = isSuspensionReason(incident.status.reason);
+    // A resume that keeps failing has the state Resuming and an `error`, and is late after the same deadline.
     const isLate =
       state === 'Overdue' || (error !== undefined && isOverdue(action, this.#ports.clock.wallMs()));
     const { lateReason, ended } = reportsFor(reason);
+    // An Incident that was handed over to a user for another reason keeps that reason.
     if (isLate && (isEscalatedHere || !isHandedOver(incident.status)))
       await this.#incidents.report(incident, {
         state: 'Escalated',
@@ -134,13 +142,17 @@ export class SuspensionController {
       await this.#incidents.report(incident, { ...ended, reason: 'Resumed', message });
   }
 
-  /** Finds out whether Git still has the bad release. @param isUndoneByParent a parent has undone the suspension */
+  /**
+   * Finds out whether Git still has the bad release.
+   * @param isUndoneByParent a parent has switched the sync back on
+   */
   async #askGit(action: HealingAction, isUndoneByParent: boolean): Promise<BadTemplateAnswer> {
     const { source: release, gitBaseline: baseline } = this.#incidentOf(action)?.status ?? {};
     if (release === undefined)
       return { answer: 'Unknown', message: 'the Incident with the bad revision was deleted' };
     const workload = { ...action.spec.workload, namespace: action.metadata.namespace };
-    // Once the sync is on again, being in sync may mean that the bad release is back.
+    // While the sync is off, the cluster has the good template since the restore, so an application that is in sync
+    // shows that Git is fixed. Once a parent has switched it on, being in sync may mean that the bad release is back.
     const goodSinceMs = isUndoneByParent ? null : restoredAtMs(action);
     return holdsBadTemplate(
       this.#ports,
@@ -173,6 +185,8 @@ export class SuspensionController {
       nowMs: ports.clock.wallMs(),
     };
     const before = action.status?.suspension;
+    // An object that could not be read must not be taken for one that is no longer suspended. So nothing is decided
+    // from the objects: a resume under way reports the error, and otherwise Git's answer counts as unknown.
     const unread = objects.find((each) => each.kind === 'unknown');
     if (unread !== undefined) {
       const status =
@@ -216,14 +230,15 @@ export class SuspensionController {
   }
 
   /**
-   * Stores Resuming before it writes, so that a new leader can finish. After a failed write, the next task tries
-   * again.
+   * Resumes each suspended object, and then stores Resumed. It stores Resuming before it writes, so that a new leader
+   * can finish. Every early exit leaves the rest to the next task.
    */
   async #resume(
     { record: action, suspension, objects }: SuspensionFacts,
     { error: _, ...next }: SuspensionStatus,
   ): Promise<void> {
     const before = action.status?.suspension;
+    // The error of the last attempt stays visible during this one. `next` is stripped of it, so that Resumed has none.
     const error = before?.error;
     const stored = await this.#store(action, { ...next, ...(error && { error }) });
     if (stored === null) return;
@@ -232,17 +247,22 @@ export class SuspensionController {
     const hold = { ...holdOf(action, suspension), isJoined };
     for (const [index, part] of partsOf(hold).entries()) {
       const reply = await resume(this.#ports, part, objects[index]);
+      // A conflict (409) only means that the object has changed since it was read, so it is retried without an error.
       if (reply.kind === 'refused' && reply.status !== 409)
         await this.#store(stored, { ...next, error: resumeFailure(hold, reply.message) });
       if (reply.kind !== 'ok') return;
     }
     // A sync of the parent that began before this write may suspend the Application again, so the next task checks
     // once more.
-    if (suspension.parent?.kind === 'Application' && before?.state !== 'Resuming') return;
+    const isFirstAttempt = before?.state !== 'Resuming';
+    if (suspension.parent?.kind === 'Application' && isFirstAttempt) return;
     await this.#store(stored, { ...next, state: 'Resumed' });
   }
 
-  /** Stores the status, and reports a new state. Returns the stored action; `null` if the write failed. */
+  /**
+   * Stores the status, and emits an Event for a new state other than Resuming, which is only a step to Resumed. Returns
+   * the stored action; `null` if the write failed.
+   */
   async #store(action: HealingAction, next: SuspensionStatus): Promise<HealingAction | null> {
     const before = action.status?.suspension;
     if (isSameStatus(before, next)) return action;

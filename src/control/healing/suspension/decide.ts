@@ -2,6 +2,8 @@
 /**
  * Decides the next state of a suspension. It never ends one in a way that would deploy the bad template again. The
  * controller first calls `withoutPurpose`. If that decides nothing, it queries Git and calls `afterAnswer`.
+ *
+ * A suspension is "lost" if the parent of its Application, such as an ApplicationSet, has switched the sync back on.
  */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { GitBaseline, Suspension, SuspensionStatus } from '../../../api/suspension.ts';
@@ -33,8 +35,12 @@ const MAX_MESSAGE_LENGTH = 2048;
 export interface SuspensionFacts {
   readonly record: HealingAction;
   readonly suspension: Suspension;
-  /** The suspended objects and the workload; `null` if one is gone, `undefined` if it could not be read. */
+  /**
+   * The suspended objects, of which an Application is the first. An entry is `null` if the object is gone, and
+   * `undefined` if it could not be read.
+   */
   readonly objects: readonly unknown[];
+  /** `null` or `undefined` as for `objects`. */
   readonly workload: unknown;
   readonly baseline?: GitBaseline | undefined;
   /** The revert did harm, and was itself undone. */
@@ -52,6 +58,7 @@ export const lossOf = ({ record, suspension, objects }: SuspensionFacts): string
     : restoredByParent(suspension, objects[0]);
 };
 
+/** Builds the status that ends this action's suspension. Another action may still keep the object suspended. */
 const resuming = (
   { record, suspension, objects, isJoined = false }: SuspensionFacts,
   reason: NonNullable<SuspensionStatus['reason']>,
@@ -63,25 +70,43 @@ const resuming = (
   return { state: 'Resuming', reason, message: `${suspendedText(suspension)} ${outcome}: ${why}` };
 };
 
-/** Ends a suspension that no longer protects anything. Returns `null` if the next state depends on Git. */
+/**
+ * Ends a suspension that no longer protects anything, whatever Git has. A suspension protects the good version that was
+ * restored, so it has no purpose if nothing was restored, if a user has ended it, or if the bad template is back.
+ *
+ * Returns the status Resuming in these cases, and `null` if the next state depends on Git.
+ *
+ * The order matters: our own resume and a parent both leave the object unsuspended, just as a user does. So those two
+ * are ruled out before the change is attributed to a user.
+ */
 export const withoutPurpose = (facts: SuspensionFacts): SuspensionStatus | null => {
   const { record, suspension, objects, workload, baseline } = facts;
   const before = record.status?.suspension;
   const isStillSuspended = partsOf(holdOf(record, suspension)).some((each, index) =>
     isInEffect(each, objects[index]),
   );
+  // Our own resume has taken effect. The stored status keeps its reason, and the controller finishes the resume.
   if (!isStillSuspended && before?.state === 'Resuming') return before;
-  if (lossOf(facts) !== null) return null;
-  if (restoredAtMs(record) === null)
+  // A lost suspension protects nothing either, but its Incident has to stay open until Git is fixed.
+  const isLost = lossOf(facts) !== null;
+  if (isLost) return null;
+  // The action suspended the sync, but then stopped before it had restored the good version.
+  const wasRestored = restoredAtMs(record) !== null;
+  if (!wasRestored)
     return resuming(facts, 'NotRolledBack', `the ${actionIdOf(record)} was not carried out`);
+  // The revert did harm and was undone, so the cluster again has what Git has.
   if (facts.isTakenBack) return resuming(facts, 'NotRolledBack', 'the revert was taken back');
+  // Neither we nor a parent have ended the suspension, so a user has.
   if (!isStillSuspended) {
     const message = `${suspendedText(suspension)} is no longer the operator's to resume: somebody has changed or deleted it`;
     return { state: 'Resuming', reason: 'ChangedByUser', message };
   }
-  // A revert need not change the template, so the template proves nothing here. If the bad values are deployed again,
-  // the next revert joins this suspension.
-  if (undoesDeploy(record)) return null;
+  // What remains is to check whether the bad template is back, which works only for a rollback. A revert may have
+  // restored just a ConfigMap, so its template may have been the same all along. Its suspension stays even if the bad
+  // values are deployed again, and the next revert then joins it.
+  const isRevert = undoesDeploy(record);
+  if (isRevert) return null;
+  // The second comparison ignores version labels, and so finds the same template in a newer version of a chart.
   const isRedeployed =
     templateHashOf(workload) === suspension.badTemplate ||
     unlabelledHashOf(workload) === baseline?.templateHash;
@@ -99,8 +124,9 @@ export const isOverdue = ({ spec, status, metadata }: HealingAction, nowMs: Unix
   durationMs(spec.suspension?.escalateAfter ?? '0s');
 
 /**
- * Returns the next state, given whether Git still has the bad release. Only `No` resumes a suspension that is in effect:
- * an unknown answer does not, and the deadline only makes it Overdue.
+ * Returns the next state, given the answer to "does Git still have the bad release?". Only `No` resumes a suspension
+ * that is in effect: an unknown answer does not, and the deadline only makes it Overdue. A lost suspension is Overdue
+ * at once, which escalates its Incident.
  */
 export const afterAnswer = (
   facts: SuspensionFacts,
@@ -110,8 +136,9 @@ export const afterAnswer = (
   const message = fullMessage.slice(0, MAX_ANSWER_LENGTH);
   const loss = lossOf(facts);
   if (loss !== null) {
-    // The Incident stays open until Git is fixed: without self-heal, the bad release returns with the next commit.
-    // But nothing is suspended any more, so the deadline ends the wait for a fix that cannot be recognized.
+    // The sync is on again, so even if the good version still runs, the next commit brings the bad release back. Hence
+    // the wait for a fix in Git goes on. If it is unknown whether Git is fixed, the wait ends at the deadline: nothing
+    // is suspended any more, so ending it deploys nothing.
     const isOver = answer === 'No' || (answer === 'Unknown' && isOverdue(record, nowMs));
     if (!isOver) return { state: 'Overdue', reason: 'RestoredByParent', message: loss };
     return {

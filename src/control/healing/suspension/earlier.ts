@@ -11,8 +11,8 @@ import { SEQUEL_MS } from '../actions/rollback/repeated.ts';
 import type { HealingPorts } from '../ports.ts';
 
 /**
- * Returns the release that the workload's last rollback or revert for another Incident undid, if it was then fixed in
- * Git.
+ * Returns the workload's previous bad release: the one that its last rollback or revert for another Incident undid. It
+ * counts only if that was within `SEQUEL_MS`, and its suspension ended with a fix in Git.
  */
 export const earlierRelease = (
   { state, clock }: Pick<HealingPorts, 'state' | 'clock'>,
@@ -48,6 +48,7 @@ export const afterReverts = (
   origin: Origin,
 ): Origin => {
   const { application, goodRevision, badRevision, hydrated } = origin;
+  // With Argo CD's source hydrator, the synced commits are generated, and cannot stand in for those of the source.
   if (goodRevision === undefined || hydrated !== undefined) return origin;
   const blamingIncidents = state
     .incidents(namespace)
@@ -62,6 +63,7 @@ export const afterReverts = (
     .filter(({ spec }) => blamingIncidents.includes(spec.incidentRef.name))
     .flatMap(({ status }) => status?.suspension?.revertedIn ?? [])
     .at(-1);
+  // If the reverting commit is itself the one that is blamed now, it cannot also be the good one.
   if (revertedIn === undefined || revertedIn === badRevision) return origin;
   return { ...origin, goodRevision: revertedIn };
 };

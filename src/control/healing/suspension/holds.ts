@@ -45,7 +45,8 @@ export const readApplicationHolds = async (
 ): Promise<FoundHolds> => {
   const holds: Hold[] = [];
   const unread: string[] = [];
-  // An entry with a wildcard becomes just its namespace, whose Applications are all listed.
+  // An entry with a wildcard in its name, such as `argocd/shop-*`, becomes just `argocd`. All Applications of that
+  // namespace are then listed, and `isOwn` below drops those that do not match.
   const places = new Set(argocdSuspendable.map((each) => each.replace(/\/.*\*.*/, '')));
   for (const place of places) {
     const [namespace = '', name] = place.split('/');
@@ -71,8 +72,11 @@ export const readApplicationHolds = async (
 
 type Ports = ReadPorts & { readonly log: Log };
 
-/** Ends one hold at uninstall. Returns a message for the user if that fails. */
-const release = async (ports: Ports, hold: Hold, record?: HealingAction): Promise<string[]> => {
+/**
+ * Ends one hold at uninstall, and records that in its HealingAction if it has one. Returns a message for the user if
+ * that fails, and otherwise an empty list.
+ */
+const endHold = async (ports: Ports, hold: Hold, record?: HealingAction): Promise<string[]> => {
   const suspended = suspendedText(hold);
   const status = {
     reason: 'Uninstalled',
@@ -102,7 +106,7 @@ export const releaseSuspensions = async (
   const items = reply.kind === 'ok' ? listAt(reply.body, 'items') : [];
   for (const record of items.map(parseHealingAction)) {
     if (record?.spec.suspension !== undefined && isSuspending(record))
-      failures.push(...(await release(ports, holdOf(record, record.spec.suspension), record)));
+      failures.push(...(await endHold(ports, holdOf(record, record.spec.suspension), record)));
   }
   // Holds that remain now have no HealingAction, or could not be ended above.
   const onApplications = await readApplicationHolds(ports, scope);
@@ -118,6 +122,6 @@ export const releaseSuspensions = async (
     if (list.kind === 'unknown') failures.push(list.missing);
     else holds.push(...list.value.flatMap((each) => holdsOn(kind, each)));
   }
-  for (const hold of holds) failures.push(...(await release(ports, hold)));
+  for (const hold of holds) failures.push(...(await endHold(ports, hold)));
   return [...onApplications.unread, ...failures];
 };

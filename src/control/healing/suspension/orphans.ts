@@ -22,6 +22,7 @@ import { resume } from './resume.ts';
 
 const MAX_NOTE_LENGTH = 1024;
 
+/** Finds the holds on workloads by their label, from the cache, in the namespaces that have a policy. */
 const workloadHolds = ({ state }: ControllerPorts): readonly Hold[] =>
   [...new Set(state.policies().map(({ metadata }) => metadata.namespace))]
     .flatMap((namespace) => state.workloads(namespace))
@@ -31,8 +32,8 @@ const workloadHolds = ({ state }: ControllerPorts): readonly Hold[] =>
     );
 
 /**
- * Only the HealingAction says which release was bad, so without it resuming is left to a user. Once the user has resumed,
- * the label or annotation of the hold is removed.
+ * Warns of each suspension whose HealingAction was deleted. Only the HealingAction says which release was bad, so
+ * without it resuming is left to a user. Once the user has resumed, this removes the label or annotation of the hold.
  */
 export const reportOrphans = async (
   ports: ControllerPorts,
@@ -41,14 +42,17 @@ export const reportOrphans = async (
   const { holds } = await readApplicationHolds(ports, scope);
   for (const hold of [...holds, ...workloadHolds(ports)]) {
     const { namespace, name } = hold.action;
+    // Another shard is responsible for this namespace.
     if (ports.shard?.namespaces().has(namespace) === false) continue;
     if (ports.state.actions(namespace).some(({ metadata }) => metadata.name === name)) continue;
+    // The cache lacks the action, but may only be behind, so a live read has to confirm the deletion.
     const action = await readObject(ports, { ...RECORDS, namespace, name });
     const place = placeOf(hold.object);
     const object = await readObject(ports, place);
     const isActionDeleted = action.kind !== 'unknown' && action.value === null;
     if (!isActionDeleted || object.kind === 'unknown') continue;
     if (!isInEffect(hold, object.value)) {
+      // The sync is on already, so this only cleans up after the hold.
       await resume(ports, hold, object.value);
       continue;
     }

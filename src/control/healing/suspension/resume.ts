@@ -52,6 +52,7 @@ export const resume = async (
   hold: Hold,
   object: unknown,
 ): Promise<ApiReply> => {
+  // A `null` body means that there is nothing to write. That counts as a success, with `unchanged` as the response.
   const patch = (body: object | null, unchanged: unknown): Promise<ApiReply> =>
     body === null
       ? Promise.resolve({ kind: 'ok', status: 200, body: unchanged })

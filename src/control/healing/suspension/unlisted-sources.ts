@@ -44,6 +44,7 @@ interface SourceCheckResult {
   readonly parents: readonly string[];
 }
 
+/** The result for an application that was never read. It is older than any other, so it is checked first. */
 const UNCHECKED: SourceCheckResult = { atMs: -Number.MAX_SAFE_INTEGER, problems: [], parents: [] };
 
 /** Shapes the cached facts of a workload like its object, as far as is needed to find its application. */
@@ -104,11 +105,15 @@ export class UnlistedSources {
     for (const uid of this.#checked.keys()) if (!uids.has(uid)) this.#checked.delete(uid);
   }
 
-  /** To be called for a policy with `git: Suspend`. */
+  /**
+   * Returns both conditions for a policy with `git: Suspend`. It first checks a few of the applications whose results
+   * are outdated, oldest first, and remembers the new results. The others count with their last result.
+   */
   async conditionsFor({
     policy,
     targets,
   }: WatchedPolicy): Promise<Record<'gitFix' | 'gitParent', ConditionResult | undefined>> {
+    // Workloads that name the same applications get the same key, so only one of them is checked.
     const keyOf = (workload: WorkloadFacts): string =>
       Object.keys(applicationPlaces(objectOf(workload), this.#argocdNamespace)).join();
     const suspendable = healableIn(targets).filter(({ ref }) => isSuspendable(ref.kind));
@@ -134,7 +139,10 @@ export class UnlistedSources {
     };
   }
 
-  /** Checks the application of one workload. A part that cannot be read now keeps its last result. */
+  /**
+   * Checks the application of one workload. A part that cannot be read now keeps its last result.
+   * @param last the previous result, which already has the time of this check
+   */
   async #check(workload: WorkloadFacts, last: SourceCheckResult): Promise<SourceCheckResult> {
     const application = await readApplication(
       this.#ports,
@@ -142,6 +150,7 @@ export class UnlistedSources {
       this.#argocdNamespace,
     );
     if (application.kind === 'unknown') return last;
+    // A string says why the workload has no application, so there is nothing to warn of.
     if (typeof application.value === 'string') return { ...UNCHECKED, atMs: last.atMs };
     return {
       atMs: last.atMs,
@@ -154,6 +163,7 @@ export class UnlistedSources {
   async #parentsOf(application: Application): Promise<readonly string[] | null> {
     const { kind, raw } = application;
     if (kind !== 'Application' || !isAmong(this.#suspendable, application)) return [];
+    // `noteFor` gives `null` if automated sync is off already. Its other arguments do not matter for that.
     const hasNothingToSuspend = noteFor(raw, '', []) === null;
     if (hasNothingToSuspend) return [];
     const read: Record<string, unknown> = {};
@@ -163,6 +173,7 @@ export class UnlistedSources {
       read[name] = fact.value;
     }
     const parent = tolerantParent(raw, read, this.#argocdNamespace);
+    // A string says why the parent would not tolerate a suspension.
     return typeof parent === 'string' ? [parent] : [];
   }
 
@@ -172,7 +183,7 @@ export class UnlistedSources {
     workload: WorkloadFacts,
   ): Promise<readonly string[] | null> {
     const ports = this.#ports;
-    // Any upgrade ends the suspension of a HelmRelease.
+    // Any upgrade ends the suspension of a HelmRelease, so no repository has to be read.
     if (application.kind === 'HelmRelease') return [];
     const state = await readDesiredState(ports, { application }, workload.ref);
     if (state === null) return null;
@@ -180,6 +191,7 @@ export class UnlistedSources {
       return [`${nameOf(application)} has no source in Git that the operator can read`];
     const problems: string[] = [];
     for (const { url, chart } of state.sources) {
+      // A source with a `chart` is a Helm repository, which need not be listed.
       if (chart === undefined && !(await ports.git?.repository(url, workload.ref.namespace)))
         problems.push(`${url} is not listed`);
     }

@@ -45,6 +45,7 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
   rbacOnRequest: [
     {
       apiGroups: ['apps'],
+      // Argo Rollouts are left out, because their template is never changed (see `whyNotTemplate`).
       resources: WORKLOAD_KINDS.flatMap(({ kind, resource }) =>
         isUndoneByAbort(kind) ? [] : resource,
       ),
@@ -76,6 +77,7 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
   resolve,
   predict: (facts) => {
     const present = { pods: facts.peers, desiredReplicas: facts.workload.desiredReplicas };
+    // A resize in place stops no pod, so the state after it is the present one.
     return changesTemplate(facts) ? predictRollout(facts) : [present, present];
   },
   intents: (facts) => (changesTemplate(facts) ? templateIntents(facts) : firstResize(facts)),

@@ -14,6 +14,7 @@ import type { RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 import { predictRollout } from './template.ts';
 
+/** The symptom, as a clause about the container. The keys are the results of `suspicionOf` in propose.ts. */
 const SUSPICION_TEXTS: Readonly<Record<string, string>> = {
   Cpu: 'is at its CPU limit',
   CpuBursts: 'is slow and uses half of its CPU limit or more, so it may be throttled',
@@ -35,6 +36,7 @@ export const memoryRisks = (facts: RaiseLimitFacts): Clauses => [
   ),
 ];
 
+/** The request always has a reason: the symptom. It is followed by the planned change, and then by the risks. */
 export const whyAsk = (facts: RaiseLimitFacts): Clauses => {
   const { container, target } = facts;
   const resource = resourceOf(facts);

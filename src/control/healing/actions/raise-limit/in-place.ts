@@ -29,6 +29,7 @@ type Operations = ReturnType<typeof settingFields>;
 const DEFERRED_MS = 30_000;
 const MAX_MESSAGE = 512;
 
+/** Parses the JSON patch that an intent stores as text. */
 export const operationsOf = (intent: Intent | undefined): Operations =>
   JSON.parse(intent?.body ?? '[]');
 
@@ -43,6 +44,7 @@ const resizeIntent = (
   body: JSON.stringify(body),
 });
 
+/** Returns `almost` the amount: one MiB or one millicore less. */
 const justBelow = (resource: Resource, amount: string): string =>
   amountText(resource, (parseQuantity(amount) ?? 0) - RESOURCES[resource].step);
 
@@ -56,7 +58,8 @@ export const firstResize = (facts: RaiseLimitFacts): readonly Intent[] => {
   const { proposed } = raisedLimit(facts);
   const amounts = isGuaranteed(facts) ? ['limits', 'requests'] : ['limits'];
   const fields = amounts.map((amount) => `resources.${amount}.${resource}`);
-  const value = oomRunMs(facts) === undefined ? proposed : justBelow(resource, proposed);
+  const wasOomKilled = oomRunMs(facts) !== undefined;
+  const value = wasOomKilled ? justBelow(resource, proposed) : proposed;
   return container ? [resizeIntent(facts.target, settingFields(container, fields, value))] : [];
 };
 
@@ -74,26 +77,32 @@ interface Progress {
   write(limit: string): Extract<TrialStep, { kind: 'write' }>;
 }
 
-/** The amounts are in MiB or millicores. */
-const stageOf = (wanted: number, from: number, to: number): Stage | undefined => {
-  if (wanted === from) return 'untouched';
-  if (wanted === to) return 'raised';
-  return wanted === to - 1 ? 'almost' : undefined;
+/** Finds the stage from the limit in the pod's spec, the old limit and the new one, all in MiB or millicores. */
+const stageOf = (specLimit: number, oldLimit: number, newLimit: number): Stage | undefined => {
+  if (specLimit === oldLimit) return 'untouched';
+  if (specLimit === newLimit) return 'raised';
+  return specLimit === newLimit - 1 ? 'almost' : undefined;
 };
 
 const progressOf = ({ record: { spec } }: TrialInput, pod: ObservedPod): Progress => {
   const { type, current = '', proposed = '' } = spec.raisedLimit ?? {};
   const resource: Resource = type === 'Cpu' ? 'cpu' : 'memory';
   const container = pod.facts.containers.find(({ name }) => name === spec.target.container);
-  const steps = (amount: number | null) => stepsIn(resource, amount ?? 0);
+  const inWholeUnits = (amount: number | null) => stepsIn(resource, amount ?? 0);
   const actual = limitOf(resource, container);
-  const wanted = steps(pod.pendingLimits?.[`${container?.name}/${resource}`] ?? actual);
+  // The spec differs from the actual limit only while a resize is pending.
+  const specLimit = inWholeUnits(pod.pendingLimits?.[`${container?.name}/${resource}`] ?? actual);
   return {
     texts: { current, proposed, almost: justBelow(resource, proposed) },
-    stage: stageOf(wanted, steps(parseQuantity(current)), steps(parseQuantity(proposed))),
-    isApplied: steps(actual) === wanted,
+    stage: stageOf(
+      specLimit,
+      inWholeUnits(parseQuantity(current)),
+      inWholeUnits(parseQuantity(proposed)),
+    ),
+    isApplied: inWholeUnits(actual) === specLimit,
     isRunning: typeof container?.startedAtMs === 'number',
     write: (value) => {
+      // Every pod gets the patch that was recorded for the first one, with the amount replaced.
       const body = operationsOf(spec.intents[0]).map((operation) =>
         operation.op === 'add' ? { ...operation, value } : operation,
       );
@@ -105,6 +114,10 @@ const progressOf = ({ record: { spec } }: TrialInput, pod: ObservedPod): Progres
 const currentPod = ({ pods, current }: TrialInput) =>
   pods.find(({ facts }) => facts.uid === current.uid && !facts.deleting);
 
+/**
+ * Returns the kubelet's reason if the resize is given up: at once if it is Infeasible, and for any other reason after
+ * `DEFERRED_MS`. `null` means that it may still be applied.
+ */
 const kubeletRefusal = ({ nowMs, current }: TrialInput, { resizeObstacle }: ObservedPod) => {
   const { reason, message = '' } = resizeObstacle ?? {};
   const isDeferredTooLong = reason && nowMs - Date.parse(current.since) >= DEFERRED_MS;
@@ -114,11 +127,14 @@ const kubeletRefusal = ({ nowMs, current }: TrialInput, { resizeObstacle }: Obse
 
 export const inPlace: TrialRemedy = {
   rulesOut: () => 'a limit of that size is not what the container lacks',
+  // A trial against OOM kills also fails if the pod crashes for another reason. Unless the container was killed again
+  // during the trial, that failure says nothing about the limit.
   whyUntested: ({ record: { spec, status }, current }, { facts }) => {
     const { container } = spec.target;
     const end = facts.containers.find(({ name }) => name === container)?.lastTermination;
-    // The kubelet gives whole seconds, and some runtimes report an OOM kill as a plain SIGKILL.
+    // The kubelet gives whole seconds, so an exit may be dated up to a second too early.
     const sinceMs = Date.parse((status?.trial?.pod ?? current).since) - 1_000;
+    // Some runtimes report an OOM kill as a plain SIGKILL, which is `isStopped`.
     const wasKilled =
       end && end.finishedAtMs > sinceMs && (end.reason === 'OOMKilled' || end.isStopped);
     const testsOomKills = spec.raisedLimit?.type === 'Memory' && spec.trial?.measure === 'Survival';
@@ -133,6 +149,8 @@ export const inPlace: TrialRemedy = {
         pod.facts.phase === 'Running' &&
         progressOf(input, pod).stage === 'untouched',
     ),
+  // Called repeatedly. Each call returns the next step from `untouched` to `raised`, by way of `almost` if the
+  // container is not running.
   apply: (input) => {
     const pod = currentPod(input);
     const { name } = input.current;
@@ -141,13 +159,15 @@ export const inPlace: TrialRemedy = {
     const { stage, isApplied, isRunning, texts, write } = progressOf(input, pod);
     // The first pod was resized before the trial began, so only another client can have restored its old limit.
     const wasSetBack = stage === 'untouched' && pod.facts.uid === input.record.spec.target.uid;
-    if (stage === undefined || wasSetBack)
+    const hasForeignLimit = stage === undefined;
+    if (hasForeignLimit || wasSetBack)
       return {
         kind: 'stop',
         reason: 'TargetChanged',
         what: `another client has resized pod ${name}`,
       };
     if (stage === 'untouched') return write(isRunning ? texts.proposed : texts.almost);
+    // The spec has one of our limits. Nothing more is written until the kubelet has applied it.
     const refusal = isApplied ? null : kubeletRefusal(input, pod);
     if (refusal !== null)
       return {
@@ -157,11 +177,13 @@ export const inPlace: TrialRemedy = {
       };
     if (!isApplied) return { kind: 'wait', what: `the kubelet has not resized pod ${name}` };
     if (stage === 'raised') return { kind: 'applied', pod };
+    // The stage is `almost`. The second resize updates the pod's cgroup only while the container runs.
     return isRunning
       ? write(texts.proposed)
       : { kind: 'wait', what: `the container of pod ${name} does not keep running` };
   },
-  // The kubelet does not lower a memory limit below the usage, so nothing waits for it.
+  // The undo ends as soon as the spec has the old limit. It does not wait for the kubelet, which may never apply that
+  // limit, because it does not lower a memory limit below the usage.
   putBack: (input) => {
     const pod = currentPod(input);
     if (pod === undefined) return null;

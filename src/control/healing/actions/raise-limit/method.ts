@@ -19,11 +19,13 @@ import type { Params, RaiseLimitFacts } from './params.ts';
  */
 const BRIEF_RUN_MS = 30_000;
 
+/** Says why the container cannot be resized in its running pod; `null` if it can. */
 export const whyNotInPlace = (facts: RaiseLimitFacts): string | null => {
   const { rawTarget, container, history, sinceMs = 0 } = facts;
   const status = ['containerStatuses', 'initContainerStatuses']
     .flatMap((list) => listAt(rawTarget, 'status', list))
     .find((each) => textAt(each, 'name') === container);
+  // Only a kubelet that can resize pods reports a container's resources in its status.
   if (at(status, 'resources') === undefined)
     return 'its kubelet cannot resize pods, which needs Kubernetes 1.33 or later';
   const wouldRestart = listAt(inPod(facts)?.spec, 'resizePolicy').some(
@@ -32,6 +34,7 @@ export const whyNotInPlace = (facts: RaiseLimitFacts): string | null => {
       textAt(each, 'restartPolicy') !== 'NotRequired',
   );
   if (wouldRestart) return 'its `resizePolicy` would restart it without a replacement';
+  // A resize that was sent and then refused during this failure would only be refused again.
   const refused = history.find(
     ({ action, reason, createdAtMs, actedAtMs }) =>
       action === 'raiseLimit' &&
@@ -42,6 +45,7 @@ export const whyNotInPlace = (facts: RaiseLimitFacts): string | null => {
   return refused ? `a resize has been refused, see HealingAction ${refused.name}` : null;
 };
 
+/** Says why the limit cannot be raised in the pod template; `null` if it can. */
 export const whyNotTemplate = (facts: RaiseLimitFacts): string | null => {
   const { ref, update } = facts.workload;
   if (facts.trial?.suspicion === 'WorkersKilled' || facts.trial?.suspicion === 'Killed')
@@ -59,8 +63,8 @@ export const whyNotTemplate = (facts: RaiseLimitFacts): string | null => {
 };
 
 /**
- * Takes the method that the policy names, or else one that can work. `denied` says why the dry run of the first choice
- * failed.
+ * Takes the method that the policy names, or else one that can work. Refuses if neither can.
+ * @param denied `null` on the first call. If the dry run of that choice fails, this is called again with the reason.
  */
 export const resolve = (
   facts: RaiseLimitFacts,
@@ -80,7 +84,8 @@ export const resolve = (
   if (templateProblem !== null) return variant('InPlace');
   if (inPlaceProblem !== null) return variant('Template', inPlaceProblem);
 
-  // Both methods can work. If the preferred one is denied, the other is used.
+  // Both methods can work. If the preferred one is denied, the other is used. A resize is preferred, unless the
+  // container is OOM-killed soon after each start; one that was never killed counts as running forever.
   const prefersInPlace = (oomRunMs(facts) ?? Infinity) >= BRIEF_RUN_MS;
   if (prefersInPlace) return denied === null ? variant('InPlace') : variant('Template', denied);
   return denied === null

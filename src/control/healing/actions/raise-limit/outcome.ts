@@ -21,6 +21,7 @@ export const trial = asTrial(inPlace);
 
 const isInPlace = ({ spec }: HealingAction): boolean => spec.intents[0]?.verb === 'resize';
 
+/** The pods of the new template. `trial.revision` is the hash of the template before the change. */
 const newPods = ({ spec }: HealingAction, pods: readonly ObservedPod[]) =>
   pods.filter(
     ({ facts: { uid, deleting, templateHash } }) =>
@@ -37,7 +38,8 @@ const killedAgain = (record: HealingAction, pods: readonly ObservedPod[]) => {
     ),
   );
   if (pod === undefined) return undefined;
-  // If the pod has lasted much longer than before, the new limit stays: the old one would make the outage worse.
+  // `minSeconds` is how long a pod must survive for the trial to pass. If the pod lasted that long before this kill,
+  // the new limit does delay the kills. It then stays, because the old one would make the outage worse.
   const ranMs = pod.oomRunsMs?.[target.container] ?? 0;
   const undoes = ranMs < 1_000 * (trialSpec?.minSeconds ?? 0);
   const result = undoes ? 'is not what it lacks' : 'only delays that; it stays in the template';
@@ -48,11 +50,17 @@ const killedAgain = (record: HealingAction, pods: readonly ObservedPod[]) => {
 export const settle: Action['settle'] = (input) => {
   const { record, pods } = input;
   if (isInPlace(record)) return trial.settle(input);
+  // During an undo, `settled` would cancel it, whereas `waiting` lets the executor send its next write.
   if (phaseOf(record) === 'Undoing') return { kind: 'waiting', what: 'it is being set back' };
   // After an OOM kill the rollout may never end, so the verification starts at once and reports the failure.
   return killedAgain(record, pods) ? { kind: 'settled' } : settleRollout(input);
 };
 
+/**
+ * Verifies a changed template. It first requests the workload, and then the pods that have the labels of its template;
+ * the executor calls it again with each response. An OOM kill fails it at once, and any other result waits until the
+ * pods have been watched for long enough.
+ */
 const verifyTemplate = (check: VerifyInput): VerifyResult => {
   const { record, answers, elapsedMs, windowMs } = check;
   const { namespace } = record.metadata;
@@ -71,6 +79,7 @@ const verifyTemplate = (check: VerifyInput): VerifyResult => {
     const labelSelector = Object.entries(labels)
       .map((each) => each.join('='))
       .join();
+    // A pod template always has labels, so the read has found no workload.
     if (labelSelector === '')
       return {
         kind: 'end',
@@ -86,6 +95,7 @@ const verifyTemplate = (check: VerifyInput): VerifyResult => {
   if (killed) return unlessSuperseded(check, killed);
   if (elapsedMs < Math.max(windowMs, 1_000 * (trialSpec?.minSeconds ?? 0)))
     return { kind: 'continue' };
+  // A symptom from telemetry is queried again. An outage has no telemetry, so the readiness of the pods decides.
   if (cause.type !== UNAVAILABLE) return checkSymptom(check);
   const started = newPods(record, pods);
   return started.length > 0 && started.every(({ facts }) => facts.ready)
@@ -110,8 +120,10 @@ export const verify = (check: VerifyInput): VerifyResult => {
   const result = isInPlace(record) ? trial.verify(check) : verifyTemplate(check);
   const isIneffective = result.kind === 'end' && result.reason === 'Ineffective';
   if (!isIneffective || symptom?.kind !== 'symptom') return result;
+  // The symptom persists. If it has no latency, the default makes it count as not faster.
   const { measures: { latencyMs = Infinity } = {}, summary } = symptom.evidence ?? {};
   const isTwiceAsFast = 2 * latencyMs <= Number(record.spec.cause.measures['latencyMs']);
+  // Only a changed template is undone here, because a resize in place has recorded no writes that undo it.
   if (!isTwiceAsFast) return { ...result, undoes: !isInPlace(record) };
   const message = `requests are at least twice as fast, though not as fast as they used to be: ${summary}`;
   return { ...result, phase: 'Succeeded', reason: 'Effective', message };

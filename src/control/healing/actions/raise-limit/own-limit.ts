@@ -25,16 +25,18 @@ const SMALL_VOLUME = 0.1;
 const killsOf = (facts: RaiseLimitFacts): readonly OomKill[] =>
   resourceOf(facts) === 'memory' ? (facts.oomKills ?? []) : [];
 
-/** The Events of a Node are in the namespace `default`. */
+/** After OOM kills, requests the Events of nodes that ran out of memory. They are in the namespace `default`. */
 export const nodeEventReads = (facts: RaiseLimitFacts) => {
   const fieldSelector = `involvedObject.kind=Node,reason=${SYSTEM_OOM}`;
   const nodeEvents = { ...CORE, resource: 'events', namespace: 'default', fieldSelector };
   return bestEffort(killsOf(facts).length > 0 ? { nodeEvents } : {});
 };
 
+/** When an Event last occurred. One without a time counts as recent, so that it cannot clear the node. */
 const lastSeenMs = (event: unknown): number =>
   timeAt(event, 'series', 'lastObservedTime') ?? timeAt(event, 'lastTimestamp') ?? Infinity;
 
+/** Warns if the node of one of the kills ran out of memory shortly before that kill, or at any time since. */
 const exhaustedNode = (facts: RaiseLimitFacts): string | undefined => {
   const events = listAt(facts.dependencies, 'nodeEvents', 'items').filter(
     (each) => at(each, 'reason') === SYSTEM_OOM && at(each, 'involvedObject', 'kind') === 'Node',
@@ -51,19 +53,22 @@ const exhaustedNode = (facts: RaiseLimitFacts): string | undefined => {
   );
 };
 
+/** True if a volume keeps its files in memory, and is large enough for them to fill the limit. */
 const mayFillLimit = (volume: unknown, limit: number): boolean => {
+  // Matches `/dev/shm` and the paths below it: the node's shared memory, whose size the pod does not limit.
   if (/^\/dev\/shm(\/|$)/.test(textAt(volume, 'hostPath', 'path'))) return true;
   if (at(volume, 'emptyDir', 'medium') !== 'Memory') return false;
-  // A `sizeLimit` of 0 is none.
+  // A `sizeLimit` of 0 means no limit, like a missing one; hence `||`.
   return (amountAt(volume, 'emptyDir', 'sizeLimit') || Infinity) > SMALL_VOLUME * limit;
 };
 
 const volumeInMemory = (facts: RaiseLimitFacts): string | undefined => {
-  const written = listAt(inPod(facts)?.spec, 'volumeMounts')
+  const writableNames = listAt(inPod(facts)?.spec, 'volumeMounts')
     .filter((mount) => at(mount, 'readOnly') !== true)
     .map((mount) => textAt(mount, 'name'));
   const volume = listAt(facts.rawTarget, 'spec', 'volumes').find(
-    (each) => written.includes(textAt(each, 'name')) && mayFillLimit(each, presentLimit(facts)),
+    (each) =>
+      writableNames.includes(textAt(each, 'name')) && mayFillLimit(each, presentLimit(facts)),
   );
   return volume === undefined
     ? undefined
@@ -78,6 +83,7 @@ export const otherExplanations = (facts: RaiseLimitFacts): Clauses =>
 
 /** Estimates the memory at the kill, by continuing the growth between the last two readings. */
 const bytesAtKill = ({ samples, atMs }: OomKill): number => {
+  // A single reading serves as both, and so shows no growth.
   const [first, last = first] = samples;
   if (first === undefined || last === undefined) return 0;
   if (last.bytes <= first.bytes) return last.bytes;
@@ -85,6 +91,7 @@ const bytesAtKill = ({ samples, atMs }: OomKill): number => {
   return last.bytes + bytesPerMs * (atMs - last.timeMs);
 };
 
+/** True if the node is known to have enough free memory for the container to reach its present limit. */
 const nodeHasRoom = (facts: RaiseLimitFacts): boolean => {
   const allocatable = amountAt(facts.dependencies?.['node'], 'status', 'allocatable', 'memory');
   return (nodeUsage(facts) ?? Infinity) + presentLimit(facts) <= NODE_SHARE * (allocatable ?? 0);

@@ -27,6 +27,7 @@ import { whyNotInPlace, whyNotTemplate } from './method.ts';
 import type { Params, RaiseLimitFacts } from './params.ts';
 import { ceilingOf, raisedLimit } from './size.ts';
 
+/** Says which other change has to end first: a rollout, or for a resize in place, an earlier resize of the pod. */
 const whyBusy = (facts: RaiseLimitFacts): string | null => {
   const { workload, peers, target, rawTarget } = facts;
   const living = peers.filter(
@@ -49,6 +50,10 @@ const whyBusy = (facts: RaiseLimitFacts): string | null => {
     : null;
 };
 
+/**
+ * Objects if the limit was changed after the action was planned. If the template is to be changed, it must not have a
+ * higher limit than the pod, because our value might then lower it.
+ */
 const whyLimitChanged = (facts: RaiseLimitFacts): string | null => {
   const { current } = raisedLimit(facts);
   const templateLimit = amountAt(inTemplate(facts)?.spec, 'resources', 'limits', resourceOf(facts));
@@ -63,12 +68,15 @@ const whyLimitChanged = (facts: RaiseLimitFacts): string | null => {
  */
 const whyRecovered = (facts: RaiseLimitFacts): string | null => {
   const { evidence, peers, trial, nowMs, rawTarget, history, record, rule } = facts;
-  // A rule relies on its trigger instead, which allows for a crashing pod being Ready now and then.
+  // A rule is not checked here, but by whether its trigger still fires. The trigger allows for a crashing pod being
+  // Ready now and then.
   if (rule || evidence?.detector !== UNAVAILABLE) return null;
+  // Only an action that has not written yet is stopped. After the first write, a recovery is its own effect.
   const isWaiting = history.some(
     ({ name, actedAtMs }) => name === record.name && actedAtMs === null,
   );
   const readyForMs = nowMs - (observedPod(rawTarget)?.readySinceMs ?? nowMs);
+  // A crashing pod is Ready between its kills, so it must have been Ready for as long as a trial would require.
   const hasRecovered =
     peers.every(({ ready }) => ready) && readyForMs > 1_000 * (trial?.minSeconds ?? 0);
   return isWaiting && hasRecovered ? 'its pods have recovered' : null;

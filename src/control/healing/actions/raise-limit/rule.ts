@@ -16,7 +16,10 @@ import { whyLimitUnproven } from './own-limit.ts';
 import { CEILINGS, type Params, type RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 
-/** Adds the method that would be chosen. The need for approval depends on the method, but is decided before it. */
+/**
+ * Adds the method that would be chosen to the facts. The executor decides whether to ask for approval before it chooses
+ * the method, but the effect and the risks depend on the method.
+ */
 const withMethod = (facts: RaiseLimitFacts): RaiseLimitFacts => {
   const variant = resolve(facts, null);
   return 'params' in variant ? { ...facts, params: variant.params } : facts;
@@ -57,6 +60,7 @@ export const asRule: NonNullable<Action<'raiseLimit', Params>['asRule']> = {
   verify: (check) => {
     const result = verifyTrigger(check);
     const isIneffective = result.kind === 'end' && result.reason === 'Ineffective';
+    // Only a changed template has recorded writes that undo it, in `spec.undo`.
     return isIneffective && check.record.spec.undo ? { ...result, undoes: true } : result;
   },
 };

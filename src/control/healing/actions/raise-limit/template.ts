@@ -18,6 +18,7 @@ import { operationsOf } from './in-place.ts';
 import type { RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 
+/** The writes: the patch of the template, and then the hand-back of its fields if they have a field manager. */
 export const templateIntents = (facts: RaiseLimitFacts): readonly Intent[] => {
   const container = inTemplate(facts);
   const raw = facts.read?.['workload'];
@@ -35,7 +36,10 @@ export const templateIntents = (facts: RaiseLimitFacts): readonly Intent[] => {
   return [patch, handBack(patch, raw)].filter((each) => each !== null);
 };
 
-/** Compares quantities by their amount, because the API server stores 1024Mi as 1Gi. */
+/**
+ * True if `actual` has the wanted string, or each field of the wanted object. Quantities are compared by their amount,
+ * because the API server stores 1024Mi as 1Gi.
+ */
 const hasValue = (actual: unknown, wanted: unknown): boolean => {
   if (typeof wanted === 'string')
     return (parseQuantity(String(actual)) ?? actual) === (parseQuantity(wanted) ?? wanted);
@@ -44,6 +48,7 @@ const hasValue = (actual: unknown, wanted: unknown): boolean => {
   );
 };
 
+/** Follows a JSON pointer such as `/spec/template`. With `Object()`, a missing parent gives `undefined`. */
 const valueAt = (object: unknown, pointer: string): unknown =>
   pointer
     .split('/')
@@ -64,6 +69,7 @@ export const templateUndo = (facts: RaiseLimitFacts): readonly Intent[] => {
     value: textAt(container.spec, 'image'),
   };
   const tests = [image, ...written].map((operation) => ({ ...operation, op: 'test' }));
+  // Each field gets the value that it has now, before the raise, or is removed if the raise creates it.
   const restores = written
     .filter(({ op }) => op === 'add')
     .map(({ path }) => {
@@ -97,6 +103,7 @@ export const probePatch = (intent: Intent, object: unknown): ProbeResult => {
   const isRaised =
     textAt(object, 'metadata', 'uid') === intent.preconditions.uid &&
     operationsOf(intent)
+      // The raised values are in all operations of a raise, but only in the `test` operations of its undo.
       .filter(({ op }) => !isUndo || op === 'test')
       .every(({ path, value }) => hasValue(valueAt(object, path), value));
   const isDone = isUndo ? !isRaised : isRaised;
@@ -112,6 +119,7 @@ export const predictRollout = ({
 }: RaiseLimitFacts): readonly PredictedState[] => {
   const { desiredReplicas } = workload;
   const serving = peers.filter(serves);
+  // The rollout may stop the pods beyond the desired number, and as many more as may be unavailable.
   const mayStop = serving.length - desiredReplicas + unavailable(workload, read?.['workload']);
   const stoppedFirst = serving.slice(0, Math.max(0, mayStop));
   const atWorst = peers.filter((pod) => !stoppedFirst.includes(pod));

@@ -29,7 +29,10 @@ export const settleResize = ({ record: { spec }, pods }: SettleInput): SettleRes
     };
   }
   const requested = `${change.to}${kubeletReason(pod)}`;
-  if (container.restartCount !== change.restartCount || container.startedAtMs === null) {
+  // This is checked before the limit: a restarted container may have the new limit too, but the resize did not save it.
+  const hasTerminated =
+    container.restartCount !== change.restartCount || container.startedAtMs === null;
+  if (hasTerminated) {
     const what = `container ${container.name} terminated before it reported the limit ${requested}`;
     const isKilled = container.lastTermination?.reason === 'OOMKilled';
     return { kind: 'obsolete', what, ...(isKilled && { reason: 'OOMKilled' }) };

@@ -37,7 +37,8 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
     reason: 'TargetBusy',
     objection: (facts) => {
       const { limitBytes, actualBytes, limitText } = memoryOf(facts);
-      // A limit such as 1.1Gi is not a whole number of bytes.
+      // The spec and the status differ during a resize. Less than a byte is only rounding, because a limit such as
+      // 1.1Gi is not a whole number of bytes.
       return Math.abs((limitBytes ?? 0) - (actualBytes ?? 0)) < 1
         ? null
         : `${containerText(facts)} is already being resized to ${limitText}`;

@@ -48,6 +48,7 @@ export interface ContainerMemory {
   readonly wouldRestart: boolean;
 }
 
+/** The memory limit in a container's spec or status, or in the spec of a whole pod; empty if there is none. */
 const limitOf = (holder: unknown): string => textAt(holder, 'resources', 'limits', 'memory');
 
 /** Reads the memory of a container, or of a native sidecar, from a raw pod. */
@@ -56,6 +57,7 @@ export const memoryOf = ({
   container,
 }: Pick<ActionFacts, 'rawTarget' | 'container'>): ContainerMemory => {
   const isTarget = (each: unknown): boolean => textAt(each, 'name') === container;
+  // The prefix of the field names: `containers` and `containerStatuses`, or their `init` forms for a sidecar.
   const kind = listAt(rawTarget, 'spec', 'initContainers').some(isTarget)
     ? 'initContainer'
     : 'container';

@@ -77,9 +77,13 @@ const SUSPICION_TEXTS: Readonly<Record<string, string>> = {
   Failing: 'fails, and no change or dependency is known to explain it',
 } satisfies Record<RestartSuspicion, string>;
 
-/** Describes the order of the replacements to an approver. */
+/**
+ * Describes the order of the replacements to an approver.
+ * @param isSinglePod only the target is replaced, whatever the result
+ */
 const planText = (facts: ActionFacts, isSinglePod: boolean): string => {
   const pod = `pod ${facts.target.name}`;
+  // Such a trial is judged only after its pods are replaced, so the text promises no comparison in between.
   if (facts.trial && comparesAfterwards(facts.trial)) {
     const when = isReplacementFirst(facts)
       ? 'once its replacement is Ready'
@@ -100,6 +104,7 @@ const planText = (facts: ActionFacts, isSinglePod: boolean): string => {
 /** The reasons to ask for approval. There are none only with `automatic: WhenNotReady`, and if nothing is at risk. */
 const whyAsk = (facts: ActionFacts): Clauses => {
   const { trial, evidence, workload, policyParams } = facts;
+  // Only the first risk that applies is named.
   const risk =
     because('NodeAgent', nodeAtRisk(facts)) ??
     because('DataAtRisk', costOfRestart(facts) ?? dataAtRisk(facts) ?? workAtRisk(facts));
@@ -117,7 +122,8 @@ const whyAsk = (facts: ActionFacts): Clauses => {
   const name = `${workload.ref.kind} ${workload.ref.name}`;
   const plan = planText(facts, isSinglePod);
   const suspicion = trial?.suspicion ?? 'Failing';
-  // The logged error may explain the failures, and the Incident then names it as the cause.
+  // The usual text for `Failing` says that nothing explains the failures. With a logged error that would contradict the
+  // Incident, which may name that error as the cause.
   const why =
     loggedError && suspicion === 'Failing'
       ? 'fails, and a new pod might work'
@@ -166,19 +172,24 @@ const whyNotAlone = (facts: ActionFacts): Clauses => {
 
 /**
  * Returns whether the guard `minHealthy` is skipped. That is safe because a trial that stops a Ready pod first always
- * asks for approval. A `minHealthy` that the user has changed is skipped only if nearly all requests fail.
+ * asks for approval. The first case holds under any `minHealthy`, and the later ones only under the default value.
  */
 const mayStopReadyPod = ({ plan, policy }: Parameters<typeof minHealthy.check>[0]): boolean => {
   const { trial, target } = plan;
   const { evidence } = plan.diagnosis;
   const errorShare = evidence.measures['errorShare'] ?? 0;
-  // The error share of one caller says nothing about the other callers.
-  if (trial?.callerUid === undefined && errorShare >= FAILS_ALL) return true;
+  // A pod that fails nearly all requests can be stopped without loss. But if the share was measured at one caller, the
+  // pod may still serve the others.
+  const isShareOfAllCallers = trial?.callerUid === undefined;
+  if (isShareOfAllCallers && errorShare >= FAILS_ALL) return true;
+  // A value that the user has chosen, or may have chosen, is respected.
   if (policy.kind === 'unknown' || policy.value.spec.safety.minHealthy !== DEFAULT_MIN_HEALTHY)
     return false;
   if (trial?.suspicion === 'OneReplica') return true;
+  // A backend (`client` is set), or a pod that logs an error of its own, may be stopped if the harm is large enough.
   if (trial?.client || trial?.suspicion === 'OwnError')
     return evidence.detector === UNAVAILABLE || errorShare >= WORTH_A_RESTART;
+  // Otherwise only the very pod that fails while the others serve may be stopped.
   return replacesOnePod(trial, evidence) && evidence.subject.pod.uid === target.pod.uid;
 };
 
@@ -188,6 +199,7 @@ const MAX_PROBE_SECONDS = 600;
 const probeSeconds = (rawPod: unknown): number =>
   listAt(rawPod, 'spec', 'containers').reduce<number>((longest, container) => {
     const field = (name: string) => Number(at(container, 'readinessProbe', name) ?? 0);
+    // A recovery takes `successThreshold` probes, and up to one more period until the first of them.
     const probes = Math.max(field('successThreshold') + 1, field('failureThreshold'));
     return Math.max(longest, Math.min(MAX_PROBE_SECONDS, field('periodSeconds') * probes));
   }, 0);
@@ -225,6 +237,7 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
         because('DataAtRisk', dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts)),
     ],
   },
+  // The order is not a parameter. A `fallbackReason` sets `facts.isFallback`, and the pod is then evicted first.
   resolve: (facts, denied) => {
     // A failed read must not decide that a pod is evicted first.
     if (facts.surroundings.kind === 'unknown')
@@ -237,6 +250,8 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   },
   predict: (facts) => predictReplacement(facts, [facts.target], isReplacementFirst(facts)),
   intents: (facts) => [isReplacementFirst(facts) ? release(facts) : evict(facts, 0)],
+  // A trial that is judged by the new pod's readiness must last until its probe could have noticed a change. For a
+  // backend the client's readiness counts, so this pod's probe does not matter.
   ownSpec: ({ trial, rawTarget }) =>
     trial?.measure === 'Readiness' && !trial.client
       ? { trial: { ...trial, minSeconds: Math.max(trial.minSeconds, probeSeconds(rawTarget)) } }

@@ -32,21 +32,34 @@ import { storePreconditions } from './store.ts';
 const isFurtherPod = ({ target, record }: ActionFacts): boolean =>
   record.spec !== undefined && record.spec.target.uid !== target.uid;
 
-/** A further pod needs no evidence of its own under a rule, or once the first new pod has done clearly better. */
+/**
+ * True if the target is a further pod that needs no evidence of its own. A rule, which has no `trial`, replaces all
+ * pods anyway. A trial gets this far only if its first new pod has done clearly better, unless it compares afterwards.
+ */
 const followsFirstPod = (facts: ActionFacts): boolean =>
   isFurtherPod(facts) && (facts.trial === undefined || !comparesAfterwards(facts.trial));
 
+/**
+ * True if the kubelet no longer reports the failure that the trial is for. The readiness of a backend (`client` is set)
+ * shows nothing, because it is the client that fails.
+ */
 const hasRecovered = ({ trial, target, nowMs }: ActionFacts): boolean => {
   if (trial?.measure === 'Survival') return !isCrashing(target, nowMs);
   return trial?.measure === 'Readiness' && !trial.client && target.ready;
 };
 
+/**
+ * True if the first pod has restarted since the action was planned, which may have ended the failure already. This
+ * applies only where that pod was running then: if requests or a client showed the failure. A pod that has become
+ * unready without a restart does not count.
+ */
 const isStartingAgain = ({ trial, target, record }: ActionFacts): boolean => {
   if (!trial || !(isByRequests(trial) || trial.client)) return false;
   const isFirstPod = target.uid === record.spec?.target.uid;
   return isFirstPod && !target.ready && !hasStoppedServing(target);
 };
 
+/** True if the pod template has changed since the HealingAction was created; false while there is none yet. */
 const hasNewTemplate = ({ trial, rule, record, target, peers, workload }: ActionFacts): boolean => {
   if (!record.spec) return false;
   const { revision } = workload.update;
@@ -93,7 +106,10 @@ export const preconditions: readonly Precondition[] = [
     title: 'If a pod that still serves would stop first: has no new process failed to start?',
     reason: 'TargetBusy',
     objection: (facts) => {
+      // If other pods crash, or new ones do not become Ready, the target may work only because it started before the
+      // fault. Its replacement would then fail too. Without a known onset, no pod counts as new.
       const { trial, target, peers, evidence, sinceMs = Infinity, nowMs } = facts;
+      // For a backend, the error share is that of its client, and does not show whom the backend still serves.
       const servesNobody = (evidence?.measures['errorShare'] ?? 0) >= FAILS_ALL && !trial?.client;
       if (!trial || isReplacementFirst(facts) || !target.ready || servesNobody) return null;
       const failed = peers.find(
@@ -106,6 +122,7 @@ export const preconditions: readonly Precondition[] = [
         : null;
     },
   },
+  // A pod that blocks an update is replaced for its outdated template, so it does not matter whether it is busy.
   notBusyWorker(({ trial }) => trial?.suspicion !== 'StuckUpdate'),
   {
     title: 'For each further unready worker: does its CPU usage show it to be idle?',

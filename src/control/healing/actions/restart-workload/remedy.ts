@@ -36,11 +36,11 @@ import type { TrialInput, TrialRemedy, TrialStep } from '../../execute/trial/rem
  */
 const STARTED_MS = 10_000;
 
-/** Returns the order that an existing HealingAction has recorded. */
+/** True if a HealingAction has recorded that the replacement starts first: its first write releases the pod. */
 export const startsReplacementFirst = ({ intents }: HealingAction['spec']): boolean =>
   intents[0]?.verb === 'release';
 
-/** Returns the recorded order or, before there is a HealingAction, the order that would be chosen. */
+/** True if the replacement starts first: as recorded or, before there is a HealingAction, as would be chosen. */
 export const isReplacementFirst = (facts: ActionFacts): boolean => {
   if (facts.record.spec) return startsReplacementFirst(facts.record.spec);
   return !facts.isFallback && surgeBlocker(facts) === null;
@@ -66,11 +66,14 @@ const untreated: TrialRemedy['untreated'] = (input) => {
   const blockingUpdate = workload === null ? [] : blockingPods(workload, allPods);
   const hadFault = ({ facts, readySinceMs }: ObservedPod): boolean => {
     if (trial?.suspicion === 'StuckUpdate') return blockingUpdate.includes(facts);
+    // A rule replaces all pods.
     if (rule !== undefined) return true;
+    // Failed requests, or a failing client, do not clear any of the pods.
     if (trial !== undefined && (isByRequests(trial) || trial.client !== undefined)) return true;
     // The kubelet has reported the fault, so a pod that has been Ready all along does not have it.
     return (readySinceMs ?? Infinity) >= beganAtMs(record);
   };
+  // A rule also replaces pods that work, so it takes those that serve nobody first.
   const unreadyFirst = (a: PodFacts, b: PodFacts) => (rule ? Number(a.ready) - Number(b.ready) : 0);
   return livingPods(input)
     .filter((pod) => isOld(input, pod) && hadFault(pod))
@@ -122,6 +125,7 @@ const apply: TrialRemedy['apply'] = (input) => {
     nowMs,
   } = input;
   const target = currentPod(input);
+  // Without the annotation, a pod that is still there has been neither released nor evicted yet.
   if (target && workload && releaseAnnotationOf(target) === null) {
     const record = { name: metadata.name, untilMs: nowMs + durationMs(spec.limits.timeout) };
     return startsReplacementFirst(spec)
@@ -130,8 +134,8 @@ const apply: TrialRemedy['apply'] = (input) => {
   }
   const pod = replacementOf(input);
   if (pod !== undefined) return { kind: 'applied', pod };
-  const cause = workload?.createFailure ? `: ${workload.createFailure}` : '';
-  return { kind: 'wait', what: `pod ${current.name} got no replacement${cause}` };
+  const detail = workload?.createFailure ? `: ${workload.createFailure}` : '';
+  return { kind: 'wait', what: `pod ${current.name} got no replacement${detail}` };
 };
 
 /**
@@ -141,6 +145,7 @@ const apply: TrialRemedy['apply'] = (input) => {
 const whyUntested: TrialRemedy['whyUntested'] = (input) => {
   const { workload, record } = input;
   const oldPod = currentPod(input);
+  // An old pod that is gone holds no lock, and neither does one that keeps crashing, as in a trial by survival.
   if (oldPod === undefined || record.spec.trial?.measure === 'Survival') return null;
   const mayHoldLock = workload?.desiredReplicas === 1 || oldPod.writableVolume !== undefined;
   if (!mayHoldLock) return null;
@@ -176,18 +181,20 @@ const rulesOut: TrialRemedy['rulesOut'] = (input) => {
     : advice;
 };
 
-/** Evicts the old pod, once its replacement has been Ready for long enough. */
+/** Evicts the old pod, once its replacement has been Ready for long enough; `null` if the old pod is gone. */
 const keep: NonNullable<TrialRemedy['keep']> = (input) => {
   const target = currentPod(input);
   if (target === undefined) return null;
   const { workload, record, nowMs } = input;
+  // Such a trial has not watched the replacement beside the old pod, so it must first show that it keeps running.
   const isUncompared = record.spec.trial && comparesAfterwards(record.spec.trial);
   const minReadyMs = Math.max(
     1_000 * (workload?.rollout?.minReadySeconds ?? 0),
     isUncompared ? STARTED_MS : 0,
   );
   const readyForMs = nowMs - (replacementOf(input)?.readySinceMs ?? nowMs);
-  // Without a minimum time our clock is not consulted, because it may be wrong.
+  // `readyForMs` compares our clock with the kubelet's, and is negative if ours is behind. So it is ignored unless
+  // there is a minimum time.
   if (minReadyMs > 0 && readyForMs < minReadyMs)
     return { kind: 'wait', what: `the replacement of pod ${target.name} has not stayed Ready` };
   return evictUnlessNeeded(input, target);

@@ -14,16 +14,29 @@ import { dataAtRisk, emptiedStore, holdsNoData } from '../../execute/shared/data
 import { jobReads } from '../../execute/shared/data-jobs.ts';
 import { migrates } from '../../execute/shared/deploy/migration.ts';
 
+/**
+ * A mount path at which a database keeps its data. It either ends in `/data`, `/db` or `/pgdata`, or is the directory
+ * of a known database, such as `/var/lib/mysql` or `/bitnami/postgresql`.
+ */
 const DATA_PATH =
   /\/(?:data|db|pgdata)\/?$|^\/(?:var\/lib|bitnami)\/(?:postgres|mysql|maria|mongo)/;
-/** Matches the option `--save ""` of Redis, in a JSON list of arguments. */
+/**
+ * Matches the option of Redis that turns snapshots off, in a JSON list of arguments: as two arguments, `"--save",""`,
+ * or within a shell command, `--save ''` or `--save \"\"`.
+ */
 const NO_SNAPSHOTS = /--save(?:","| )(?:"|''|\\"\\")/;
 
 const containersOf = ({ rawTarget }: ActionFacts) => listAt(rawTarget, 'spec', 'containers');
 
+/**
+ * True if the target is a backend that may hold data. A known image decides first: a data store is one, and a proxy or
+ * a cache is not. For any other image, the diagnosis or the pod's volumes decide.
+ */
 const isStore = (facts: ActionFacts): boolean => {
+  // A trial has a `client` only if it restarts a backend.
   if (facts.trial?.client === undefined) return false;
-  if (emptiedStore(facts) !== null) return true;
+  const isKnownStore = emptiedStore(facts) !== null;
+  if (isKnownStore) return true;
   if (holdsNoData(facts.rawTarget)) return false;
   return facts.trial.suspicion === 'StuckStore' || dataAtRisk(facts) !== null;
 };
@@ -57,6 +70,7 @@ const whyDataIsLost = (facts: ActionFacts): string | null => {
   const commandLine = JSON.stringify(
     containersOf(facts).flatMap((each) => [...listAt(each, 'command'), ...listAt(each, 'args')]),
   );
+  // Without snapshots, Redis still keeps its data if it has `--appendonly yes`.
   return NO_SNAPSHOTS.test(commandLine) && !/appendonly\W+yes/.test(commandLine)
     ? 'it is set to save nothing to its volume'
     : null;
@@ -81,6 +95,10 @@ const runningContainers = (pod: unknown, specList: string, statusList: string) =
 
 const nameOf = (pod: unknown): string => textAt(pod, 'metadata', 'name');
 
+/**
+ * True if a pod is running a migration or a restore now, judged by the pod's name or by its containers. Only containers
+ * that are meant to end count: those of a pod that runs to completion, and init containers.
+ */
 const runsMigration = (pod: unknown): boolean => {
   const name = nameOf(pod);
   const taskContainers = runsToCompletion(pod)

@@ -47,6 +47,7 @@ import { checkReady, unreadyOnPurpose } from './unready.ts';
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
   params.order === 'ReplacementFirst';
 
+/** Only a released pod can be given back. If the pod is evicted first, there is nothing to undo. */
 const undo = (facts: ActionFacts<RestartParams>): readonly Intent[] => {
   const { target } = facts;
   const hash = target.templateHash;
@@ -55,7 +56,11 @@ const undo = (facts: ActionFacts<RestartParams>): readonly Intent[] => {
     : [];
 };
 
-/** Evicts or gives back a released pod whose record no longer exists, by the same rules as with a record. */
+/**
+ * Evicts or gives back a released pod whose record no longer exists, by the same rules as with a record. `null` means
+ * that nothing is written now.
+ * @param isLast there is no later attempt, as at uninstall
+ */
 const recover = (
   pod: PodFacts,
   seen: SeenWorkload,
@@ -65,9 +70,12 @@ const recover = (
   const servedBefore = seen.workload?.desiredReplicas ?? 0;
   const settled = settleRelease({ uid: pod.uid, servedBefore }, seen, nowMs);
   if (pod.deleting) return null;
+  // A trial evicts its pod only after a comparison, which cannot be made without the record.
   if (annotation?.isTrial) return giveBack(pod, annotation);
+  // The annotation says to which ReplicaSet the pod belongs, so without it the pod cannot be given back.
   if (annotation === null || settled.kind === 'settled') return evict({ target: pod }, 0);
   const isOutOfTime = isLast || nowMs > Date.parse(annotation.until);
+  // `keepWaiting` means that giving the pod back now would do harm, so it overrides the deadline.
   const mayWait = settled.kind === 'waiting' && (settled.keepWaiting || !isOutOfTime);
   return mayWait ? null : giveBack(pod, annotation);
 };
@@ -104,6 +112,7 @@ export const restart: Action<'restart', RestartParams> = {
       isReplacementFirst(facts),
       leaksInStuckRollout(facts),
     );
+    // If a planned gap is offered, `mayStopOne` on the present state tells the guards that an approver may accept it.
     if (plannedGap(facts) === null) return states;
     return states.map((state, index) => (index === 0 ? { ...state, mayStopOne: true } : state));
   },
@@ -125,8 +134,9 @@ export const restart: Action<'restart', RestartParams> = {
     const { type, since } = input.record.spec.cause;
     if (type === DEADLOCK) return checkDeadlock(input);
     if (type === UNAVAILABLE) return unlessSuperseded(input, checkReady(input));
-    // Only a symptom has a time at which it began.
-    return since === undefined ? checkLeak(input) : checkSymptom(input);
+    // The cause is now a symptom or a leak, and only a symptom records when it began.
+    const isLeak = since === undefined;
+    return isLeak ? checkLeak(input) : checkSymptom(input);
   },
   undo: {
     reason:

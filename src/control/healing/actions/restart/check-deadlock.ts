@@ -29,7 +29,11 @@ const OVERTIME_MS = 60_000;
 const STALE_FINDING_MS = 15_000;
 /** Fraction of the calls that may time out or fail for other reasons. */
 const MAX_BAD_SHARE = 0.1;
+/** The largest count that the status of a HealingAction can store. */
 const MAX_INT32 = 2 ** 31 - 1;
+
+/** Only the restart of a call cycle records pods that are evicted `together` with its target. */
+const restartsOnePod = (spec: HealingAction['spec']): boolean => spec.together === undefined;
 
 const CONTINUE: VerifyResult = { kind: 'continue' };
 const ask = (as: string, question: VerifyRequest): VerifyResult => ({ kind: 'ask', as, question });
@@ -62,10 +66,13 @@ const judgeByCallers = (part: HealingAction, evidence: Evidence | null): End => 
   const { deadlock, firing, summary, newestSampleMs, measures } = evidence;
   const hasNewTelemetry = newestSampleMs > Date.parse(part.status?.verification?.startedAt ?? '');
   if (!hasNewTelemetry) return inconclusive(`no telemetry from ${name} since verification began`);
+  // Only a lasting deadlock is a failure. The trigger also fires for deadlocks that the database breaks by itself, but
+  // those are another problem, so the calls decide then.
   if (firing && isLasting(deadlock)) return failed(`the deadlock persists: ${summary}`);
-  // Deadlocks that the database breaks are another problem.
+  // A trigger that has stopped firing without finding the workload healthy proves nothing.
   if (!firing && !hasCleared(evidence)) return inconclusive(summary);
   const { callsFinished, callsStuck = 0, requestsFinished = 0 } = measures;
+  // Without spans from a caller, the workload's own count of requests is all there is.
   if (callsFinished === undefined)
     return succeededIfEnoughSamples(
       `${name} finishes requests again; no caller sends spans that could confirm it`,
@@ -79,22 +86,23 @@ const judgeByCallers = (part: HealingAction, evidence: Evidence | null): End => 
 };
 
 /**
- * Finds a pod that this restart created and that is stuck too. A call cycle had all its stuck pods evicted, so any
- * other stuck pod counts.
+ * Finds a pod that this restart created and that is stuck too. After the restart of one pod, that can only be its
+ * replacement. A call cycle had all its stuck pods evicted, so any other stuck pod counts.
  */
 const stuckAgain = ({ spec, status }: HealingAction, evidence: Evidence | null) => {
   const evicted = spec.intents.map(({ preconditions }) => preconditions.uid);
   const blockers = evidence?.firing === true ? (evidence.deadlock?.blockers ?? []) : [];
   return blockers.find(({ pod: { uid } }) =>
-    spec.together === undefined ? uid === status?.replacement?.uid : !evicted.includes(uid),
+    restartsOnePod(spec) ? uid === status?.replacement?.uid : !evicted.includes(uid),
   )?.pod;
 };
 
+/** True if one pod was restarted, and the deadlock goes on in other pods. */
 const hasOtherBlockers = (
   { spec }: HealingAction,
   evidence: Evidence | null,
 ): evidence is Evidence =>
-  spec.together === undefined &&
+  restartsOnePod(spec) &&
   evidence?.firing === true &&
   evidence.deadlock?.blockers.some(({ pod }) => pod.uid !== spec.target.uid) === true;
 
@@ -118,19 +126,21 @@ const judgeByNewPod = (input: VerifyInput, { sampleIntervalMs }: Evidence): Veri
     errors > MAX_BAD_SHARE * requests
       ? failed(failure)
       : succeededIfEnoughSamples(success, requests, record);
+  // A success ends the verification at once. Any other result may still improve, until the time is up.
   const isOutOfTime = elapsedMs >= windowMs + trialMs;
   return result.phase === 'Succeeded' || isOutOfTime ? result : CONTINUE;
 };
 
 /**
- * Ends the action when another pod holds the lock now. The new pod only waits for that lock, so its requests prove
- * nothing.
+ * Ends the action when another pod holds the lock now, unless the finding may still be from before the restart. The new
+ * pod only waits for that lock, so its requests prove nothing.
  */
 const blockedElsewhere = ({ elapsedMs }: VerifyInput, { summary }: Evidence): VerifyResult =>
   elapsedMs < STALE_FINDING_MS
     ? CONTINUE
     : { ...failed(`another pod is the blocker now: ${summary}`), reason: 'TargetChanged' };
 
+/** Requests the new pod, and ends the verification if that is gone or unwell; `null` if it is fine. */
 const checkReplacement = ({ record, answers: { pod: read } }: VerifyInput): VerifyResult | null => {
   const { name = '', uid = '', readyAt = '' } = record.status?.replacement ?? {};
   if (read === undefined) {
@@ -146,7 +156,10 @@ const checkReplacement = ({ record, answers: { pod: read } }: VerifyInput): Veri
   });
 };
 
-/** Returns the worst result among the workloads, once the verification has lasted long enough. */
+/**
+ * Returns the worst result among the workloads, once the verification has lasted long enough. `watchedMs` counts too,
+ * so that a new leader watches a whole window itself.
+ */
 const conclude = (
   { elapsedMs, watchedMs, windowMs }: VerifyInput,
   results: readonly End[],
@@ -159,7 +172,10 @@ const conclude = (
   return unsuccessful ?? results[0] ?? CONTINUE;
 };
 
-/** Evaluates one check, or requests the data that is still missing. A new leader watches a whole window itself. */
+/**
+ * Evaluates one check, or requests the data that is still missing and is then called again. The new pod's status is
+ * checked first, and then the deadlock in each workload.
+ */
 export const checkDeadlock = (input: VerifyInput): VerifyResult => {
   const { record, answers } = input;
   const podResult = checkReplacement(input);

@@ -29,6 +29,7 @@ const samplesIn = (answer: VerifyResponse, { spec }: HealingAction): SampleFacts
   return { count, newestMs, floorBytes };
 };
 
+/** Lets verify.ts judge the collected data, and adds to a final result the measurements that the status shows. */
 const conclude = (
   check: VerifyInput,
   collected: Pick<ReplacementFacts, 'pod' | 'samples'>,

@@ -19,7 +19,11 @@ const failsProbe = ({ rawTarget, container }: ActionFacts): boolean => {
   return observedPod(rawTarget)?.trouble?.state === 'NotReady' && !isContainerReady;
 };
 
-/** Says why the restart of a deadlocked pod needs approval in every mode; `null`: it does not. */
+/**
+ * Says why the restart of a deadlocked pod needs approval in every mode; `null` if it does not, or if there is no
+ * lasting deadlock. A call cycle always needs approval. Any other deadlock needs a second source: a failing probe, or
+ * authenticated telemetry from both the workload and another one.
+ */
 export const unconfirmedDeadlock = (facts: ActionFacts): string | null => {
   const { evidence, target, workload, isTelemetryAuthenticated } = facts;
   const deadlock = evidence?.deadlock;
@@ -47,7 +51,10 @@ export const evictedPods = ({ evidence, target, peers }: ActionFacts): readonly 
   return [target, ...others];
 };
 
-/** Names a PodDisruptionBudget that does not allow evicting the target and the pods that go with it right now. */
+/**
+ * Names a PodDisruptionBudget that does not allow evicting the target and the pods that go with it right now; `null` if
+ * there is none, or if the budgets could not be read. Only Ready pods use up a budget.
+ */
 export const exceededBudget = ({
   surroundings,
   target,

@@ -34,7 +34,8 @@ const isRolloutTooSlow = ({ evidence, workload, target, peers, nowMs }: Facts): 
   const oldPods = living.filter(({ templateHash }) => templateHash === target.templateHash);
   const updatedPods = living.filter(({ templateHash }) => templateHash !== target.templateHash);
   const beganMs = Math.min(...updatedPods.map(({ createdAtMs }) => createdAtMs));
-  // Age alone does not tell the templates apart, because restarts make old pods young.
+  // So far it is only assumed that the other pods are the updated ones. Age alone cannot confirm that, because a
+  // restart gives the old template a young pod. So their number must also match the workload's `updatedReplicas`.
   const targetHasOldTemplate =
     updatedPods.length === workload.updatedReplicas &&
     oldPods.some(({ createdAtMs }) => createdAtMs < beganMs);
@@ -48,6 +49,7 @@ const isRolloutTooSlow = ({ evidence, workload, target, peers, nowMs }: Facts): 
 /** True if the target leaks, and a rollout that is stuck or too slow blocks its restart. */
 export const leaksInStuckRollout = (facts: Facts): boolean => {
   const { evidence, rule, workload } = facts;
+  // Evidence with a `symptom` is about the whole workload, and not about one leaking container.
   const isLeak = evidence?.detector === 'MemoryLeak' && evidence.symptom === undefined;
   if (!isLeak || rule !== undefined) return false;
   // Only the old ReplicaSet of a Deployment is sure to replace a pod from that pod's own template.
@@ -59,8 +61,9 @@ export const leaksInStuckRollout = (facts: Facts): boolean => {
 };
 
 /**
- * Says why a rollout blocks the restart. One request for an exception covers all pods, so the other pods wait for its
- * answer.
+ * Says why a rollout blocks the restart; `null` if it does not. A stuck or slow rollout does not block a leaking pod,
+ * which asks for an exception instead. But one such request covers all pods, so no further action is created while it
+ * waits for a decision.
  */
 export const rolloutObjection = (facts: Facts): string | null => {
   if (!leaksInStuckRollout(facts)) return blockingRollout(facts);
@@ -68,7 +71,9 @@ export const rolloutObjection = (facts: Facts): string | null => {
     ({ exceptions, live, actedAtMs, finishedAtMs }) =>
       live && exceptions?.includes('Rollout') && (actedAtMs ?? finishedAtMs) === null,
   );
-  return pendingRequest && facts.record.spec === undefined
+  // An action that exists already may be that request itself.
+  const isNewAction = facts.record.spec === undefined;
+  return pendingRequest && isNewAction
     ? `the rollout of ${facts.workload.ref.name} is stuck or slow, and HealingAction ${pendingRequest.name} asks to replace its leaking pods anyway`
     : null;
 };
@@ -78,7 +83,10 @@ const evictsFirst = (facts: Facts): boolean => {
   return 'params' in variant && variant.params.order === 'EvictFirst';
 };
 
-/** The exceptions that this restart has to ask for. */
+/**
+ * The exceptions that this restart has to ask for. The cooldown needs one only if the pod has to stop first, and the
+ * rollout only if no earlier approval covers this pod.
+ */
 export const exceptionsOf = (facts: Facts): RestartException[] => {
   const { skipsCooldown, history, target, nowMs } = facts;
   const exceptions: RestartException[] = [];

@@ -50,17 +50,19 @@ export const restartParams = z
 export type RestartParams = z.output<typeof restartParams>;
 
 /**
- * True if `maxUnavailable: 0` forbids evicting first. It does not protect a deadlocked pod that is unavailable
- * already.
+ * True if `maxUnavailable: 0` forbids evicting first. It does not protect a deadlocked pod that is unavailable already,
+ * and that would keep its replacement from working.
  */
 const keepsAvailable = ({ workload, target, evidence }: ActionFacts<RestartParams>): boolean =>
   isZero(workload.rollout?.maxUnavailable ?? '') &&
   (target.ready || !blocksReplacement(evidence?.deadlock));
 
 /**
- * Says why a deadlock keeps the replacement from starting first. A replacement would wait for the same lock, and may
- * never become Ready; it is still tried if the lock's holder must not be evicted first. In a call cycle it is never
- * tried, because the new pods would only get stuck too.
+ * Says why a deadlock keeps the replacement from starting first; `null` if it does not.
+ *
+ * In a call cycle it always does, because the new pods would only get stuck too. If the pod holds a lock, a replacement
+ * would wait for that lock and may never become Ready, so evicting first is better. The replacement is still tried
+ * first where the policy, `maxUnavailable: 0` or a PodDisruptionBudget forbids that eviction.
  */
 const deadlockBlocker = (facts: ActionFacts<RestartParams>): string | null => {
   const { evidence, params } = facts;
@@ -73,7 +75,11 @@ const deadlockBlocker = (facts: ActionFacts<RestartParams>): string | null => {
   return mustSurge ? null : 'it would wait for the lock that the pod holds';
 };
 
-/** Chooses the order of the restart. */
+/**
+ * Chooses the order of the restart. Refuses if the replacement cannot start first and the pod must not be evicted first
+ * either.
+ * @param denied why the API server denied the dry run of ReplacementFirst; `null` on the first call
+ */
 export const resolveOrder = (
   facts: ActionFacts<RestartParams>,
   denied: string | null,

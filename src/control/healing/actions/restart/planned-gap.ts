@@ -13,6 +13,7 @@ import { type RestartParams, resolveOrder } from './order.ts';
 /** Returns what the approver accepts; `null`: the restart needs no gap, or none is offered. */
 export const plannedGap = (facts: ActionFacts<RestartParams>): string | null => {
   const { evidence, minHealthy, target, workload, params, surroundings } = facts;
+  // Evidence with a `symptom` is about the whole workload, and not about one leaking container.
   const isLeak = evidence?.detector === 'MemoryLeak' && evidence.symptom === undefined;
   if (!isLeak || minHealthy !== DEFAULT_MIN_HEALTHY || workload.desiredReplicas > 2) return null;
   const undoneRestarts = recentlyUndone(facts);
@@ -20,8 +21,10 @@ export const plannedGap = (facts: ActionFacts<RestartParams>): string | null => 
   // again. A replacement that did run may only have waited for the old pod.
   const hasFailedToStart = undoneRestarts.some(({ replacementRan }) => !replacementRan);
   if (!target.ready || hasFailedToStart) return null;
+  // A failed read must not be the reason why the pod has to stop first.
   if (params.order !== 'EvictFirst' && surroundings.kind === 'unknown') return null;
   const variant = resolveOrder(facts, null);
+  // There is no gap if the restart is refused, or if its replacement starts first.
   if (!('params' in variant) || variant.params.order !== 'EvictFirst') return null;
 
   const readyPods = workload.desiredReplicas === 2 ? 'only one' : 'no';

@@ -53,7 +53,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
     objection: blockingBudget,
   },
   {
-    // A dry run counts each eviction by itself.
+    // The dry run tests each eviction by itself, so it would pass a budget that allows only one of them.
     title: 'For a call cycle: do the PodDisruptionBudgets allow all its evictions at once?',
     reason: 'PDBBlocked',
     objection: (facts) => (facts.together?.length ? exceededBudget(facts) : null),

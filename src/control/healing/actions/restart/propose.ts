@@ -21,12 +21,15 @@ const forDeadlock = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   const diagnosis = deadlockIn(problem);
   const deadlock = diagnosis?.evidence.deadlock;
   const workload = diagnosis?.subject.workload;
+  // A deadlock of the kind `Database` needs no restart, because the database breaks it by itself.
   if (!diagnosis || !deadlock || !workload || deadlock.kind === 'Database') return [];
   const isCycle = deadlock.kind === 'Cycle';
-  // The restart of a single pod is expected to fail in a call cycle, so it does not count there.
+  // The restart of a single pod is expected to fail in a call cycle. So there only the attempts count that evicted
+  // several pods `together`.
   const earlierRestarts = attemptsOf(problem).filter(
     ({ action, together }) => action === step.action && (!isCycle || together !== undefined),
   );
+  // An attempt that ended with TargetChanged, as when another pod took the lock, does not speak against a restart.
   const wasTriedInVain = earlierRestarts.some(
     (attempt) =>
       UNPROMISING_PHASES.has(verifiedPhase(attempt)) && attempt.reason !== 'TargetChanged',
@@ -39,8 +42,10 @@ const forDeadlock = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   );
 };
 
+/** Plans the restart of the pod at the root of a symptom, unless a trial covers that question. */
 const forSymptom = (problem: PlanInput, steps: Steps): readonly CandidatePlan[] => {
-  // The kubelet has already restarted a crashing container, without success.
+  // The kubelet has already restarted a crashing container, without success. So in a crash loop the confirmed diagnoses
+  // are hidden from `planForCause`.
   const isCrashing = problem.diagnoses.some(({ cause }) => cause === 'CrashLoop');
   const plans = steps
     .flatMap((step) => planForCause(isCrashing ? { ...problem, diagnoses: [] } : problem, step))
@@ -48,12 +53,13 @@ const forSymptom = (problem: PlanInput, steps: Steps): readonly CandidatePlan[] 
     .map((plan) => ({ ...plan, ranking: { isGuess: isGuess(problem, plan) } }));
   // While a release is a suspect, the guards refuse an automatic restart. So it is also offered for approval, as a last
   // resort in case the release cannot be undone.
-  const doubted = plans.find(({ diagnosis }) => diagnosis.fault?.release);
-  if (!doubted?.live || doubted.needsApproval) return plans;
+  const despiteRelease = plans.find(({ diagnosis }) => diagnosis.fault?.release);
+  // No second plan is needed without a suspect release, in a dry run, or if the plan asks for approval anyway.
+  if (!despiteRelease?.live || despiteRelease.needsApproval) return plans;
   const lastResort = {
-    ...doubted,
+    ...despiteRelease,
     needsApproval: true,
-    ranking: { ...doubted.ranking, isLastResort: true },
+    ranking: { ...despiteRelease.ranking, isLastResort: true },
   };
   return [...plans, lastResort];
 };

@@ -22,8 +22,9 @@ import { beganAtMs } from '../../execute/shared/replacement/replace.ts';
 import { measure } from './verify.ts';
 
 /**
- * Finds the replacement: a pod of the same workload that was created after the action, and for a StatefulSet has
- * the same name, for a DaemonSet the same node. A Ready pod is preferred, then the oldest.
+ * Finds the replacement: a pod of the same workload that was created after the action, and for a StatefulSet has the
+ * same name, for a DaemonSet the same node. Only a DaemonSet's action records `target.nodeName`. A Ready pod is
+ * preferred, then the oldest.
  */
 export const findReplacement = (
   record: HealingAction,
@@ -63,9 +64,11 @@ interface Released {
 }
 
 /**
- * True if the old ReplicaSet has an unready pod that is younger than an unready pod of the current template. The
- * rollout was then stuck before the restart, so the old ReplicaSet keeps its size. When it gets the released pod back,
- * it deletes the unready replacement instead.
+ * True if a released pod can safely be given back although its ReplicaSet is not the current one.
+ *
+ * That is so if the rollout was stuck before the restart, which shows in an unready pod of the current template that is
+ * older than the unready replacement. A stuck rollout does not shrink the old ReplicaSet. So when that gets the
+ * released pod back, it has one pod too many, and deletes the unready replacement.
  */
 const wasRolloutStuckBefore = (
   pods: readonly PodFacts[],
@@ -81,9 +84,12 @@ const wasRolloutStuckBefore = (
 };
 
 /**
- * Decides what happens to a released pod. It is evicted once as many other pods serve as the workload wants, or as
- * served before. Until then it can be given back only to the current ReplicaSet: an older one would delete it at
- * once, bypassing any PodDisruptionBudget. If the Deployment is scaled to 0, it is given back to be deleted.
+ * Decides what happens to a released pod.
+ *
+ * - `settled`: it may be evicted, because as many other pods serve as the workload wants, or as served before.
+ * - `waiting`: it is given back at the timeout. `keepWaiting` prevents that where it would do harm. In particular, a
+ *   ReplicaSet that is no longer the current one would delete the pod at once, bypassing any PodDisruptionBudget.
+ * - `obsolete`: the workload is scaled to 0, so the pod is given back at once, to be deleted.
  */
 export const settleRelease = (
   { uid, servedBefore }: Released,
@@ -92,11 +98,13 @@ export const settleRelease = (
 ): SettleResult => {
   const released = pods.find(({ facts }) => facts.uid === uid);
   if (released === undefined || released.facts.deleting) return { kind: 'settled' };
+  // There is no ReplicaSet to which the pod could be given back.
   if (workload === null)
     return { kind: 'waiting', what: 'the workload was deleted', keepWaiting: true };
   if (workload.desiredReplicas === 0) {
     return { kind: 'obsolete', what: `${workload.ref.kind} ${workload.ref.name} was scaled to 0` };
   }
+  // The released pod itself may be starting on its data, and must not be stopped meanwhile.
   const starting = startingWithData([released.facts], nowMs);
   if (starting !== null) return { kind: 'waiting', what: starting, keepWaiting: true };
   const minReadyMs = (workload.rollout?.minReadySeconds ?? 0) * 1000;
@@ -106,7 +114,7 @@ export const settleRelease = (
       !facts.deleting &&
       getsTraffic(workload, facts) &&
       readySinceMs !== null &&
-      // Without minReadySeconds our clock is not consulted, because it may be wrong.
+      // The age compares our clock with the kubelet's, which may differ, so it counts only with minReadySeconds.
       (minReadyMs === 0 || nowMs - readySinceMs >= minReadyMs),
   );
   const wanted = Math.min(workload.desiredReplicas, Math.max(1, servedBefore));
@@ -135,10 +143,12 @@ const nextOfCycle = ({ record: { spec, status }, done, nowMs }: SettleInput): Se
     : { kind: 'settled' };
 
 /**
- * How many pods must serve before the released pod is evicted. The workload may have changed during a wait for
- * approval, so the recorded number is not used then. Instead, the replacement must be Ready.
+ * How many pods must serve before the released pod is evicted. Usually that is the number predicted when the action was
+ * created. After a wait for approval that number may be outdated, so the replacement decides instead: until it is
+ * Ready, the result is Infinity, which `settleRelease` caps at the desired replicas. Then the pods that are Ready now
+ * are enough.
  */
-const servedBefore = ({ record, pods }: SettleInput): number => {
+const requiredServingPods = ({ record, pods }: SettleInput): number => {
   const { mode, predicted, target } = record.spec;
   if (mode !== 'Approve') return predicted.readyReplicas.at(-1) ?? predicted.desiredReplicas;
   if (notReadyReason(findReplacement(record, pods)) !== null) return Number.POSITIVE_INFINITY;
@@ -147,7 +157,8 @@ const servedBefore = ({ record, pods }: SettleInput): number => {
 };
 
 /**
- * True if the replacement finds no node and the OOM kill is near. Evicting the leaking pod first would free its place.
+ * True if the replacement finds no node, the OOM kill is near, and the workload can do without one pod. The wait is
+ * then cut short, because evicting the leaking pod first would free its place.
  */
 const needsPlaceOfOldPod = ({ record, pods, workload, nowMs }: SettleInput): boolean => {
   const { spec } = record;
@@ -178,10 +189,12 @@ export const settleRestart = (observation: SettleInput): SettleResult => {
   const { target, intents, together, cause } = record.spec;
   const failed = ifImageFailed(observation);
   if (failed) return failed;
-  if (done < intents.length) {
-    if (together !== undefined) return nextOfCycle(observation);
+  const isEvictionPending = done < intents.length;
+  if (isEvictionPending) {
+    const isCallCycle = together !== undefined;
+    if (isCallCycle) return nextOfCycle(observation);
     const result = settleRelease(
-      { uid: target.uid, servedBefore: servedBefore(observation) },
+      { uid: target.uid, servedBefore: requiredServingPods(observation) },
       observation,
       nowMs,
     );

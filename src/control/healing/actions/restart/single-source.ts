@@ -11,11 +11,14 @@ import type { ActionFacts } from '../../execute/action.ts';
 /** Applies to a Ready pod whose symptom shows only in telemetry. */
 export const unconfirmedSymptom = (facts: ActionFacts): string | null => {
   const { evidence, target, peers, release } = facts;
+  // Leaks have no `symptom`. They and the findings about concurrency, such as deadlocks, are not judged here.
   if (evidence?.symptom === undefined || isConcurrencyDetector(evidence.detector ?? ''))
     return null;
   if (!target.ready) return null;
-  // While a release is a suspect, its rollback is tried first.
-  if (release !== undefined && facts.needsApproval !== true) return null;
+  // While a release is a suspect, the guards refuse an automatic restart, so that the rollback is tried first. A reason
+  // here would turn that restart into a request. Only a plan that asks anyway, such as the last resort, gets one.
+  const isReleaseSuspected = release !== undefined;
+  if (isReleaseSuspected && facts.needsApproval !== true) return null;
   const others =
     peers.length > 1
       ? 'the other replicas do not have it, so a restart may help'
@@ -25,7 +28,7 @@ export const unconfirmedSymptom = (facts: ActionFacts): string | null => {
 
 /**
  * Applies to a leak that only metrics-server shows, which may be page cache. An OOM kill rules that out, because the
- * kernel reclaims page cache before it kills.
+ * kernel reclaims page cache before it kills. The policy must still opt in to do without the approval then.
  */
 export const unconfirmedLeak = (
   facts: Pick<ActionFacts, 'evidence' | 'target' | 'peers' | 'container' | 'policyParams'>,

@@ -13,20 +13,24 @@ import { releaseAnnotationOf } from '../../execute/shared/replacement/release.ts
 const CHECK_EVERY_MS = 3_000;
 
 /**
- * Decides on a released pod that could be evicted now. Returns `null` to evict it, which is also the answer in any
- * doubt.
+ * Decides on a released pod that could be evicted now. It queries the pod's evidence, and is called again with the
+ * `answer`. The pod is given back if its memory has leveled off, and is otherwise kept while there is time. Returns
+ * `null` to evict it, which is also the result in any doubt.
  */
 export const whileMemoryMayLevelOff = (input: SettleInput): SettleResult | SettleQuery | null => {
   const { record, pods, templateHash, done, answer, nowMs } = input;
   const { spec, status } = record;
   const { uid: podUid, container } = spec.target;
   const isEvictionPending = done < spec.intents.length;
+  // The analysis sets `untested` until it knows whether the memory of this template levels off.
   const mayBeCache = spec.cause.measures['untested'] !== undefined;
   if (!isEvictionPending || !mayBeCache) return null;
   const pod = pods.find(({ facts }) => facts.uid === podUid && serves(facts))?.facts;
+  // Only the current ReplicaSet would keep the pod. If it cannot stay in the end, watching it is pointless.
   const canBeGivenBack = pod !== undefined && releaseAnnotationOf(pod)?.hash === templateHash;
   if (!canBeGivenBack) return null;
 
+  // An earlier call has found that the memory levels off, so the pod must not be evicted any more.
   if (status?.reason === 'SignalCleared')
     return { kind: 'waiting', what: 'it is being given back' };
   if (answer === undefined)
@@ -34,10 +38,12 @@ export const whileMemoryMayLevelOff = (input: SettleInput): SettleResult | Settl
       kind: 'query',
       query: { kind: 'evidence', trigger: triggerOf(record), podUid, container },
     };
+  // There is no evidence to watch, or the action is being undone for another reason.
   if (answer?.kind !== 'evidence' || answer.evidence === null || status?.phase === 'Undoing')
     return null;
 
   const { measures, summary } = answer.evidence;
+  // `plateauBytes` is set once the memory has leveled off. `runsUntilMs` is how long the pod may safely be kept.
   const { plateauBytes, runsUntilMs = 0 } = measures;
   if (plateauBytes !== undefined)
     return { kind: 'obsolete', reason: 'SignalCleared', what: summary };

@@ -9,6 +9,7 @@ import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
 
+/** True for the restart that this file is about. A rule on the same trigger has its own checks. */
 const isForOutage = ({ evidence, rule }: ActionFacts): boolean =>
   !rule && evidence?.detector === UNAVAILABLE;
 

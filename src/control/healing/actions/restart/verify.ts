@@ -18,7 +18,10 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 const FRESH_MS = 60_000;
 /** Fraction of the previous headroom that the replacement needs, since no two starts are alike. */
 const MIN_HEADROOM = 0.8;
-/** The floor is the 30th percentile of the samples, so it includes what leaks in this fraction of the sampled time. */
+/**
+ * The floor is the 30th percentile of the samples. With a steady leak, that is the usage after 30% of the sampled time,
+ * so the floor already includes what has leaked until then.
+ */
 const BASELINE_REACHED = 0.3;
 /** The replacement is watched for at most this fraction of its expected time to OOM. */
 const WATCHED_RUN_FRACTION = 0.25;
@@ -41,7 +44,7 @@ export interface ReplacementFacts {
   readonly samples: SampleFacts | null;
   /** Time since the verification began in ms, by the monotonic clock. */
   readonly elapsedMs: number;
-  /** Time in ms since this process began to watch it; less than `elapsedMs` after a restart. */
+  /** Time in ms since this process began to watch it; less than `elapsedMs` if the operator has restarted. */
   readonly watchedMs: number;
   readonly actedAtMs: UnixMs;
   readonly nowMs: UnixMs;
@@ -89,12 +92,15 @@ interface Headroom {
 /** Compares both pods, with the same allowance for peaks above the baseline; `null` if a value is missing. */
 const headroomOf = (facts: ReplacementFacts): Headroom | null => {
   const { spec, samples } = facts;
+  // A missing measurement becomes NaN, which spreads through the arithmetic and is caught once at the end.
   const value = (name: string): number => measure(spec, name) ?? Number.NaN;
   const limit = value('limitBytes');
   const floor = value('floorBytes');
   const bytesPerMs = value('slopeBytesPerSecond') / 1000;
+  // The analysis took the headroom as the limit minus the floor and the peaks, so the peaks are the remainder.
   const peak = Math.max(0, limit - floor - value('headroomBytes'));
-  // A leak can be younger than the fitted window, and its line then starts below any memory that the pod had.
+  // The old pod's floor when its leak began, found by following the trend backwards. If the leak is younger than the
+  // fitted window, that line ends below any memory that the pod ever had, so the lowest real floor bounds it.
   const initialFloor = Math.max(
     measure(spec, 'lowestFloorBytes') ?? 0,
     floor - Math.max(0, bytesPerMs) * value('trendAgeMs'),
@@ -103,7 +109,7 @@ const headroomOf = (facts: ReplacementFacts): Headroom | null => {
   const sinceMs = Math.max(facts.actedAtMs, container(facts)?.startedAtMs ?? 0);
   const sampledMs = Math.max(0, (samples?.newestMs ?? Number.NaN) - sinceMs);
   const result = {
-    // A resize of the previous pod does not carry over to the replacement.
+    // The old pod may have been resized, which the replacement does not inherit. So the lower limit counts.
     before: Math.min(limit, limitNow) - initialFloor - peak,
     now: limitNow - (samples?.floorBytes ?? Number.NaN) - peak,
     leakedAgain: Math.max(0, bytesPerMs) * BASELINE_REACHED * sampledMs,
@@ -164,7 +170,10 @@ const missingData = (facts: ReplacementFacts, headroom: Headroom | null): string
   return headroom === null ? 'the headroom cannot be computed: a measurement is missing' : null;
 };
 
-/** Evaluates one verification check. */
+/**
+ * Evaluates one verification check. A problem with the pod ends it at once; the headroom is judged only at the end of
+ * the window.
+ */
 export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult => {
   const podFailure = evaluatePod(facts);
   if (podFailure !== null) return podFailure;
@@ -174,6 +183,7 @@ export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult 
   const fullWindowMs = durationMs(window);
   const timeToOomMs =
     headroom === null ? Number.POSITIVE_INFINITY : lastsMs(headroom.before, headroom);
+  // The window is shortened for a fast leak, but only once there is enough data for a verdict.
   const windowMs =
     missing === null ? Math.min(fullWindowMs, WATCHED_RUN_FRACTION * timeToOomMs) : fullWindowMs;
   const endsAfterMs = durationMs(initialDelay) + windowMs;

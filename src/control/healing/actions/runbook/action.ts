@@ -172,8 +172,10 @@ export const runbook: Action<'runbook', Params> = {
     namespace,
     dryRun,
     isConfidential: true,
+    // `object` is the Job that `creates` has built. Without it, the request only names the Job.
     body: object ?? { metadata: { name: jobNameOf(intent) } },
   }),
+  // A Job of that name is ours only if it has the label that `jobFrom` sets.
   probe: (intent, job) =>
     at(job, 'metadata', 'labels', STARTED_BY) === jobNameOf(intent) ? 'done' : 'notDone',
   follows,

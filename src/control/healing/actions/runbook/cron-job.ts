@@ -59,6 +59,7 @@ const variablesOf = (
     HOMEOSTAT_NAMESPACE: target.namespace,
     HOMEOSTAT_WORKLOAD_KIND: workload.kind,
     HOMEOSTAT_WORKLOAD: workload.name,
+    // Without a pod to act on, the target is the workload itself.
     HOMEOSTAT_POD: target.uid === workload.uid ? '' : target.name,
     HOMEOSTAT_OBJECT_KIND: object?.kind ?? '',
     HOMEOSTAT_OBJECT: object?.name ?? '',
@@ -68,6 +69,7 @@ const variablesOf = (
     [SUMMARY]: cause.summary,
   }).map(([name, value]) => ({
     name,
+    // `\p{C}` matches control and other invisible characters. The function keeps `$$` from being read as an escape.
     value: value.replace(/\p{C}/gu, ' ').replaceAll('$', () => '$$'),
   }));
 
@@ -82,8 +84,10 @@ export const jobFrom = (
 ) => {
   const template = templateOf(cronJob);
   const pod = podOf(cronJob);
+  // Before the HealingAction exists there is no `spec`, and the Job is built only for a dry run.
   const variables = record.spec ? variablesOf(record.name, record.spec, object) : [];
-  // Our variables come last, so that no other variable can refer to them.
+  // Our variables replace those of the same name, and come last. A variable can refer only to earlier ones, so none of
+  // the template's can pull in our text.
   const withVariables = (list: string) =>
     listAt(pod, 'spec', list).map((container) => ({
       ...Object(container),

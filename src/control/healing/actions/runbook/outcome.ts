@@ -72,6 +72,10 @@ const forbidsQuotes = (object: unknown): boolean =>
     annotations: textsAt(object, 'metadata', 'annotations'),
   });
 
+/**
+ * Returns the exit code and the message of the first container that failed, or else of the first that ended. If the
+ * Job's output must not be quoted, the message is only the class of its error.
+ */
 const resultOf = (job: unknown, pods: readonly unknown[], isTextWithheld: boolean): JobResult => {
   const terminations = pods.flatMap((pod) => terminationsOf(job, pod));
   const termination = terminations.find((each) => at(each, 'exitCode') !== 0) ?? terminations[0];
@@ -81,9 +85,11 @@ const resultOf = (job: unknown, pods: readonly unknown[], isTextWithheld: boolea
   const parts = isWithheld ? [classOfLine(endingLine(lines) ?? '')] : lines.map(quoteOf);
   const message = parts
     .join(' ')
+    // Makes one line of it: each run of white space and control characters becomes a space.
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim()
     .slice(0, JOB_LIMITS.message)
+    // The cut may have split a surrogate pair.
     .toWellFormed();
   return {
     name: textAt(job, 'metadata', 'name'),
@@ -97,6 +103,10 @@ const trueCondition = (job: unknown, type: 'Complete' | 'Failed'): unknown =>
     (condition) => at(condition, 'type') === type && at(condition, 'status') === 'True',
   );
 
+/**
+ * Decides whether the Job has succeeded, has failed or still runs. Success is tested first: a sidecar can keep the Job
+ * running until it fails at its deadline, although its work is done.
+ */
 export const settle = ({
   record,
   followed,
@@ -113,7 +123,8 @@ export const settle = ({
     (pod) => controllerOf(pod)?.uid === at(rawJob, 'metadata', 'uid'),
   );
   const job = resultOf(rawJob, pods, isTextWithheld);
-  // A program that is being stopped may exit with 0 too.
+  // This is for a pod that a sidecar keeps running. One that is being deleted does not count, because a program that is
+  // told to stop may exit with 0 without having finished.
   const hasEnded = pods.some(
     (pod) => !at(pod, 'metadata', 'deletionTimestamp') && hasWorkEnded(rawJob, pod, nowMs),
   );

@@ -7,6 +7,7 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { at, countAt, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 
 const DEFAULT_CONTAINER = 'kubectl.kubernetes.io/default-container';
+/** Words that mark a sidecar, in the name of a container or in the last part of its image. */
 const SIDECAR = /proxy|sidecar|envoy|tunnel|pgbouncer|agent|fluent|collector/;
 /** The result is read this long before the deadline, at which Kubernetes deletes the pod with its exit codes. */
 const LAST_READ_MS = 20_000;
@@ -22,13 +23,15 @@ export const workersOf = (job: unknown): readonly unknown[] => {
   const defaultName = at(template, 'metadata', 'annotations', DEFAULT_CONTAINER);
   const annotated = containers.filter((container) => at(container, 'name') === defaultName);
   const nonSidecars = containers.filter((container) => !looksLikeSidecar(container));
+  // The first list that is not empty wins: the default container, those that look like no sidecar, or else all.
   const workers = [annotated, nonSidecars].find(({ length }) => length > 0) ?? containers;
   return workers.map((container) => at(container, 'name'));
 };
 
 /**
  * Returns whether the workers of a pod with several containers have ended. Just before the deadline, one ended worker
- * is enough, because those that still run are probably sidecars too.
+ * is enough, because those that still run are probably sidecars too. It is false for a pod with one container, for
+ * which the Job's own status is reliable.
  */
 export const hasWorkEnded = (job: unknown, pod: unknown, nowMs: UnixMs): boolean => {
   const workers = workersOf(job);
