@@ -48,7 +48,11 @@ import {
 
 type Revert = Action<'revert', RevertParams>;
 
-/** If the restarts are denied, falls back to a revert that restores the values and replaces no pod for that. */
+/**
+ * Falls back to a revert that restores the values but restarts no pod, if the dry run was denied and restarts are part
+ * of it. Restoring a checksum annotation counts as a restart, since it changes the pod template.
+ * @param denied why the API server denied the dry run; `null` before the first dry run
+ */
 const resolve: NonNullable<Revert['resolve']> = (facts, denied) => {
   const unchanged = { params: facts.params, fallbackReason: null };
   if (denied === null || facts.params.restartPods === false) return unchanged;
@@ -62,7 +66,9 @@ const resolve: NonNullable<Revert['resolve']> = (facts, denied) => {
 const ownSpec: NonNullable<Revert['ownSpec']> = (facts) => {
   const objects = editsOf(facts).map(({ object }) => object);
   const suspect = objects.find((each) => facts.revert?.suspects?.includes(keyOf(each)));
+  // The HealingAction names one main object: one that the diagnosis blames, or else the first that is written.
   const { kind = '', name = '' } = suspect ?? objects[0] ?? {};
+  // Recorded so that `settle` can notice if the revert leaves fewer Ready pods than it found.
   const readyReplicas = readyReplicasIn({ pods: facts.peers, desiredReplicas: 0 });
   const digest = facts.revert?.digest ?? '';
   const fields = writtenFields(editsOf(facts), facts.revert?.key ?? '');
@@ -106,6 +112,7 @@ export const revert: Revert = underGit({
     autoscalers: { ...SCALERS[0].place, namespace: ref.namespace },
   }),
   dependencies: (facts) => ({
+    // The ConfigMaps are read only to compare their settings, so the revert does not depend on these reads.
     ...bestEffort(dependencies(exchangedConfigMaps(templatesOf(facts)), facts)),
     ...dependencies(neededByPrevious(facts), facts),
   }),
@@ -126,6 +133,8 @@ export const revert: Revert = underGit({
   intents,
   isIndependent: ({ verb }) => verb === 'restore',
   ownSpec,
+  // The values are not known here. The executor loads them from the Secret, and gets the real requests from
+  // `withValues`.
   ...requestsWith([]),
   withValues: (values) => ({
     ...requestsWith(values.edits),

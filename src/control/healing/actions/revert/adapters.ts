@@ -20,11 +20,15 @@ interface Adapter {
   accepts(change: ObservedChange, healthy: unknown): boolean;
 }
 
-/** Creating any other Service again would open a port to the outside, or order a load balancer. */
+/**
+ * Whether a Service is reachable only inside the cluster. No other deleted Service is created again, since that would
+ * open a port to the outside, or order a load balancer.
+ */
 const isInternalService = (manifest: unknown): boolean =>
   (at(manifest, 'spec', 'type') ?? 'ClusterIP') === 'ClusterIP' &&
   listAt(manifest, 'spec', 'externalIPs').length === 0;
 
+/** A kind of change that has no row here is never undone. */
 export const ADAPTERS: Readonly<Partial<Record<ChangeKind, Adapter>>> = {
   ConfigMap: { parts: [['data'], ['binaryData']], accepts: () => true },
   Service: {
@@ -33,6 +37,7 @@ export const ADAPTERS: Readonly<Partial<Record<ChangeKind, Adapter>>> = {
       ['spec', 'ports'],
     ],
     accepts: ({ operation, fields }, healthy) =>
+      // An edit is accepted only if it changed nothing but the selector and the ports, which are all that is restored.
       operation === 'Deleted'
         ? isInternalService(healthy)
         : fields.every(({ path }) => /^spec\.(selector|ports)/.test(path)),
@@ -52,6 +57,7 @@ export const placeOf = ({ kind, namespace, name }: ObjectName) => ({
   name,
 });
 
+/** Returns the HorizontalPodAutoscaler that scales a workload; `undefined` if there is none. */
 export const autoscalerOf = (
   { kind, name }: ObjectName,
   autoscalers: readonly unknown[],
@@ -73,8 +79,9 @@ export const manifestOf = (kind: string, raw: unknown): object => {
       metadata: { annotations: picked(at(metadata, 'annotations'), LAST_APPLIED) },
       spec: picked(spec, 'template', 'replicas'),
     };
-  // An allocated cluster IP is dropped, since another Service may have it by now. An IP that the manifest sets is kept,
-  // because the next deploy could not change it.
+  // A cluster IP that Kubernetes allocated is dropped, since another Service may have it by the time this one is
+  // created again. An IP that the user's manifest sets is kept: the field is immutable, so the next deploy would fail
+  // on any other. The manifest sets it if the Service is headless, or if a field manager owns the field.
   const setsOwnAddress =
     textAt(spec, 'clusterIP') === 'None' ||
     listAt(metadata, 'managedFields').some((each) =>

@@ -50,7 +50,10 @@ const CREATION_SLACK_MS = 2_000;
 const editsTo = (facts: RevertInput, kind: string): readonly ObjectEdit[] =>
   editsOf(facts).filter(({ object }) => object.kind === kind);
 
-/** Whether the compared pods differ from the previous pods only in what the revert undoes. */
+/**
+ * Whether the failing pods differ from the previous pods only in what the revert undoes. They must all have been
+ * created since the undone change. And no release from that time may stay in place, or it could be the real cause.
+ */
 const comparesOnlyUndoneChanges = (facts: RevertInput, { template }: ReleaseEvidence): boolean => {
   const { fromMs } = undoOf(facts);
   const compared = facts.peers.filter(({ templateHash }) => templateHash === template);
@@ -70,11 +73,14 @@ const comparesOnlyUndoneChanges = (facts: RevertInput, { template }: ReleaseEvid
   );
 };
 
-/** Judges the release as a rollback does, except that a restored ConfigMap is no competing cause. */
+/**
+ * Judges the release as a rollback does. For a rollback, an edited ConfigMap is a competing cause, since it would stay.
+ * A revert restores it, so the ConfigMaps that go back are hidden from the verdict.
+ */
 const verdictOnDeploy = (facts: RevertInput, release: ReleaseEvidence) => {
   const restored = editsOf(facts).map(({ object }) => keyOf(object));
   const { own = [], ofDependencies = [] } = facts.changes ?? {};
-  const stays = ({ object }: (typeof own)[number]): boolean =>
+  const mayCompete = ({ object }: (typeof own)[number]): boolean =>
     object.kind !== 'ConfigMap' || !restored.includes(keyOf(object));
   const restoresAllEdited = release.editedConfigMaps?.every((name) =>
     editsTo(facts, 'ConfigMap').some(({ object }) => object.name === name),
@@ -84,7 +90,7 @@ const verdictOnDeploy = (facts: RevertInput, release: ReleaseEvidence) => {
     read: {},
     params: {},
     release: restoresAllEdited ? { ...release, alternatives: [] } : release,
-    changes: { own: own.filter(stays), ofDependencies: ofDependencies.filter(stays) },
+    changes: { own: own.filter(mayCompete), ofDependencies: ofDependencies.filter(mayCompete) },
   });
 };
 
@@ -99,25 +105,32 @@ const mayBeCoincidence = (
       ? 'the new pods were Ready for a while before they crashed'
       : null;
   }
+  // If requests are counted only for all pods together, as by an ingress, a small share of errors may come from one
+  // broken pod and not from the deploy.
   const { errorShare = 1, [NOT_BY_POD]: notByPod } = evidence?.measures ?? {};
   const servingCount = peers.filter(serves).length;
+  const isCountedForAllPods = notByPod !== undefined;
   const mayBeOneReplica =
-    notByPod !== undefined && servingCount > 1 && !failsMoreThanOnePod(errorShare, servingCount);
+    isCountedForAllPods && servingCount > 1 && !failsMoreThanOnePod(errorShare, servingCount);
   return mayBeOneReplica ? 'one bad replica would fail as many requests' : null;
 };
 
+/** Returns the first reason why the comparison of pods does not prove the change to be the cause; `null` if it does. */
 const whyNoContrast = (facts: RevertInput): Clause | null => {
   const { release, isUnconfirmed, peers, nowMs, workload } = facts;
   if (!release || isUnconfirmed || !comparesOnlyUndoneChanges(facts, release))
     return because('NoContrast', 'no comparison of pods shows that the change is the cause');
   const { verdict, check, text } = verdictOnDeploy(facts, release);
+  // `isDue` says that the missing evidence is expected within minutes.
   if (verdict === 'Pending') return { reason: 'NoContrast', text, isDue: true };
   if (verdict !== 'Cause') return because(isCompeting(check) ? 'OtherCause' : 'NoContrast', text);
   const { fromMs } = undoOf(facts);
+  // The verdict blames the release. The remaining checks look for ways in which it may be wrong.
   const mistimed = whyMistimedSince(fromMs, facts);
   if (mistimed) return because('NoContrast', `${workload.ref.name} ${mistimed}`);
   const coincidence = mayBeCoincidence(facts, release);
   if (coincidence) return because('NoContrast', coincidence);
+  // New pods that exit before they are Ready may be waiting for a dependency. While other pods serve, they get time.
   const isWithinStartupGrace =
     release.startupExits !== undefined && peers.some(serves) && nowMs < fromMs + STARTUP_GRACE_MS;
   if (isWithinStartupGrace || release.isCold === true)
@@ -139,6 +152,7 @@ const isOnlyBeforeAndAfter = ({ release }: RevertInput): boolean =>
 const isOnlyWrongPort = ({ fields }: ObjectEdit): boolean =>
   fields.every(
     ({ path, healthy, changed }) =>
+      // The only restored metadata is kubectl's copy of the last manifest, which has no effect on traffic.
       path[0] === 'metadata' ||
       (path.join('.') === 'spec.ports' && listAt(healthy).length === listAt(changed).length),
   );
@@ -152,6 +166,8 @@ const whyIntended = (facts: RevertInput, isSeenByKubernetes: boolean): string | 
     return 'the Service may have been cut off on purpose';
   if (facts.evidence?.outage?.reason === RESPONSES_STOPPED)
     return 'the responses may have been stopped on purpose';
+  // An operator on call may edit a ConfigMap or Service by hand to switch something off. That is unlikely for a
+  // ConfigMap edit after which pods crash or cannot start, so such an edit is left out.
   const possibleSwitches = [
     ...(isSeenByKubernetes ? [] : configMapEdits),
     ...editsTo(facts, 'Service'),
@@ -162,7 +178,9 @@ const whyIntended = (facts: RevertInput, isSeenByKubernetes: boolean): string | 
 
 export const whyNotAlone = (facts: RevertInput): Clauses => {
   const { revert, release, evidence, workload, configMapReads, migrationLogs } = facts;
+  // "Named": Kubernetes reports a reason to which exactly this change leads, such as a missing ConfigMap key.
   const isNamedByKubernetes = revert?.isNamedByKubernetes === true;
+  // "Seen" is weaker: the fault shows in the objects' status, so it does not rest on request metrics.
   const isSeenByKubernetes = isNamedByKubernetes || release?.fault === 'crashes';
   const earlierUndo = actedRecently(facts).findLast(({ action }) => isUndo(action));
   const hasSeveralWorkloads = (revert?.workloads?.length ?? 1) > 1;

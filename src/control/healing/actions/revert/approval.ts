@@ -51,6 +51,7 @@ const MAX_LENGTH = { reason: 960, fields: 200 } as const;
  */
 const isAutomatic = (facts: RevertInput): boolean => {
   const { revert, peers, policyParams, workload } = facts;
+  // Checksum annotations only follow from the ConfigMap, so they do not count as a second edit.
   const [edit, ...others] = editsOf(facts).filter(({ checksums }) => !checksums);
   if (edit?.object.kind !== 'ConfigMap' || others.length > 0) return false;
   if (workloadsOf(facts).length > 1 || scalingOf(facts) !== undefined) return false;
@@ -59,6 +60,7 @@ const isAutomatic = (facts: RevertInput): boolean => {
   const withoutEdit = pods.filter((pod) => !hasStartedSince(pod, edit.atMs));
   const isOptedIn =
     Object(policyParams).automatic === true &&
+    // `live` is in the order of the writes, which begin with the ConfigMap.
     textAt(revert?.live[0], 'metadata', 'annotations', AUTO_REVERT) === 'true';
   const isDeployment = workload.rollout !== null && workload.argo === undefined;
   const oldPodsAreReady = withoutEdit.length > 0 && withoutEdit.every(({ ready }) => ready);
@@ -76,18 +78,25 @@ const isAutomatic = (facts: RevertInput): boolean => {
 export const earlierReverts = ({ history, record, revert }: RevertInput) =>
   history.filter(({ name, digest }) => name !== record.name && digest === revert?.digest);
 
-/** Advises on Helm, which waits only for readiness, and so records a failing upgrade as deployed after a revert. */
+/**
+ * Says what to do about Helm, which does not learn of a revert and keeps the bad values in its release. Returns
+ * `undefined` if Helm did not make the deploy.
+ * @param isRepeat the same values were reverted before, so Helm's previous revision may be bad too
+ */
 const helmNote = (facts: RevertInput, isRepeat: boolean): string | undefined => {
   const { deploy } = facts.revert ?? {};
   if (deploy?.origin?.kind !== 'Helm') return undefined;
   const undoesSeveral = isRepeat || deploy.count > 1;
   const command = `\`${undoStep(deploy, facts.workload.ref.namespace, undoesSeveral)?.command}\``;
+  // With `--wait`, Helm waits only for Ready pods. A revert makes them Ready, so the bad upgrade would count as a
+  // success.
   const helmMayBeWaiting =
     facts.peers.some((pod) => serves(pod) && !hasStartedSince(pod, deploy.fromMs)) &&
     !facts.peers.every(serves);
   if (helmMayBeWaiting)
     return `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so if you can wait, let it fail instead and, unless it rolls back itself, run ${command}`;
-  // Helm 3 merges on the client, and compares a custom resource only with its last manifest.
+  // Helm 3 (whose writes have the operation `Update`) computes its patch on the client. So its next upgrade does not
+  // remove a field that the revert added, and in a custom resource such as a Rollout it sees no restored value at all.
   const missesFields = editsOf(facts).some(
     ({ owners, fields, object }) =>
       owners[0]?.operation === 'Update' &&
@@ -112,10 +121,11 @@ const aboutWorkloads = (
 
 /** Whether the revert leaves a serving workload without any Ready pod for a while. */
 const isInterrupted = (facts: RevertInput): boolean => {
-  const [now, worst] = predict(facts).map(readyReplicasIn);
-  return now !== 0 && worst === 0;
+  const [readyNow, readyAtWorst] = predict(facts).map(readyReplicasIn);
+  return readyNow !== 0 && readyAtWorst === 0;
 };
 
+/** Says what happens to the pods: Homeostat restarts them, the user has to, or a restored template replaces them. */
 const consequencesOf = (facts: RevertInput) => [
   aboutWorkloads(
     facts,
@@ -139,12 +149,13 @@ const consequencesOf = (facts: RevertInput) => [
  * @param earlier the name of a HealingAction that has reverted the same values
  */
 const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Clause[] => {
-  // Earlier releases stored a doubt as plain text.
+  // Earlier versions of Homeostat stored a doubt as plain text, without a reason.
   const proposed = present(
     (facts.revert?.doubts ?? []).map((each) =>
       typeof each === 'string' ? because('PartialUndo', each) : each,
     ),
   );
+  // One warning about security is enough, so that of the proposal replaces those of `risksOfGoingBack`.
   const warnsOfSecurity = proposed.some(({ reason }) => reason === 'SecurityControl');
   const all = present([
     ...present(risksOfGoingBack(facts)).filter(
@@ -172,7 +183,7 @@ const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Cla
 };
 
 /** The opening clause of the request. */
-const leadOf = ({ revert }: RevertInput): Clause =>
+const openingOf = ({ revert }: RevertInput): Clause =>
   revert?.takesBack
     ? { reason: 'EarlierFix', text: `${revert.summary}, so this takes it back` }
     : {
@@ -181,6 +192,9 @@ const leadOf = ({ revert }: RevertInput): Clause =>
         brief: 'the change may have been intended',
       };
 
+/**
+ * Returns the clauses of the approval request; none if the option `revert.automatic` applies and nothing is in doubt.
+ */
 export const whyAsk = (facts: RevertInput): Clauses => {
   const { revert } = facts;
   const earlier = earlierReverts(facts).findLast(
@@ -205,8 +219,8 @@ export const whyAsk = (facts: RevertInput): Clauses => {
   const maxFieldsLength = Math.max(MAX_LENGTH.fields, MAX_LENGTH.reason - clausesText(rest).length);
   const fields = fieldsText(writtenFields(editsOf(facts), revert?.key ?? ''), maxFieldsLength);
   const plan: Clause = { text: `the revert restores ${fields}`, isPlan: true };
-  const lead = leadOf(facts);
-  // The lead's text can be dropped, because the Incident lists the changes too.
-  const fits = clausesText([lead, plan, ...rest]).length <= MAX_LENGTH.reason;
-  return [fits ? lead : { ...lead, text: '' }, plan, ...rest];
+  const opening = openingOf(facts);
+  // If the request is too long, the opening keeps its reason but loses its text: the Incident lists the changes too.
+  const fits = clausesText([opening, plan, ...rest]).length <= MAX_LENGTH.reason;
+  return [fits ? opening : { ...opening, text: '' }, plan, ...rest];
 };

@@ -26,7 +26,9 @@ import { ADAPTERS } from './adapters.ts';
 import { checksumAt } from './fields.ts';
 import { changesWorkload, IN_A_ROW_MS, needsUndo, type Scope } from './scope.ts';
 
+/** Matches the path of a ConfigMap key that may be a credential, such as `data.DB_PASSWORD` or `data.API_KEY`. */
 const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
+/** Matches the fields of a pod template that decide its privileges, its identity, and its access to the node. */
 const SECURITY_FIELD =
   /\.(securityContext|serviceAccountName|automountServiceAccountToken|host(Network|PID|IPC|Users))$/;
 /**
@@ -64,9 +66,11 @@ const changesSingleKeys = ({ kind, operation, fields }: ObservedChange): boolean
 const laterThan = ({ log, changes }: Scope, objectChanges: Changes): Changes =>
   log.filter((each) => {
     const samePartChanges = objectChanges.filter((one) => changesSamePart(one, each));
-    // An undo counts only after the last of these changes: once a deploy has overwritten it, nothing of it is left.
+    // An ordinary change counts if it follows the first of the object's changes. An undo counts only if it follows the
+    // last: an undo in between was overwritten by the next deploy, so nothing of it is left.
     const isUndo = isHomeostatChange(each) || each.isUndo;
     const reference = isUndo ? samePartChanges.at(-1) : samePartChanges[0];
+    // Without a reference, `each` changes some other part or object, and `Infinity` excludes it.
     const sinceMs = reference?.atMs ?? Infinity;
     return each.atMs > sinceMs && !changes.includes(each) && !isRestartOnly(each);
   });
@@ -95,6 +99,7 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
       refusal: `${nameOf(first)} has been changed again since`,
       isOutdated: objectChanges.some((each) => scope.isSuspect(each)),
     };
+  // If no change needs an undo by itself, only checksums or an ordinary scaling go back, which need no healthy version.
   const healthy =
     versions.before(object, atMs) ?? (objectChanges.some(needsUndo) ? undefined : NO_VERSION);
   if (healthy === undefined)
@@ -117,11 +122,13 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
 };
 
 /**
- * Sorts the keys of a ConfigMap that were edited between its healthy version and the suspected deploy.
+ * Splits the keys of a ConfigMap that were edited between its healthy version and the suspected deploy into those that
+ * are kept and those that are undone.
  *
- * A variable changes only when its container starts, so a sound edit may be missing from the healthy version. An edit
- * is kept if a Ready pod has started with it, or if it may have rotated a password. Any other edit may be the real
- * cause, and is undone.
+ * Pods read a variable only when they start, so a sound edit may never have become part of a healthy version, and going
+ * back to that version would lose it. An edit is kept if a Ready pod has started with it, or if it may have rotated a
+ * password. Any other edit may be the real cause, and is undone. Both lists are empty if the log does not name the
+ * changed keys.
  */
 const earlierEdits = (scope: Scope, changed: ChangedObject, objectChanges: Changes) => {
   const kept: string[] = [];
@@ -142,6 +149,7 @@ const earlierEdits = (scope: Scope, changed: ChangedObject, objectChanges: Chang
   const lastEditByPath = new Map(
     edits.flatMap((edit) => edit.fields.map(({ path }) => [path, edit] as const)),
   );
+  // These keys need no decision here: the deploy's own go back, and those that were edited after it stay.
   const decidedPaths = [
     ...pathsOf(objectChanges.filter(({ atMs }) => atMs >= deployMs)),
     ...changed.keptPaths,
@@ -204,7 +212,10 @@ const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision =
   };
 };
 
-/** A scaling to zero always goes back. Any other scaling does only if it was part of the deploy, and is safe to undo. */
+/**
+ * Whether the replicas go back. A scaling to zero always does. Any other scaling does only if it was part of the
+ * deploy, nobody has scaled since, and undoing it neither stops all pods nor may lose volumes.
+ */
 const restoresReplicas = (scope: Scope, scalings: Changes): boolean => {
   if (scalings.some(needsUndo)) return true;
   if (laterThan(scope, scalings).length > 0) return false;
@@ -217,9 +228,13 @@ const restoresReplicas = (scope: Scope, scalings: Changes): boolean => {
 };
 
 /**
- * Sorts the changed checksums of a template. A checksum goes back with its ConfigMap; otherwise the next deploy would
- * write the bad value again and start no pod. The checksum of a Secret or an unreadable ConfigMap (`unknown`) is kept;
- * otherwise a user's rollback of that object would restart no pod.
+ * Splits the changed checksums of a template into those that are restored and those that are kept.
+ *
+ * The checksum of a ConfigMap goes back with that ConfigMap. If it stayed, a deploy that brings the bad value again
+ * would not change the template, and would start no pod that shows the fault.
+ *
+ * A Secret or an unreadable ConfigMap is not restored, so its checksum (`unknown`) is kept. If it went back, a user's
+ * later rollback of that object would not change the template, and the pods would keep the bad value.
  */
 const checksumsOf = (scope: Scope, workload: WorkloadFacts, objectChanges: Changes) => {
   const reads = scope.context.state.changes.configMapReads(workload.ref);
@@ -261,6 +276,7 @@ const decideWorkload = (
     objectChanges,
     ({ kind }) => kind,
   );
+  // A template change that only restarts the pods, as a new checksum does, is no release.
   const isRelease = templates.some(needsUndo);
   const checksums = checksumsOf(scope, workload, templates);
   const restoresOnlyChecksums =
@@ -274,14 +290,17 @@ const decideWorkload = (
   const { changed, ...rest } = decideRestore(
     scope,
     objectChanges.filter(({ kind }) =>
+      // Scalings and template changes are each restored all together, or not at all.
       kind === 'Replicas' ? restoresScaling : isRelease || restoresOnlyChecksums,
     ),
   );
   const { name } = workload.ref;
-  const earlier = isRelease
+  // The healthy template may be older than a change that never proved itself, and restoring it undoes that change
+  // too. That is accepted with a warning if the change is recent, and refused if it has been in place for long.
+  const unproven = isRelease
     ? unprovenTemplateBefore(scope, workload, changed?.atMs ?? 0)
     : undefined;
-  if (earlier && earlier.atMs < scope.suspected.fromMs - IN_A_ROW_MS)
+  if (unproven && unproven.atMs < scope.suspected.fromMs - IN_A_ROW_MS)
     return { refusal: `${name} was never seen healthy with its previous template` };
   const doubts = [
     because(
@@ -300,7 +319,7 @@ const decideWorkload = (
     ),
     because(
       'PartialUndo',
-      earlier !== undefined && `an earlier change to the template of ${name} is undone too`,
+      unproven !== undefined && `an earlier change to the template of ${name} is undone too`,
     ),
   ];
   if (changed === undefined) return { ...rest, doubts };
@@ -309,7 +328,7 @@ const decideWorkload = (
       ...changed,
       keptPaths: checksums.kept,
       ...(restoresOnlyChecksums && { checksums: checksums.restored }),
-      // An ordinary scaling returns to the replicas from just before it.
+      // A scaling to zero returns to the replicas of the healthy version, and any other to those from just before it.
       ...(restoresScaling &&
         !scalings.some(needsUndo) && { replicas: Number(scalings[0]?.fields[0]?.from) }),
     },
@@ -317,7 +336,10 @@ const decideWorkload = (
   };
 };
 
-/** Whether a change affects how Services reach the pods: their ports, or labels other than the chart's version. */
+/**
+ * Whether a change affects how Services reach the pods: a container's `ports`, or any pod label whose name does not end
+ * in `chart` or `version`.
+ */
 export const changesAddress = (change: ObservedChange): boolean =>
   pathsOf([change]).some((path) => /\]\.ports$|metadata\.labels(?!.*(chart|version)$)/.test(path));
 
@@ -334,7 +356,11 @@ const decideUnwritable = (scope: Scope, change: ObservedChange): RevertDecision 
   return { refusal: `${nameOf(change)} changed with it, and Homeostat never writes that kind` };
 };
 
-/** Restores the ConfigMaps that only the previous template reads, since the deploy may have pruned them unseen. */
+/**
+ * Adds the ConfigMaps that only the previous template reads. A deploy tool may have deleted ("pruned") them, and the
+ * change log would not show that, since it polls only ConfigMaps that are in use. Returns none unless the whole
+ * template goes back.
+ */
 const decidePrunedConfigMaps = (
   scope: Scope,
   workload: WorkloadFacts,
@@ -373,6 +399,7 @@ const decideObject = (scope: Scope, changes: Changes): readonly RevertDecision[]
   if (last === undefined) return [];
   if (last.kind === 'ConfigMap') return [decideConfigMap(scope, toUndo)];
   if (last.kind === 'Service') return [decideRestore(scope, toUndo)];
+  // A changed template that belongs to no workload in scope is that of a Deployment which a Rollout refers to.
   if (last.kind === 'Template') {
     const refusal = `the template is in ${nameOf(last)}, which a Rollout names as its \`workloadRef\``;
     return [{ refusal }];
@@ -380,10 +407,11 @@ const decideObject = (scope: Scope, changes: Changes): readonly RevertDecision[]
   return [decideUnwritable(scope, last)];
 };
 
+/** Returns one decision for each changed object of the scope, and for each ConfigMap that may have been pruned. */
 export const decisionsIn = (scope: Scope): readonly RevertDecision[] => {
   const byObject = Map.groupBy(scope.changes, ({ object }) => keyOf(object));
   const decisions = [...byObject.values()].flatMap((changes) => decideObject(scope, changes));
-  // A pruned ConfigMap may also have a logged change, which wins, or be needed by several templates.
+  // A possibly pruned ConfigMap can get several decisions. One from a logged change wins; otherwise the first does.
   const isDuplicate = ({ changed }: RevertDecision, index: number): boolean =>
     changed?.mayBePruned === true &&
     decisions.some(

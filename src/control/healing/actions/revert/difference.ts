@@ -15,9 +15,12 @@ import { placeOf } from './adapters.ts';
 import { isDeleted, type ObjectEdit, patchOf, type Side } from './edits.ts';
 import { checksumAt, entriesOf } from './fields.ts';
 
-/** The cost of a comparison grows with the square of this. */
+/** The most differing lines for which a diff is computed. Its cost grows with the square of their number. */
 const MAX_CHANGED_LINES = 400;
 
+/**
+ * Renders one side of an edit as YAML, without metadata. For a deleted object, the healthy side is its whole manifest.
+ */
 const textOf = (edit: ObjectEdit, side: Side): string => {
   const { metadata: _, ...content } = Object(edit.manifest);
   const value =
@@ -45,6 +48,7 @@ const linesOf = (edit: ObjectEdit): readonly string[] => {
   const marked = (mark: string, text: string) =>
     text
       .split('\n')
+      // The text ends with a newline, which leaves an empty last item.
       .slice(0, -1)
       .map((line) => mark + line);
   return [...marked('-', now), ...marked('+', after)];
@@ -59,6 +63,7 @@ const valueText = (value: unknown): string | null => {
   // Arguments are joined into a command line, so that a password is recognized by the flag before it.
   if (Array.isArray(value) && value.every((each) => typeof each === 'string'))
     return value.map(shellQuoted).join(' ');
+  // Of an environment variable, which is `{ name, value }`, only the value is shown.
   return textAt(value, 'value') || stringify(value, { lineWidth: 0 }).trimEnd();
 };
 
@@ -67,13 +72,16 @@ const valueText = (value: unknown): string | null => {
  * `command:` is always hidden, because the name that would reveal a password is on another line.
  */
 const isConfidential = (path: string, text: string): boolean => {
+  // An image is always shown. The pattern omits the first letter to match both `containers` and `initContainers`.
   if (/ontainers\[[^\]]+\]\.image$/.test(path)) return false;
-  // The name of the variable or ConfigMap key, which may reveal a credential that the value alone does not.
+  // The name of the variable or ConfigMap key may reveal a credential that the value alone does not. Both `data.TOKEN`
+  // and `containers[web].env[TOKEN].value` give `TOKEN`.
   const name = path.replace(/\](\.value)?$/, '').replace(/^data\.|^.*[[/]/, '');
   return (
     text.length > MAX_VALUE.length ||
     /^[ -]*(?:value|args|command):/m.test(text) ||
     hasCredential(text) ||
+    // A checksum is no credential, although its name may look like one, as `checksum/secret` does.
     (!checksumAt(path) && hasCredential(`${name}=${text}`))
   );
 };
@@ -111,17 +119,23 @@ const changedLines = (nowFile: string, afterFile: string) => {
     : { now, after };
 };
 
-/** Matches a short `key: value` line. A line without a key of its own may continue a password. */
+/**
+ * Matches a line such as `port: 80`, `mode=fast` or `"debug": true,`, whose value has at most 12 characters. Any other
+ * line may be part of a password that began on the line before.
+ */
 const isPlainSetting = (line: string): boolean =>
   /^\s*"?[\w.-]+"?\s*[:=]\s*"?[\w.-]{1,12}"?,?\s*$/.test(line);
 
 /**
- * Returns the changed lines of a confidential file if they are plain settings that masking leaves alone, so that one
- * password does not hide the whole file.
+ * Returns the changed lines of a file in a ConfigMap that has a credential somewhere, so that one password does not
+ * hide the whole file. Returns `{}`, which shows nothing, unless those lines are plain settings that masking leaves
+ * alone.
  */
 const harmlessLines = (path: string, now: string, after: string) => {
   const files = [now, after];
   const isFile = (text: string) => text.includes('\n') && text.length <= MAX_VALUE.length;
+  // With a harmless text, `isConfidential` tests the name alone: nothing is shown of a file that is named like a
+  // secret.
   if (!path.startsWith('data.') || !files.every(isFile) || isConfidential(path, 'a value'))
     return {};
   const shown = changedLines(now, after);
@@ -135,6 +149,7 @@ const harmlessLines = (path: string, now: string, after: string) => {
     : {};
 };
 
+/** Builds the rows of the table. A row with only a `path` names the field and hides its values. */
 const fieldsOf = (edit: ObjectEdit): readonly FieldDifference[] =>
   entriesOf(edit).map(({ path, changed, healthy }) => {
     if (isDeleted(edit)) return { path };
@@ -142,6 +157,7 @@ const fieldsOf = (edit: ObjectEdit): readonly FieldDifference[] =>
     const after = valueText(healthy);
     if ([now, after].some((each) => each && isConfidential(path, each)))
       return now && after ? { path, ...harmlessLines(path, now, after) } : { path };
+    // If the field exists on only one side, there is nothing to compare, and the other side is `null`.
     const shown = now && after ? changedLines(now, after) : { now, after };
     const isLong = Object.values(shown ?? {}).some(
       (each) => each && each.length > MAX_VALUE.shownLength,
@@ -149,6 +165,7 @@ const fieldsOf = (edit: ObjectEdit): readonly FieldDifference[] =>
     return isLong ? { path } : { path, ...shown };
   });
 
+/** Returns the difference of each object. `lines` is `null` for an object that the user may not read. */
 export const differencesOf = (
   edits: readonly ObjectEdit[],
   mayGet: (place: ReturnType<typeof placeOf>) => Promise<boolean>,

@@ -85,8 +85,9 @@ const lastWriteBy = (manager: string, object: unknown): number =>
   );
 
 /**
- * Whether the deploy tool has written the object again. A corrected deploy has some of the restored values too, so
- * taking the revert back would break it.
+ * Whether the deploy tool has written the object again, both since the revert was planned and since `sinceMs`. The
+ * caller then leaves the object alone: a corrected deploy has some of the restored values too, and taking the revert
+ * back would replace those with the bad ones.
  */
 export const isRedeployed = (
   { manager, writtenMs = Infinity }: ObjectEdit,
@@ -94,14 +95,14 @@ export const isRedeployed = (
   sinceMs = 0,
 ): boolean => isDeployTool(manager) && lastWriteBy(manager, object) > Math.max(writtenMs, sinceMs);
 
-/** Sets the fields of an object to the values of one side. */
+/** Returns a copy of an object in which the fields have the values of one side. */
 export const withValues = (object: unknown, fields: readonly Field[], side: Side): unknown => {
   const set = (node: unknown, [key, ...rest]: readonly string[], value: unknown): unknown =>
     key === undefined ? value : { ...Object(node), [key]: set(at(node, key), rest, value) };
   return fields.reduce((node, field) => set(node, field.path, field[side]), object);
 };
 
-/** The keys by which a strategic merge patch matches the items of a list. */
+/** Identifies a list item by the keys with which a strategic merge patch matches it. */
 const identityOf = (item: unknown): string =>
   ['name', 'port', 'containerPort', 'mountPath'].map((key) => at(item, key)).join();
 
@@ -127,7 +128,9 @@ export const addsSomething = ({ changed, healthy }: Omit<Field, 'path'>): boolea
 };
 
 /**
- * Restores the same fields in kubectl's last-applied annotation, so that the next `apply` can remove what was added.
+ * Returns an extra field that restores the same values in kubectl's last-applied annotation. `kubectl apply` removes
+ * only fields that this annotation lists, so a field that the revert adds would otherwise outlast the next apply.
+ * Returns none if the revert adds nothing, or if the two versions do not have differing annotations.
  */
 const lastApplied = (live: unknown, manifest: unknown, fields: readonly Field[]): Field[] => {
   const path = ['metadata', 'annotations', LAST_APPLIED];
@@ -139,11 +142,16 @@ const lastApplied = (live: unknown, manifest: unknown, fields: readonly Field[])
     return [];
   const applied = fields
     .map((each) => ({ path: each.path, healthy: at(before, ...each.path) }))
+    // A field that neither annotation has was not written by `kubectl apply`, so it is left out.
     .filter((each) => (each.healthy ?? at(now, ...each.path)) !== undefined);
   return [{ path, changed, healthy: `${JSON.stringify(withValues(now, applied, 'healthy'))}\n` }];
 };
 
-/** The healthy manifest, with the replicas from before the deploy, and with annotations to compare key by key. */
+/**
+ * Returns the healthy manifest with two adjustments. It gets the replicas from just before the deploy, if those are
+ * given. And if single pod annotations are restored or kept, missing annotations become an empty map, so that
+ * `differing` lists them one by one.
+ */
 const wantedManifest = (
   { kinds, checksums, keptPaths, replicas }: ChangedObject,
   manifest: unknown,
@@ -156,6 +164,7 @@ const wantedManifest = (
   return withValues(manifest, overrides, 'healthy');
 };
 
+/** Lists the differing fields in the parts that a revert may write, without those that are to stay. */
 const fieldsToRestore = (changed: ChangedObject, live: unknown, manifest: unknown): Field[] => {
   const { kinds, checksums, keptPaths } = changed;
   const wanted = wantedManifest(changed, manifest);
@@ -171,6 +180,7 @@ const fieldsToRestore = (changed: ChangedObject, live: unknown, manifest: unknow
   });
   return fields.filter((field) => {
     const path = field.path.join('.');
+    // If `checksums` is set, these annotations are all that is restored of the template.
     return checksums && isTemplateField(field)
       ? checksums.includes(path)
       : !keptPaths.includes(path);
@@ -210,9 +220,14 @@ export const editOf = (changed: ChangedObject, live: unknown): ObjectEdit => {
 export const isTemplateField = ({ path }: Field): boolean =>
   path[0] === 'spec' && path[1] === 'template';
 
+/** Whether the change deleted the object, so that the revert creates it again. Only then has an edit a `manifest`. */
 export const isDeleted = ({ manifest }: ObjectEdit): boolean => manifest !== undefined;
 
-/** Returns whether an object has all the values of one side. */
+/**
+ * Returns whether an object has all the values of one side. For a deletion, only its existence counts. Otherwise,
+ * another object of the same name has neither side.
+ * @param object `null` if it does not exist
+ */
 export const hasValues = (edit: ObjectEdit, side: Side, object: unknown): boolean => {
   if (isDeleted(edit)) return side === 'changed' ? object === null : object !== null;
   if (textAt(object, 'metadata', 'uid') !== edit.uid) return false;
@@ -221,7 +236,10 @@ export const hasValues = (edit: ObjectEdit, side: Side, object: unknown): boolea
   );
 };
 
-/** Builds the merge patch that sets the values of one side. */
+/**
+ * Builds the merge patch that sets the values of one side, one level of the paths per call. A field that this side does
+ * not have becomes `null`, which makes a merge patch delete it.
+ */
 export const patchOf = (fields: readonly Field[], side: Side, depth = 0): object =>
   Object.fromEntries(
     [...Map.groupBy(fields, ({ path }) => path[depth])].map(([key, below]) => [

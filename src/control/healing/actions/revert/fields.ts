@@ -21,11 +21,13 @@ const POD_ANNOTATION = 'spec.template.metadata.annotations.';
 export const checksumAt = (path: string) =>
   path.startsWith(POD_ANNOTATION) ? checksumOf(path) : undefined;
 
+/** A value somewhere in an object, with a path such as `spec.template.spec.containers[web].image`. */
 interface Entry {
   readonly path: string;
   readonly value: unknown;
 }
 
+/** A place in which the changed and the healthy version differ. */
 interface Part {
   readonly path: string;
   readonly changed: unknown;
@@ -56,9 +58,10 @@ const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Par
   if (isDeepStrictEqual(changed, healthy)) return [];
   const now = childrenByPath(path, changed);
   const before = childrenByPath(path, healthy);
+  // A value is split further only if each side has children or is missing. A string, for example, has none.
   const isComparable =
     (now.size > 0 || changed === undefined) && (before.size > 0 || healthy === undefined);
-  // A list item that was added or removed is named as one part.
+  // A list item, whose path ends in `]`, is named as one part if it was added or removed.
   const isWholeItem = path.endsWith(']') && (changed === undefined || healthy === undefined);
   const parts =
     isComparable && !isWholeItem
@@ -66,9 +69,11 @@ const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Par
           partsOf(each, now.get(each), before.get(each)),
         )
       : [];
+  // If it cannot be split, or only the order of its items differs, the value itself is the part.
   return parts.length > 0 ? parts : [{ path, changed, healthy }];
 };
 
+/** Lists the smallest parts that an edit writes. A deleted object is one part. */
 export const entriesOf = (edit: ObjectEdit): readonly Part[] =>
   isDeleted(edit)
     ? [{ path: WHOLE, changed: null }]
@@ -80,21 +85,25 @@ export const pathsIn = (edit: ObjectEdit): readonly string[] =>
   entriesOf(edit).map(({ path }) => path);
 
 const digestOf = (
-  key: string,
+  digestKey: string,
   { kind, namespace, name }: ObjectName,
   { path, changed }: Part,
-): string => digestWith(key, [kind, namespace, name, path, changed ?? null]);
+): string => digestWith(digestKey, [kind, namespace, name, path, changed ?? null]);
 
-export const writtenFields = (edits: readonly ObjectEdit[], key: string): WrittenField[] =>
+export const writtenFields = (edits: readonly ObjectEdit[], digestKey: string): WrittenField[] =>
   edits.flatMap((edit) =>
     entriesOf(edit).map((entry) => ({
       kind: edit.object.kind,
       name: edit.object.name,
       path: entry.path.slice(0, MAX_FIELDS.path),
-      digest: digestOf(key, edit.object, entry),
+      digest: digestOf(digestKey, edit.object, entry),
     })),
   );
 
+/**
+ * Finds the value at a path, as a list that is empty if there is none. The path cannot simply be split at its dots,
+ * since keys such as `app.yaml` contain dots too.
+ */
 const valuesAt = (wantedPath: string, { path, value }: Entry): readonly unknown[] => {
   if (path === wantedPath) return [value];
   return childrenOf(path, value)
@@ -110,16 +119,19 @@ export const hasReturned = (
   field: WrittenField,
   namespace: string,
   live: unknown,
-  key: string,
+  digestKey: string,
 ): boolean => {
   const { path } = field;
   if (path === WHOLE) return live === null;
   if (live === null) return false;
   const [value] = valuesAt(path, { path: '', value: live });
-  return digestOf(key, { ...field, namespace }, { path, changed: value }) === field.digest;
+  return digestOf(digestKey, { ...field, namespace }, { path, changed: value }) === field.digest;
 };
 
-/** For example: `ConfigMap web (data.MODE, data.URL)`. What is longer than `maxLength` is only counted. */
+/**
+ * Names the fields, as in `ConfigMap web (data.MODE, data.URL)`. Those that do not fit into `maxLength` are only
+ * counted, but the first is always named.
+ */
 export const fieldsText = (fields: readonly WrittenField[], maxLength: number): string => {
   const textOf = (shown: readonly WrittenField[]): string =>
     [...Map.groupBy(shown, ({ kind, name }) => `${kind} ${name}`)]

@@ -39,7 +39,9 @@ import { isDeleted, type ObjectEdit, patchOf } from './edits.ts';
 import type { RevertParams } from './params.ts';
 import { editsOf, liveOf, type RevertInput } from './pods.ts';
 
-/** Replicas of the operator see a change at slightly different times. */
+/**
+ * The tolerance when an edit's time is compared with its deploy's: each operator replica sees a change at its own time.
+ */
 const SLACK_MS = 2_000;
 /** The undo of a suspension, which sends nothing: `healing/suspension` resumes the Application later. */
 const LEAVE_SUSPENDED = 'leaveSuspended';
@@ -57,7 +59,8 @@ const editsFromGit = (facts: RevertInput) =>
     const allManagers = listAt(raw ?? edit.manifest, 'metadata', 'managedFields').map((each) =>
       textAt(each, 'manager'),
     );
-    const managers = edit.manager === '' ? allManagers : [edit.manager];
+    const isAuthorUnknown = edit.manager === '';
+    const managers = isAuthorUnknown ? allManagers : [edit.manager];
     const [tool] = managers.flatMap((each) => GIT_MANAGERS.get(each) ?? []);
     return tool === undefined ? [] : { ...edit, tool, raw };
   });
@@ -72,7 +75,9 @@ const baselineFor = (
   const deploy = inGit?.source?.deploy;
   if (deploy === undefined || inGit?.gitBaseline?.deployHash !== deployHashOf(deploy))
     return undefined;
-  // During a suspension only a manual sync writes these objects, and Git still has the recorded values.
+  // An edit after the recorded deploy usually comes from another commit, which the record does not cover. During a
+  // suspension, however, only a manual sync writes these objects, and Git still has the recorded values. `resumedFor`
+  // is `null` while the suspension of a HealingAction lasts.
   const isSuspended = history.some(
     (each) => each.name !== record.name && each.resumedFor === null && each.actedAtMs !== null,
   );
@@ -82,12 +87,16 @@ const baselineFor = (
   return edits.every(isCovered) ? inGit?.gitBaseline : undefined;
 };
 
-/** Describes what to suspend. A recreated object needs no label, since Flux prunes only what is in its inventory. */
+/**
+ * Describes what to suspend. An object that the revert creates again needs no label: Flux prunes only what is in its
+ * inventory, which no longer has that object.
+ */
 const suspendable = (facts: RevertInput): Suspendable => {
   const edits = facts.params.git === 'Suspend' ? editsFromGit(facts) : [];
   const objects = edits
     .filter((each) => !isDeleted(each))
     .map(({ object, raw }) => ({ kind: object.kind, raw }));
+  // `member` is any object by which the application can be found; `undefined` means that nothing is suspended.
   const member = edits.length === 0 ? undefined : (objects[0]?.raw ?? at(facts.read, 'workload'));
   return { facts, member, objects, badTemplate: '', baseline: baselineFor(facts, edits) };
 };
@@ -100,6 +109,7 @@ const aboutObject = (edit: ObjectEdit | undefined, clause: string | null): strin
 /** Refuses unless one application, and one range of its commits, accounts for all that is restored. */
 const outsideApplication = (subject: Suspendable, edits: readonly ObjectEdit[]): string | null => {
   const application = applicationFor(subject);
+  // Either nothing is suspended, or no application was found, which `whyNotSuspended` reports.
   if (application === null || typeof application === 'string') return null;
   // The application must list every changed object, and no deleted one.
   const stray = edits.find((each) => {
@@ -115,16 +125,18 @@ const outsideApplication = (subject: Suspendable, edits: readonly ObjectEdit[]):
   );
 };
 
-/** Says why a change from Git is not reverted; `null` if it may be. */
+/**
+ * Says why a change from Git is not reverted. Returns `null` if no edit is from Git, or if the option `git` allows it.
+ */
 export const ownedByGit = (facts: RevertInput): string | null => {
   const edits = editsFromGit(facts);
   const [first] = edits;
   if (first === undefined || facts.params.git === 'Override') return null;
-  const other = edits.find(({ tool }) => !hasApplications(tool));
-  if (other !== undefined)
+  const unsuspendable = edits.find(({ tool }) => !hasApplications(tool));
+  if (unsuspendable !== undefined)
     return aboutObject(
-      other,
-      `comes from ${other.tool}, which would undo a revert: revert the commit in Git`,
+      unsuspendable,
+      `comes from ${unsuspendable.tool}, which would undo a revert: revert the commit in Git`,
     );
   if (facts.params.git !== 'Suspend')
     return aboutObject(
@@ -132,6 +144,7 @@ export const ownedByGit = (facts: RevertInput): string | null => {
       `comes from ${first.tool}, which would undo a revert: revert the commit in Git or, if Git is right, sync it. To have it reverted meanwhile, set \`revert.git\` to Suspend${trackedText(argoNameOf(first.raw), '. ')}`,
     );
   const subject = suspendable(facts);
+  // A suspension must be possible, must cover all edits, and must be able to end when Git has a fix.
   const workloadEdit = edits.find(({ object }) => keyOf(object) === keyOf(facts.workload.ref));
   const goodTemplate = at(patchOf(workloadEdit?.fields ?? [], 'healthy'), 'spec', 'template');
   return (
@@ -165,6 +178,7 @@ const withLabels = (subject: Suspendable, intents: readonly Intent[]): readonly 
   );
 };
 
+/** Puts `first`, if there is one, before the other intents, and renumbers those. */
 const prepended = (first: Intent | null, intents: readonly Intent[]): readonly Intent[] =>
   first === null ? intents : [first, ...intents.map((each) => ({ ...each, seq: each.seq + 1 }))];
 
@@ -204,6 +218,7 @@ const withSuspension = ({ request, probe, ...rest }: Requests): Requests => ({
     if (verb === 'handBack')
       return request(intent, target, { ...sending, object: withoutOurLabels(sending.object) });
     const plain = request(intent, target, sending);
+    // A `restore` has a body only if `withLabels` has put the labels for Flux there.
     if (verb !== 'restore' || body === undefined) return plain;
     const { metadata, ...values } = Object(plain.body);
     const labels = { ...metadata.labels, ...JSON.parse(body).labels };
@@ -227,6 +242,8 @@ export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): 
   }),
   whyAsk: (facts) => {
     const clauses = plain.whyAsk?.(facts) ?? [];
+    // A revert that asks anyway keeps its clauses. One that would not ask may still have to, because of a parent
+    // application.
     return hasReason(clauses)
       ? clauses
       : [because('GitConsent', parentToWeigh(suspendable(facts)))];
@@ -255,6 +272,7 @@ export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): 
   undo: {
     ...plain.undo,
     intents: (facts) => {
+      // The undo gets a placeholder for the suspension, so that its intents keep the same numbers as the writes.
       const first = suspendIntent(suspendable(facts));
       return prepended(
         first && { ...first, verb: LEAVE_SUSPENDED, body: '{}' },

@@ -34,19 +34,23 @@ import { isRevertibleWorkload, manifestOf, placeOf } from './adapters.ts';
 import { HEALTHY_FOR, revertParams } from './params.ts';
 
 /**
- * The usual pause between two sweeps, the pause after a new namespace has appeared, and the most reads of one sweep.
+ * A "sweep" updates all tracked objects and reads those that are due. These are the usual pause between two sweeps, the
+ * pause after a new namespace has appeared, and the most reads of one sweep.
  */
 const SWEEP = { everyMs: 5_000, firstMs: 1_000, reads: 50 } as const;
 /** The memory for all versions, which the namespaces share evenly, and for one version. */
 const MAX_BYTES = { all: 32 * 2 ** 20, version: 2 ** 18 } as const;
 /** Several versions are kept, because a fault may show so late that the bad version has counted as healthy. */
 const MAX_VERSIONS = 3;
-/** Within this time, a detector fires for pods that fail from their start. */
+/**
+ * A version has "served" once it was healthy this long, which is enough for a detector to notice pods that fail at
+ * once.
+ */
 const SERVED_MS = 45_000;
 /** An object that no workload has used for this long is forgotten. */
 const UNUSED_MS = 86_400_000;
 const RETRY_MS = { denied: 600_000, failed: 30_000 } as const;
-/** Kubernetes records whole seconds, and the change log sees a write a moment later. */
+/** A margin on timestamps: Kubernetes records whole seconds, and the change log sees a write a moment later. */
 const TIMESTAMP_MS = 2_000;
 
 type Ports = Pick<ControllerPorts, 'state' | 'cluster' | 'clock' | 'log'>;
@@ -105,6 +109,7 @@ const isAvailable = (workload: WorkloadFacts): boolean => {
   );
 };
 
+/** Whether pods are only being added or removed: no rollout is running, and each unready pod is starting or ending. */
 const isScaling = (workload: WorkloadFacts, pods: readonly ObservedPod[]): boolean =>
   !isAvailable(workload) &&
   workload.readyReplicas > 0 &&
@@ -116,7 +121,10 @@ const withoutReplicas = ({ manifest }: HealthyVersion): string => {
   return JSON.stringify([rest, { ...spec, replicas: 0 }]);
 };
 
-/** Appends a version. If it equals the last version except for its replicas, it replaces that one instead. */
+/**
+ * Appends a version, and drops the oldest beyond `MAX_VERSIONS`. If it equals the last version except for its replicas,
+ * it replaces that one instead: `sinceMs` stays, and `againMs` records when it was healthy again.
+ */
 const withVersion = (
   all: readonly HealthyVersion[],
   version: HealthyVersion,
@@ -129,7 +137,7 @@ const withVersion = (
 
 /**
  * When the last pod became Ready or the last container started. Both count, because a container without probes is Ready
- * again so soon after a crash that its pod may not show it.
+ * again so soon after a crash that its pod may not show it. Returns `Infinity` if there is no pod, or one is not Ready.
  */
 const lastStartMs = (pods: readonly ObservedPod[]): UnixMs =>
   pods
@@ -140,11 +148,11 @@ const lastStartMs = (pods: readonly ObservedPod[]): UnixMs =>
     .reduce((a, b) => Math.max(a, b), pods.length > 0 ? 0 : Infinity);
 
 /** Records in `served` that the present version has been loaded and healthy for long enough. */
-const noteServed = (each: Followed, fromMs: UnixMs, use: Use, nowMs: UnixMs): void => {
-  const { served = [] } = each;
+const noteServed = (tracked: Followed, fromMs: UnixMs, use: Use, nowMs: UnixMs): void => {
+  const { served = [] } = tracked;
   const toMs = fromMs + Math.min(SERVED_MS, use.waitMs);
   if (use.isLoaded && nowMs >= toMs && served.at(-1)?.fromMs !== fromMs)
-    each.served = [...served.slice(1 - MAX_VERSIONS), { fromMs, toMs }];
+    tracked.served = [...served.slice(1 - MAX_VERSIONS), { fromMs, toMs }];
 };
 
 export class HealthyVersions {
@@ -176,6 +184,7 @@ export class HealthyVersions {
     return this.#followed.get(object.namespace)?.get(keyOf(object))?.read?.atMs ?? 0;
   }
 
+  /** Lists the objects of a namespace that have a healthy version. */
   in(namespace: string): readonly KnownVersions[] {
     return [...(this.#followed.get(namespace)?.values() ?? [])].flatMap(
       ({ kind, name, versions, read }) =>
@@ -190,22 +199,26 @@ export class HealthyVersions {
     this.#followed.set(namespace, followed);
     for (const { object, versions, read } of saved) {
       const key = keyOf(object);
-      const each: Followed = followed.get(key) ?? {
+      const tracked: Followed = followed.get(key) ?? {
         ...object,
         versions: [],
         usedMs: clock.wallMs(),
       };
-      // A newer version was too large to keep, and an older one would also undo sound changes.
-      if (each.read && each.versions.length === 0) continue;
-      followed.set(key, each);
-      this.#dropMisdated(each);
+      // This process has read a newer version and could not keep it. Going back to a saved, older one would also undo
+      // the sound changes in between, so none is adopted.
+      const wasTooLarge = tracked.read && tracked.versions.length === 0;
+      if (wasTooLarge) continue;
+      followed.set(key, tracked);
+      this.#dropMisdated(tracked);
 
       // Put the saved versions before those of this process.
       const older = versions.filter(
-        ({ sinceMs }) => sinceMs < (each.versions[0]?.sinceMs ?? Infinity),
+        ({ sinceMs }) => sinceMs < (tracked.versions[0]?.sinceMs ?? Infinity),
       );
-      each.versions = each.versions.reduce(withVersion, older);
-      if (each.read === undefined || each.versions.at(-1) === versions.at(-1)) each.read = read;
+      tracked.versions = tracked.versions.reduce(withVersion, older);
+      // `read` describes the newest version, so the saved one applies unless this process has a newer version.
+      if (tracked.read === undefined || tracked.versions.at(-1) === versions.at(-1))
+        tracked.read = read;
 
       // Have the change log compare the last saved version with the object as it is now.
       const { resource } = placeOf(object);
@@ -216,11 +229,12 @@ export class HealthyVersions {
       });
       const catchUp = () =>
         state.changes.catchUp(resource, object, { snapshot, readMs: read.atMs, savedMs });
-      each.catchUp = catchUp() ? undefined : catchUp;
+      // If the object has not been seen yet, the function is kept, and each sweep tries it again.
+      tracked.catchUp = catchUp() ? undefined : catchUp;
     }
   }
 
-  /** Starts the reads that are due, without waiting for them. */
+  /** Forgets namespaces without a `revert` step. If a sweep is due, starts it without waiting for its reads. */
   round(watched: readonly WatchedPolicy[]): void {
     const { clock } = this.#ports;
     const reverting = Map.groupBy(
@@ -264,10 +278,11 @@ export class HealthyVersions {
         const lastEdit = changes.findLast(
           ({ object }) => object.kind === kind && object.name === name,
         );
+        // A healthy workload says nothing about an edit that none of its containers has read yet.
+        const isEditUnread = lastEdit?.effectiveMs === null;
         return {
           object: { kind, namespace, name },
-          isHealthy:
-            isAvailable(workload) && !firing.has(ref.uid) && lastEdit?.effectiveMs !== null,
+          isHealthy: isAvailable(workload) && !firing.has(ref.uid) && !isEditUnread,
           isScaling: !firing.has(ref.uid) && isScaling(workload, pods),
           isLoaded: lastEdit === undefined || lastEdit.loadedMs !== undefined,
           waitMs: durationMs(healthyFor),
@@ -277,7 +292,10 @@ export class HealthyVersions {
     });
   }
 
-  /** In a new process no trigger fires yet, so only an open Incident shows that Ready pods fail requests. */
+  /**
+   * Since when the pods of a workload have been Ready without a restart; `Infinity` if it is not healthy. Ready pods
+   * may still fail requests. In a new process no trigger fires yet, so only an open Incident can show that.
+   */
   #steadySinceMs({ ref }: WorkloadFacts): UnixMs {
     const { state } = this.#ports;
     const isFailing = state
@@ -293,7 +311,8 @@ export class HealthyVersions {
     const nowMs = clock.wallMs();
     const followed = this.#followed.get(namespace) ?? new Map<string, Followed>();
     this.#followed.set(namespace, followed);
-    // A suspect never counts as healthy: a Service or a flag server shows no fault itself.
+    // A suspect never counts as healthy, even if its own workload looks fine: with a bad Service or flag server, the
+    // fault shows only in the callers. So below, a suspect is observed as if no workload used it.
     const suspects = state
       .incidents(namespace)
       .filter(isUnresolved)
@@ -303,11 +322,12 @@ export class HealthyVersions {
     for (const { object } of uses)
       if (!followed.has(keyOf(object)))
         followed.set(keyOf(object), { ...object, versions: [], usedMs: nowMs });
-    for (const [key, each] of followed) {
-      if (byObject.has(key)) each.usedMs = nowMs;
-      else if (each.versions.length === 0 || nowMs - each.usedMs > UNUSED_MS) followed.delete(key);
-      if (each.catchUp?.()) each.catchUp = undefined;
-      this.#observe(each, suspects.includes(key) ? [] : (byObject.get(key) ?? []), nowMs);
+    for (const [key, tracked] of followed) {
+      if (byObject.has(key)) tracked.usedMs = nowMs;
+      else if (tracked.versions.length === 0 || nowMs - tracked.usedMs > UNUSED_MS)
+        followed.delete(key);
+      if (tracked.catchUp?.()) tracked.catchUp = undefined;
+      this.#observe(tracked, suspects.includes(key) ? [] : (byObject.get(key) ?? []), nowMs);
     }
     return [...followed.values()].filter(({ present }) => present && present.dueMs <= nowMs);
   }
@@ -316,36 +336,40 @@ export class HealthyVersions {
    * Tracks for how long the present version of an object has been healthy. One healthy workload suffices, since the
    * others may not have read a shared ConfigMap yet.
    */
-  #observe(each: Followed, uses: readonly Use[], nowMs: UnixMs): void {
-    const snapshot = this.#ports.state.changes.snapshot(each);
+  #observe(tracked: Followed, uses: readonly Use[], nowMs: UnixMs): void {
+    const snapshot = this.#ports.state.changes.snapshot(tracked);
+    // The object is deleted, or has not been seen yet.
     if (snapshot === undefined) {
-      each.present = undefined;
+      tracked.present = undefined;
       return;
     }
-    const { present } = each;
-    const isFirstObservation = each.observedMs === undefined;
-    each.observedMs ??= nowMs;
+    const { present } = tracked;
+    const isFirstObservation = tracked.observedMs === undefined;
+    tracked.observedMs ??= nowMs;
     // A scaling does not restart the wait, or an autoscaler could keep a sound release from ever counting as healthy.
     if (present && present.dueMs < Infinity && isScaledCopy(present.snapshot, snapshot))
       present.snapshot = snapshot;
     const isSame = present?.snapshot === snapshot;
     const use = uses.find(({ isHealthy }) => isHealthy);
     if (use === undefined) {
-      // While the workload scales, the wait goes on but the read is put off.
+      // No workload is healthy with the object, so the wait starts over. The exception is a workload that only scales:
+      // the wait goes on, but the read is put off past this sweep.
       const keepsWaiting = isSame && uses.some((one) => one.isScaling);
-      each.present = keepsWaiting
+      tracked.present = keepsWaiting
         ? { ...present, dueMs: Math.max(present.dueMs, nowMs + 1) }
         : undefined;
       return;
     }
     if (isSame && present.isLoaded === use.isLoaded) {
-      noteServed(each, present.sinceMs, use, nowMs);
+      noteServed(tracked, present.sinceMs, use, nowMs);
       return;
     }
+    // A new wait begins. An object that is seen for the first time, as after a restart of the operator, is credited
+    // with the time for which its timestamps show it healthy and unchanged.
     const sinceMs = isFirstObservation
-      ? Math.min(nowMs, this.#unchangedSinceMs(each, snapshot, use))
+      ? Math.min(nowMs, this.#unchangedSinceMs(tracked, snapshot, use))
       : nowMs;
-    each.present = { snapshot, isLoaded: use.isLoaded, sinceMs, dueMs: sinceMs + use.waitMs };
+    tracked.present = { snapshot, isLoaded: use.isLoaded, sinceMs, dueMs: sinceMs + use.waitMs };
   }
 
   /** The times of the logged changes. Removing a field, or scaling, leaves no timestamp in the object itself. */
@@ -362,48 +386,56 @@ export class HealthyVersions {
     );
   }
 
-  /** Drops the versions that a recalled change shows to be newer than their timestamps say. */
-  #dropMisdated(each: Followed): void {
+  /**
+   * Corrects what `#unchangedSinceMs` has assumed. It dates a version by timestamps, which miss some changes. If the
+   * changes that an earlier leader saved include a later one, the version has not been healthy for as long as assumed,
+   * and is dropped.
+   */
+  #dropMisdated(tracked: Followed): void {
     const changedMs = Math.max(
-      ...this.#changeTimes(each).filter((ms) => ms < (each.observedMs ?? 0)),
+      ...this.#changeTimes(tracked).filter((ms) => ms < (tracked.observedMs ?? 0)),
     );
-    each.versions = each.versions.filter(({ sinceMs }) => sinceMs >= changedMs);
-    if ((each.present?.sinceMs ?? Infinity) < changedMs) each.present = undefined;
+    tracked.versions = tracked.versions.filter(({ sinceMs }) => sinceMs >= changedMs);
+    if ((tracked.present?.sinceMs ?? Infinity) < changedMs) tracked.present = undefined;
   }
 
+  /** Reads the objects one by one, and keeps each as a healthy version if it is still the version that was observed. */
   async #readAll(due: readonly Followed[]): Promise<void> {
     const { cluster, clock } = this.#ports;
-    for (const each of due) {
-      const { present } = each;
+    for (const tracked of due) {
+      const { present } = tracked;
       if (present === undefined) continue;
-      const place = placeOf(each);
+      const place = placeOf(tracked);
       const reply = await cluster.send({ ...place, verb: 'get' });
       const isDenied = reply.kind === 'refused' && reply.status === 403;
       // Schedule a retry, which is cancelled below if the version is kept.
       present.dueMs = clock.wallMs() + (isDenied ? RETRY_MS.denied : RETRY_MS.failed);
       if (reply.kind !== 'ok') continue;
       const hasJustChanged =
-        each.present !== present ||
+        tracked.present !== present ||
         snapshotOf(place.resource, Object(reply.body)) !== present.snapshot;
       if (hasJustChanged) continue;
       present.dueMs = Infinity;
-      each.read = { atMs: clock.wallMs(), uid: textAt(reply.body, 'metadata', 'uid') };
-      const manifest = JSON.stringify(manifestOf(each.kind, reply.body));
-      this.#keep(each, { manifest, sinceMs: present.sinceMs, isLoaded: present.isLoaded });
+      tracked.read = { atMs: clock.wallMs(), uid: textAt(reply.body, 'metadata', 'uid') };
+      const manifest = JSON.stringify(manifestOf(tracked.kind, reply.body));
+      this.#keep(tracked, { manifest, sinceMs: present.sinceMs, isLoaded: present.isLoaded });
     }
   }
 
-  /** If the newest version does not fit, none is kept: an older one would also undo sound changes. */
-  #keep(each: Followed, version: HealthyVersion): void {
-    each.versions = withVersion(each.versions, version);
-    const bytes = [...(this.#followed.get(each.namespace)?.values() ?? [])]
+  /**
+   * Adds a version. If it is too large, or the namespace exceeds its share of the memory, all versions of the object
+   * are dropped: going back to an older one would also undo the sound changes since.
+   */
+  #keep(tracked: Followed, version: HealthyVersion): void {
+    tracked.versions = withVersion(tracked.versions, version);
+    const bytes = [...(this.#followed.get(tracked.namespace)?.values() ?? [])]
       .flatMap(({ versions }) => versions)
       .reduce((sum, { manifest }) => sum + manifest.length, 0);
     if (version.manifest.length > MAX_BYTES.version || bytes > MAX_BYTES.all / this.#followed.size)
-      each.versions = [];
+      tracked.versions = [];
     const { log } = this.#ports;
-    const entity = `${each.namespace}/${keyOf(each)}`;
-    if (each.versions.length > 0) log.debug('a healthy version was read', { entity });
+    const entity = `${tracked.namespace}/${keyOf(tracked)}`;
+    if (tracked.versions.length > 0) log.debug('a healthy version was read', { entity });
     else log.warn('an object is too large to be kept for a revert', { entity });
   }
 }

@@ -21,11 +21,17 @@ export const AT_START_MS = 10_000;
 /** A container that has run for longer has started, and may have worked without being Ready. */
 const MAX_STARTUP_MS = 60_000;
 
+/**
+ * Matches the image, pull policy, probes, resources and ports of a container or init container, and anything below
+ * them, such as `spec.template.spec.containers[web].resources.limits.memory`.
+ */
 const REVERSIBLE_CONTAINER_FIELD =
   /^spec\.template\.spec\.(initC|c)ontainers\[[^\]]+\]\.(image|imagePullPolicy|(readiness|liveness|startup)Probe|resources|ports)($|[.[])/;
 const SERVICE_PORTS = /^spec\.ports($|[.[])/;
+/** Captures the name of a pod's label or annotation. */
 const POD_METADATA = /^spec\.template\.metadata\.(?:labels|annotations)\.(.+)$/;
 
+/** Whether a field is no setting of the program, so that nothing the pods have done can depend on its value. */
 const isReversibleField = (path: string): boolean => {
   // Of the object's own metadata, only kubectl's copy of its last manifest goes back.
   if (path.startsWith('metadata.')) return true;
@@ -40,13 +46,16 @@ const isReversibleEdit = (edit: ObjectEdit): boolean =>
 const onlyImagesProbesResourcesOrPortsGoBack = (facts: RevertInput): boolean =>
   editsOf(facts).every(isReversibleEdit);
 
-/** Includes a previous pod whose container has restarted, and so has read the changed ConfigMaps. */
+/** The pods that have started with the change. An older pod counts if its container has restarted, and so read it. */
 const podsWithChange = (facts: RevertInput): readonly PodFacts[] => {
   const { fromMs } = undoOf(facts);
   return facts.peers.filter((pod) => hasStartedSince(pod, fromMs));
 };
 
-/** The evidence covers only the last template. The pods of a template in between may have worked, and be gone. */
+/**
+ * Whether the revert undoes at most one rollout. The evidence covers only the pods of the last template, so with more
+ * rollouts, the pods of a template in between may have worked and be gone.
+ */
 const hadOneRollout = (facts: RevertInput): boolean => {
   const { fromMs } = undoOf(facts);
   const rollouts = facts.deploy?.changes.filter(
@@ -62,11 +71,12 @@ const hasNeverRun = ({ containers }: PodFacts): boolean =>
       startedAtMs === null && lastTermination === null && restartCount === 0,
   );
 
+/** Whether the new pods crash so early that they cannot have done any work, and none of their containers runs on. */
 const exitsAtStart = (facts: RevertInput, release: ReleaseEvidence): boolean => {
   const { fault, startupExits, failsDuringStartup, longestRunMs = Infinity } = release;
   const wasNeverReady = (startupExits || failsDuringStartup) && !release.hasBeenReady;
   const allowedMs = wasNeverReady ? MAX_STARTUP_MS : AT_START_MS;
-  // A sidecar that a webhook has injected reads none of the settings.
+  // Only the template's own containers count. A sidecar that a webhook has injected reads none of the settings.
   const templateContainers = listAt(templatesOf(facts).from, 'spec', 'containers').map((each) =>
     textAt(each, 'name'),
   );
@@ -76,11 +86,13 @@ const exitsAtStart = (facts: RevertInput, release: ReleaseEvidence): boolean => 
   return fault === 'crashes' && longestRunMs <= allowedMs && !keepsRunning;
 };
 
+/** Whether no pod with the change got past its start: its containers never ran, or they exit at once. */
 const newPodsNeverStarted = (facts: RevertInput): boolean => {
   const { release } = facts;
   const pods = podsWithChange(facts);
   if (pods.length === 0 || !hadOneRollout(facts) || release?.requests === 'SomeSucceeded')
     return false;
+  // The present pods may have replaced pods that did run, which only the evidence on the release remembers.
   if (pods.every(hasNeverRun)) return !release?.hasBeenReady && !release?.longestRunMs;
   return release !== undefined && exitsAtStart(facts, release);
 };
@@ -90,7 +102,7 @@ const newPodsFailedEveryRequest = (facts: RevertInput): boolean =>
   hadOneRollout(facts) &&
   podsWithChange(facts).every(({ templateHash }) => templateHash === facts.release?.template);
 
-/** If any of these holds, no pod can have done work that depends on the changed settings. */
+/** If any of these is true, no pod can have done work that depends on the changed settings. */
 const TAKES_BACK_NOTHING_IN_USE: readonly ((facts: RevertInput) => boolean)[] = [
   onlyImagesProbesResourcesOrPortsGoBack,
   newPodsNeverStarted,

@@ -17,7 +17,13 @@ import {
 } from './pods.ts';
 
 /**
- * Annotations that meshes, network plugins, runtimes and cloud agents act on, often without a trace in the pod's spec.
+ * Matches annotations that other software acts on, often without a trace in the pod's spec:
+ * - `inject` to `dapr`: service meshes and injectors of sidecars or secrets
+ * - `cni` to `network`: network plugins
+ * - `iam` to `google`: agents of cloud providers
+ * - `cri-o` to `gvisor`: container runtimes
+ * - any name under `kubernetes.io/` or `k8s.io/`, except those of `kubectl.`, `autoscaler.` and `app.`, and the purely
+ *   descriptive `change-cause` and `description`
  */
 const ACTED_ON =
   /inject|sidecar|proxy|mesh|istio|linkerd|kuma|hashicorp|vault|dapr|cni|calico|cilium|ovn|network|iam\b|amazonaws|azure|gke|google|cri-o|kata|gvisor|(?<!kubectl\.|autoscaler\.|app\.)(kubernetes|k8s)\.io\/(?!change-cause|description)/i;
@@ -56,14 +62,17 @@ const containersOf = (object: unknown): string =>
 const isSamePod = (templates: Templates, pod: unknown): boolean => {
   const { from, to } = templates;
   const spec = JSON.stringify(at(from, 'spec'));
+  // A container can read all labels or annotations (`metadata.labels`), or a single one (`metadata.labels['KEY']`).
   const isReadByDownwardApi = (field: string, key: string): boolean =>
     [`"metadata.${field}"`, `metadata.${field}['${key}']`].some((each) => spec.includes(each));
   // Whether a changed annotation may affect the pod, through a webhook or an agent.
   const mayAct = (key: string): boolean => {
     if (ACTED_ON.test(key)) return true;
-    // An annotation without a domain prefix is private to the user.
+    // The pattern matches a domain prefix, as in `example.com/name`. By convention, a name without one is the user's
+    // own.
     if (!/\..*\//.test(key)) return false;
-    // No pod shows what a webhook added for an annotation that the deploy has removed.
+    // A webhook may act on any other annotation. That shows as a difference between the pod's containers and its
+    // template's. If the deploy has removed the annotation, the pod cannot show it, so an effect is assumed.
     const wasRemoved = at(from, 'metadata', 'annotations', key) === undefined;
     return wasRemoved || containersOf(pod) !== containersOf(from);
   };
@@ -78,7 +87,10 @@ const isSamePod = (templates: Templates, pod: unknown): boolean => {
   );
 };
 
-/** While previous pods serve, a revert does more than restart: it ends a rollout that would replace them. */
+/**
+ * Whether the revert would replace pods by equal ones. While previous pods serve, it does more than that: it ends a
+ * rollout that would replace them.
+ */
 const onlyRestarts = (facts: RevertInput): boolean => {
   const undo = undoOf(facts);
   return facts.peers.filter(serves).every(undo.isNew) && isSamePod(undo, facts.rawTarget);
@@ -88,6 +100,7 @@ export const moreThanRestart: Precondition<RevertParams> = {
   title: 'Would it do more than restart the same containers?',
   reason: 'NoWayBack',
   objection: (facts) => {
+    // Taking back an earlier revert is exempt: the failed requests since have shown that the two versions differ.
     if (!restoresTemplate(facts) || facts.revert?.takesBack) return null;
     const editsOnlyTemplates = editsOf(facts).every(({ kinds }) =>
       kinds.every((kind) => kind === 'Template'),

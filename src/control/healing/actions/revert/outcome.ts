@@ -33,16 +33,21 @@ export const problemsIn = (incident: unknown) =>
   problemsSchema.safeParse(at(incident, 'status', 'problems')).data ?? [];
 
 /**
- * Returns the problems of the workload's Incidents that are no older than `from`. The Incident of a caller hands its
- * problems over once the reverted workload shows the fault itself.
+ * Returns the problems of the workload's Incidents that are no older than `original`, the Incident of the revert. If
+ * that was opened for a caller, it hands its problems over to such an Incident once the reverted workload shows the
+ * fault itself.
  */
-export const movedProblems = (incidents: readonly unknown[], workloadUid: string, from: unknown) =>
+export const movedProblems = (
+  incidents: readonly unknown[],
+  workloadUid: string,
+  original: unknown,
+) =>
   incidents
     .filter((each) => at(each, 'spec', 'subject', 'workload', 'uid') === workloadUid)
     .filter(
       (each) =>
         textAt(each, 'metadata', 'creationTimestamp') >=
-        textAt(from, 'metadata', 'creationTimestamp'),
+        textAt(original, 'metadata', 'creationTimestamp'),
     )
     .flatMap(problemsIn);
 
@@ -51,10 +56,15 @@ const SERVICE_WAIT_MS = 60_000;
 /** A write is given up after so many denials, which take over a minute with their backoff. */
 const DENIALS = { attempts: 5, statuses: [400, 403, 422] };
 
+/** Whether one of the writes that are done went to this workload. */
 const isWritten = ({ record: { spec }, done }: SettleInput, { workload }: SeenWorkload): boolean =>
   spec.intents.slice(0, done).some(({ preconditions }) => preconditions.uid === workload?.ref.uid);
 
-/** Delays the write of a Service or ConfigMap until each workload that is already restored has a serving pod. */
+/**
+ * Delays the write of a Service or ConfigMap until each workload that is already restored has a serving pod, for at
+ * most `SERVICE_WAIT_MS`. A restored Service may select only restored pods, and would have no endpoint before that.
+ * Here, `settled` means that the next write may be sent.
+ */
 const settleBeforeNextWrite = (
   input: SettleInput,
   written: readonly SeenWorkload[],
@@ -62,6 +72,7 @@ const settleBeforeNextWrite = (
   const { spec, status } = input.record;
   const next = spec.intents[input.done];
   const actedMs = Date.parse(status?.actedAt ?? '');
+  // Services and ConfigMaps are under `/api/`, and workloads under `/apis/`.
   const restoresCoreObject = next?.verb === 'restore' && next.path.startsWith('/api/');
   if (!restoresCoreObject || input.nowMs >= actedMs + SERVICE_WAIT_MS) return { kind: 'settled' };
   const hasRestoredPod = ({ workload, pods, templateHash }: SeenWorkload): boolean =>
@@ -76,7 +87,10 @@ const settleBeforeNextWrite = (
     : { kind: 'waiting', what: 'no restored pod is Ready', keepWaiting: true };
 };
 
-/** Gives up if a webhook or a role keeps denying a write, so that the deploy is not left half restored. */
+/**
+ * Gives up if a webhook or a role keeps denying the next write while an object still has to be restored. The earlier
+ * writes are then taken back, so that the deploy is not left half restored.
+ */
 const ifDenied = ({ record: { spec, status }, done }: SettleInput): SettleResult | undefined => {
   const denials = (status?.steps ?? []).filter(
     ({ seq, httpStatus = 0 }) => seq === done && DENIALS.statuses.includes(httpStatus),
@@ -88,6 +102,7 @@ const ifDenied = ({ record: { spec, status }, done }: SettleInput): SettleResult
   return { kind: 'obsolete', reason: 'Refused', what };
 };
 
+/** Decides whether the next write is due or, after the last write, whether the rollouts of all workloads have ended. */
 export const settle = (input: SettleInput): SettleResult => {
   const { record, done } = input;
   if (phaseOf(record) === 'Undoing') return { kind: 'waiting', what: 'it is being taken back' };
@@ -115,7 +130,11 @@ const restartAdvice = ({ spec }: SettleInput['record']): string => {
     : `; ${nameList(names)} keeps running with the previous values until you restart it`;
 };
 
-/** Waits for the rollout of one workload. The result `obsolete` has the revert taken back. */
+/**
+ * Waits for the rollout of one workload. If the restored pods fail and leave fewer Ready replicas than before, the
+ * result is `obsolete`, which has the revert taken back. Any other rollout that is overdue counts as settled, so that
+ * the verification decides.
+ */
 const settleWorkload = (input: SettleInput): SettleResult => {
   const { record, workload, nowMs } = input;
   const { spec, status } = record;
@@ -124,6 +143,7 @@ const settleWorkload = (input: SettleInput): SettleResult => {
   const pods = input.pods.map(({ facts }) => facts);
   // A pod is starting on its data, and taking the revert back would replace it.
   if (startingWithData(pods, nowMs) !== null) return { ...rollout, keepWaiting: true };
+  // The unready pods that the revert has created. A pod that something else keeps from starting is not its fault.
   const failing = input.pods
     .filter((pod) => startObstacle(pod) === null)
     .map(({ facts }) => facts)
@@ -136,8 +156,8 @@ const settleWorkload = (input: SettleInput): SettleResult => {
     waitedMs >= durationMs(spec.limits.settle) &&
     rollout.keepWaiting !== true &&
     nowMs >= podWaitOf(record, input).untilMs;
-  // Only the first workload counts. Taking the revert back for another would bring the fault back, so that is left to
-  // an approver.
+  // Only a loss in the first workload takes the revert back; for the others, 0 disables the test below. Taking it back
+  // for one of them would bring the first workload's fault back, so that is left to an approver.
   const readyBefore =
     workload?.ref.uid === spec.workload.uid
       ? Math.min(spec.revert?.readyReplicas ?? 0, workload.desiredReplicas)
@@ -158,6 +178,7 @@ const settleWorkload = (input: SettleInput): SettleResult => {
 export const verify = (check: VerifyInput, conclude = verdictOn): VerifyResult => {
   const { record, answers, elapsedMs, watchedMs, windowMs } = check;
   const observedMs = Math.min(elapsedMs, watchedMs);
+  // Taking back an earlier revert restores the first fault on purpose, so there is no recovery to wait for.
   if (record.spec.revert?.takesBack) {
     const message = `HealingAction ${record.spec.revert.takesBack} is taken back, so the first fault is back too: deploy a fix`;
     return { kind: 'end', phase: 'Inconclusive', reason: 'NoWayBack', message };
@@ -185,7 +206,10 @@ export const verify = (check: VerifyInput, conclude = verdictOn): VerifyResult =
   return (shouldCompare ? ifWorse(check, problems) : undefined) ?? conclude(check, problems);
 };
 
-/** Decides from the problems of the Incident whether the revert has helped. */
+/**
+ * Decides from the problems of the Incident whether the revert has helped. It can succeed once the window is over, but
+ * fails or ends inconclusive only after `OVERTIME_MS` more.
+ */
 const verdictOn = (check: VerifyInput, problems: readonly IncidentProblem[]): VerifyResult => {
   const { elapsedMs, watchedMs, windowMs } = check;
   const observedMs = Math.min(elapsedMs, watchedMs);

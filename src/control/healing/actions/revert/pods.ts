@@ -55,7 +55,10 @@ export const mayPromote = (facts: ActionFacts): boolean =>
     (each) => editsWorkload(each, facts) && !each.checksums && each.fields.some(isTemplateField),
   );
 
-/** Returns the edits to write. Restoring a checksum replaces pods, so it is dropped where a restart is not allowed. */
+/**
+ * Returns the edits to write. Restoring a checksum replaces pods, so where a restart is not allowed, such an edit is
+ * reduced to its replicas, or dropped if it has none.
+ */
 export const editsOf = (facts: ActionFacts): readonly ObjectEdit[] =>
   (facts.revert?.edits ?? []).flatMap((edit) => {
     if (edit.checksums === undefined) return edit;
@@ -75,6 +78,7 @@ const workloadFields = (facts: ActionFacts) =>
 export const restoresTemplate = (facts: RevertInput): boolean =>
   workloadFields(facts).some(isTemplateField);
 
+/** Returns the workload's present template as `from`, and the one that it has after the revert as `to`. */
 export const templatesOf = (facts: RevertInput): Templates => {
   const raw = at(facts.read, 'workload');
   return {
@@ -117,7 +121,9 @@ const skippedOf = (facts: RevertInput): NonNullable<Undo['skipped']> => {
   let { from } = templates;
   for (const [index, change] of changes.entries()) {
     from = withPreviousImages(from, change);
+    // `from` is now the template before `change`, which came with the next older change.
     const fromMs = changes[index + 1]?.atMs ?? 0;
+    // Stop at a template that is too old to be part of this revert, or at the healthy one.
     if (fromMs < sinceMs || hasHealthyImages(from)) break;
     skipped.push({ from, fromMs, untilMs: change.atMs });
   }
@@ -130,6 +136,7 @@ export const undoOf = (facts: RevertInput): Undo => {
   const previous = facts.deploy?.changes.findLast(
     ({ kind, atMs }) => kind === 'Template' && atMs < fromMs - ROUNDING_MS,
   );
+  // The templates that pods had before the first undone change. A pod of any other template is new.
   const olderHashes = new Set(
     facts.peers
       .filter((pod) => pod.createdAtMs <= fromMs - ROUNDING_MS)
@@ -152,13 +159,16 @@ export const neededByPrevious = (facts: RevertInput) =>
     editsOf(facts).every(({ object }) => keyOf(object) !== keyOf(each)),
   );
 
-/** A container that is not running counts as started, because it reads its configuration at every attempt. */
+/**
+ * Whether a container of the pod has started since `ms`. One that is not running counts too, because it reads its
+ * configuration at every attempt.
+ */
 export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =>
   containers.some(({ startedAtMs }) => (startedAtMs ?? Infinity) > ms - ROUNDING_MS);
 
 /**
- * Whether a container has started with an edited ConfigMap. A program that has noticed an edit without a restart also
- * notices its revert.
+ * Whether pods that have started with an edited ConfigMap would keep running after the revert. Pods that started before
+ * the edit need no restart: either they never read it, or they reload the file and so notice the revert too.
  */
 export const needsRestart = (facts: RevertInput): boolean =>
   editsOf(facts).some(({ object, atMs, readers }) => {
@@ -168,7 +178,8 @@ export const needsRestart = (facts: RevertInput): boolean =>
       pods.filter((pod) => hasStartedSince(pod, atMs)).map((pod) => pod.templateHash),
     );
     if (object.kind !== 'ConfigMap' || hashesWithEdit.size === 0) return false;
-    // A restored template keeps its own pods, also those that have read the edit.
+    // Restoring the template replaces the new pods anyway, but keeps the pods of the previous template. Some of these
+    // have read the edit if pods of several templates have, or if the template of a pod from before the edit has.
     return (
       !restoresTemplate(facts) ||
       hashesWithEdit.size > 1 ||
@@ -178,6 +189,7 @@ export const needsRestart = (facts: RevertInput): boolean =>
     );
   });
 
+/** Whether Homeostat restarts the workload: it needs a restart, and one is allowed. */
 export const restarts = (facts: RevertInput): boolean =>
   needsRestart(facts) && mayReplace(facts) && mayPromote(facts);
 
@@ -214,7 +226,8 @@ export const predict = (facts: RevertInput): readonly PredictedState[] => {
   const desiredReplicas = Number(scaled?.healthy ?? workload.desiredReplicas);
   const serving = peers.filter(serves);
   const maxUnavailable = unavailable(workload, at(facts.read, 'workload'));
-  // Without a restart, the pods from before the deploy stay: they already have the template that comes back.
+  // Only pods that were created since `sinceMs` are stopped. A restart replaces all, hence 0. Without one, the pods
+  // from before the deploy stay, if their whole template comes back.
   const sinceMs = restarts(facts) ? 0 : facts.revert?.deploy?.fromMs || 0;
   const restoresWholeTemplate = editsOf(facts).every(
     (each) => !editsWorkload(each, facts) || !each.isPartial,

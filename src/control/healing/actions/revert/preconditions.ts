@@ -44,11 +44,15 @@ import {
 import { intents, writtenObjects } from './requests.ts';
 import { onEveryWorkload, stepOfOwner, wayBack } from './way-back.ts';
 
-/** Field managers of programs that reconcile what they write. `manager` is the default of kubebuilder. */
+/**
+ * Matches the field managers of programs that would write their change again: generic names, the database manager
+ * Patroni, autoscalers and tools for progressive delivery. `manager` is the default name of an operator built with
+ * kubebuilder.
+ */
 const CONTROLLERS =
   /controller|operator|^manager$|patroni|keda|flagger|scaler|kube-green|rollouts/i;
 
-/** Labels by which a selector picks a single pod. */
+/** Matches the labels by which a selector picks a single pod, such as `statefulset.kubernetes.io/pod-name`. */
 const ONE_POD = /(?:^|\/)pod-(?:name|index)$/;
 
 const annotationsOf = (raw: unknown) => textsAt(raw, 'metadata', 'annotations');
@@ -67,6 +71,7 @@ const protectedBy = ({ kinds, checksums }: ObjectEdit, raw: unknown): string | n
   const forbidsRollback = [raw, at(raw, 'spec', 'template')].some((each) =>
     isMarked(annotationsOf(each), NO_ROLLBACK),
   );
+  // The annotation forbids going back to an earlier release. Restoring only checksums keeps the release.
   if (forbidsRollback && !checksums && kinds.includes('Template'))
     return `has the annotation \`${NO_ROLLBACK}\``;
   const labels = textsAt(raw, 'metadata', 'labels');
@@ -74,6 +79,7 @@ const protectedBy = ({ kinds, checksums }: ObjectEdit, raw: unknown): string | n
   return mark && `has ${mark}`;
 };
 
+/** Refuses an object that a controller owns or steers, where a revert would be overwritten or misdirect traffic. */
 const controllerObjection = (
   { manager, kinds, fields }: ObjectEdit,
   raw: unknown,
@@ -96,7 +102,10 @@ const controllerObjection = (
     : null;
 };
 
-/** A scaling to zero leaves no field manager, so this looks for an HPA. KEDA keeps one for each of its targets. */
+/**
+ * Refuses to restore replicas that an autoscaler manages. A scaling to zero leaves no field manager that would show who
+ * made it, so this looks for a HorizontalPodAutoscaler instead. That finds KEDA too, which keeps one for each target.
+ */
 const autoscalerObjection = (facts: RevertInput): string | null => {
   const { kind, namespace, name } = facts.workload.ref;
   const scaler = autoscalerOf(facts.workload.ref, listAt(facts.read, 'autoscalers'));
@@ -131,6 +140,7 @@ const changedSince = (facts: RevertInput): string | null => {
 
 /** Refuses after a newer release, whose image may need the changed values. */
 const releasedSince = (facts: RevertInput): string | null => {
+  // Before the HealingAction exists, `Infinity` makes no release count as newer.
   const plannedMs =
     facts.history.find(({ name }) => name === facts.record.name)?.createdAtMs ?? Infinity;
   const released = workloadsOf(facts).find(({ deploy }) =>
@@ -161,20 +171,25 @@ const newSuspect = ({ revert, deploy }: RevertInput): string | null => {
     : null;
 };
 
-/** One deploy may cause an Incident for each of its workloads, and gets one request. */
+/**
+ * Refuses a new revert while another awaits approval or is writing. One deploy may cause an Incident for each of its
+ * workloads, and should get only one request.
+ */
 const alreadyRequested = ({ history, record, workload }: RevertInput): string | null => {
   const other = history.find(
     ({ digest, phase, open }) =>
+      // Only a revert has a digest.
       digest !== undefined && (phase === 'AwaitingApproval' || (open && phase !== 'Verifying')),
   );
-  return other && record.spec === undefined
+  const isNewRequest = record.spec === undefined;
+  return other && isNewRequest
     ? `HealingAction ${other.name} already undoes a change to ${workload.ref.name}`
     : null;
 };
 
 /**
- * Refuses a change whose revert was rejected or taken back. A change that merely came back is no user's decision, since
- * deploy tools write their stored values again.
+ * Refuses a change whose revert was rejected or taken back. A change that merely came back after a revert is not
+ * refused: deploy tools write their stored values again, so that need not be anybody's decision.
  */
 const earlierRevertObjection = (facts: RevertInput): string | null => {
   const earlier = earlierReverts(facts).find(
@@ -188,6 +203,7 @@ const earlierRevertObjection = (facts: RevertInput): string | null => {
 
 /** A workload is often scaled to zero so that a Job can restore its volume. It must not start on a partial restore. */
 const halfWrittenClaim = (facts: RevertInput): string | null => {
+  // `Infinity` if the workload was not scaled to zero, so that no Job counts.
   const stoppedMs =
     editsOf(facts).find(
       ({ object }) =>
@@ -195,6 +211,7 @@ const halfWrittenClaim = (facts: RevertInput): string | null => {
     )?.atMs ?? Infinity;
   const writers =
     facts.claimUsers?.filter(({ writes, endMs }) => writes && endMs >= stoppedMs) ?? [];
+  // A Job that has failed or is suspended matters only if no later Job has written to the same claim.
   const unfinished = writers.find(
     (job) =>
       job.isStopped &&
@@ -208,7 +225,10 @@ const halfWrittenClaim = (facts: RevertInput): string | null => {
 const hasProblem = ({ revert }: RevertInput, state: string): boolean =>
   revert?.problems.some((each) => each.state === state) === true;
 
-/** Restoring only checksums would change nothing. A proposal with a refusal passes, so that a later check reports it. */
+/**
+ * Refuses if there are no edits, or only checksums, which would change nothing but restart the pods. A refused proposal
+ * has no edits either, but passes here, so that a later check reports its more exact reason.
+ */
 const nothingToRestore = (facts: RevertInput): string | null => {
   if (facts.revert?.refusal) return null;
   const restoresMoreThanChecksums = editsOf(facts).some(
@@ -218,6 +238,7 @@ const nothingToRestore = (facts: RevertInput): string | null => {
   return `no other version is known with which ${facts.workload.ref.name} was healthy: undo the change from your own manifests`;
 };
 
+/** The first check that objects gives the refusal, with its manual step. */
 export const preconditions: readonly Precondition<RevertParams>[] = [
   onEveryWorkload(notOverwritten),
   {
@@ -299,6 +320,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     manualStep: stepOfOwner,
   }),
   {
+    // Unlike the check that the failure has not ended, this also refuses if its state is unknown.
     title: 'Does a problem of the Incident fire now?',
     reason: 'StaleData',
     objection: (facts) =>

@@ -43,7 +43,11 @@ import { changesWorkload, hasNewImage, isSameChange, needsUndo, type Scope } fro
 
 const MAX_SUMMARY = 400;
 
-/** Whether a change could cause a fault by itself. A new chart version in the pods' labels, or a checksum, cannot. */
+/**
+ * Whether a change could cause a fault by itself. An ordinary scaling can only if it is a suspect scale-down from a
+ * manifest. A new chart version in the pods' labels, or a checksum, cannot, unless a Service has an outage: its
+ * selector may use that label.
+ */
 const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
   if (change.kind === 'Replicas' && !needsUndo(change)) {
     const isFromManifest = change.origin !== undefined || change.manager.endsWith('-apply');
@@ -53,6 +57,7 @@ const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
     change.kind === 'Template' &&
     change.fields.length > 0 &&
     pathsOf([change]).every((path) =>
+      // A label whose name ends in `chart` or `version`, or an annotation with `checksum` in its name.
       /metadata\.(labels.*(chart|version)$|annotations.*checksum)/.test(path),
     ) &&
     scope.context.symptoms.every(({ outage }) => outage?.service === undefined);
@@ -62,7 +67,11 @@ const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
 const isTarget = ({ context }: Scope, { ref }: WorkloadFacts): boolean =>
   healableIn(context.targets).some((each) => each.ref.uid === ref.uid);
 
-/** Another reader of a restored ConfigMap is restarted if it has started with the edit, and a restart costs it nothing. */
+/**
+ * Whether another workload that reads a restored ConfigMap is restarted too. It must have started with the edit, and
+ * have run in its present version without it. And the restart must cost nothing: the workload fails already, or
+ * replaces its pods one by one.
+ */
 const isRestarted = (scope: Scope, workload: WorkloadFacts): boolean => {
   const reaching = scope.reaching(workload);
   const goesBack = (change: ObservedChange): boolean =>
@@ -76,6 +85,7 @@ const isRestarted = (scope: Scope, workload: WorkloadFacts): boolean => {
     (each) =>
       each.kind === 'Template' && needsUndo(each) && each.atMs > edit.atMs && !goesBack(each),
   );
+  // A workload that was created or released since the edit may need the new values.
   if (!existedBefore || keepsLaterRelease) return false;
   return (
     scope.isAtFault(workload) ||
@@ -113,7 +123,11 @@ const withdrawnPages = ({ context }: Scope): string | false => {
   );
 };
 
-/** Whether a wrong port of a Service fails requests. Open connections outlast it, but a proxy follows at once. */
+/**
+ * Whether a wrong port of a Service is known to fail requests. Open connections outlast the change, so it may do no
+ * harm yet. It does if errors are measured, or if a route leads to the Service, since a proxy follows the change at
+ * once.
+ */
 const cutsOffRequests = ({ context: { state, symptoms }, first }: Scope, service = ''): boolean =>
   symptoms.some(({ detector }) => detector === 'ErrorRate') ||
   state.routes
@@ -140,6 +154,7 @@ const isNamedByKubernetes = (scope: Scope): boolean => {
   );
 };
 
+/** The workloads that the diagnosis blames, as `Kind/name`. */
 const failingIn = ({ suspect, context }: Scope) => blamedIn(context.weighed, suspect);
 
 /** The refusal for the workloads that would stay, and have come to depend on what goes back. */
@@ -192,16 +207,17 @@ const hasCrashedSinceDeploy = (scope: Scope): boolean =>
 
 /**
  * Says why the revert is refused as a whole, even if each object could be restored.
- * @param left the changes of the undone deploys that would stay
+ * @param leftChanges the changes of the undone deploys that would stay
  */
 const obstacleIn = (
   scope: Scope,
   workloads: readonly WorkloadFacts[],
-  left: readonly ObservedChange[],
+  leftChanges: readonly ObservedChange[],
 ): string | undefined => {
   const nonTarget = workloads.find((each) => !isTarget(scope, each));
   if (nonTarget)
     return `${nonTarget.ref.kind} ${nonTarget.ref.name} would have to go back too, and is no target of the policy`;
+  // The first workload is not refused here: the preconditions check its data more exactly.
   const database = workloads.find(
     (each) => each !== scope.first && mayHaveConvertedData(scope, each),
   );
@@ -210,11 +226,12 @@ const obstacleIn = (
   const isNeeded = (change: ObservedChange): boolean =>
     scope.isSuspect(change) ||
     workloads.some((each) => scope.needs(each).hosts.has(change.object.name));
-  const deleted = left.find((each) => isWorkloadDeletion(scope, each) && isNeeded(each));
+  const deleted = leftChanges.find((each) => isWorkloadDeletion(scope, each) && isNeeded(each));
   if (deleted) return `${nameOf(deleted)} was deleted, and a revert creates no workload`;
   const maintenance = scope.changes
     .flatMap(({ fields }) => fields)
     .find(({ path, how }) => how !== 'removed' && isMaintenanceSwitch(path));
+  // A maintenance mode rejects requests, but crashes no pod. So after a crash, the setting is treated like any other.
   return maintenance && !hasCrashedSinceDeploy(scope)
     ? `${maintenance.path} looks like the switch of a maintenance mode, so the failures are taken as intended`
     : undefined;
@@ -248,6 +265,7 @@ const inOrder = (scope: Scope, objects: readonly ChangedObject[]): readonly Chan
   return objects.toSorted((a, b) => rankOf(a) - rankOf(b));
 };
 
+/** Summarizes what is undone. `deploy` is set only if a deploy tool made the change, and not for an edit by hand. */
 const describeDeploy = (scope: Scope): Pick<RevertProposal, 'summary' | 'deploy'> => {
   const first = scope.deploys[0] ?? scope.suspected;
   const last = scope.deploys.at(-1) ?? first;
@@ -258,15 +276,20 @@ const describeDeploy = (scope: Scope): Pick<RevertProposal, 'summary' | 'deploy'
   // `kubectl scale` has the same field manager as a server-side apply.
   const isScaledByHand = manager === 'kubectl' && changes.every(({ kind }) => kind === 'Replicas');
   if (!isDeployTool(manager) || isScaledByHand) return { summary };
-  const lead = `${count > 1 ? `${count} deploys` : 'the deploy'} ${origin ? 'of' : 'by'} ${deployName(last)}`;
+  const subject = `${count > 1 ? `${count} deploys` : 'the deploy'} ${origin ? 'of' : 'by'} ${deployName(last)}`;
   return {
     deploy: { manager, origin, fromMs: first.fromMs, toMs, count },
     summary:
-      origin || changes.length > 1 ? `${lead} changed ${nameList(changes.map(nameOf))}` : summary,
+      origin || changes.length > 1
+        ? `${subject} changed ${nameList(changes.map(nameOf))}`
+        : summary,
   };
 };
 
-/** A workload that would only be restarted, or get its checksums back, is left out if it is protected or no target. */
+/**
+ * Whether a workload of the scope is part of the revert. The first always is, and so is one whose template or replicas
+ * go back. One that would only be restarted, or get its checksums back, is left out if it is protected or no target.
+ */
 const takesPart = (
   scope: Scope,
   workload: WorkloadFacts,
@@ -280,7 +303,9 @@ const takesPart = (
 };
 
 /**
- * Returns `undefined` if there is nothing to undo, or if someone has changed a suspect again.
+ * Builds the proposal, or one with a refusal if there is no way back. Returns `undefined` if a revert is beside the
+ * point: the suspect is of a kind that is never written, no possible cause would go back, or someone has changed a
+ * suspect again.
  * @param rows the suspects of the Incident
  */
 export const proposalFor = (
@@ -303,14 +328,17 @@ export const proposalFor = (
   const left = scope.deploys
     .flatMap(({ changes }) => changes)
     .filter((each) => needsUndo(each) && !restoredKeys.has(keyOf(each.object)));
+  // Each further workload counts as a write too, since it may be restarted.
   const writeCount = new Set([...restoredKeys, ...workloads.slice(1).map(({ ref }) => keyOf(ref))])
     .size;
   const texts = describeDeploy(scope);
 
   // Check whether there is a way back.
   const refusal = decisions.find((each) => each.refusal)?.refusal;
+  // Nothing that could be the cause would go back, as when it has been restored already. That is not worth a refusal.
   if (refusal === undefined && !causes.some(({ object }) => restoredKeys.has(keyOf(object))))
     return undefined;
+  // This refusal comes first, because the others advise undoing the deploy by hand, which would break the dependents.
   const dependentsRefusal = refusalForDependents(scope, nowMs);
   if (dependentsRefusal) return { ...texts, objects: [], doubts: [], ...dependentsRefusal };
   const obstacle =
@@ -337,6 +365,8 @@ export const proposalFor = (
         left.length > 0 && `it leaves ${nameList(left.map(nameOf))}, which the same deploy changed`,
       ),
       ...decisions.flatMap(({ doubts = [] }) => doubts),
+      // Each suspect that stays may be the real cause. A newly created ConfigMap is not, as it acts only through a
+      // template.
       ...rows
         .filter((each) => !restoredKeys.has(keyOf(each)))
         .filter(({ type, operation }) => type !== 'ConfigMap' || operation !== 'Created')

@@ -59,7 +59,8 @@ const planFor = (
 ): readonly Plan[] => {
   const { changes: context, incident, policy } = problem;
   const warmedUp = context?.symptoms.filter((each) => !isWarmingUp(each)) ?? [];
-  // The guard `minHealthy` needs to know that requests fail.
+  // A plan carries one symptom. An error rate is preferred, because the guard `minHealthy` lets more pods be stopped
+  // if it knows that their requests fail anyway.
   const evidence =
     warmedUp.find(({ detector }) => detector === 'ErrorRate') ??
     warmedUp[0] ??
@@ -87,8 +88,8 @@ const planFor = (
 };
 
 /**
- * Whether the release is older than this process. Such a process may have no previous pods to compare the release with,
- * and then proposes no rollback.
+ * Whether the release has no verdict, and was made before this operator process watched the workload. The process may
+ * then have no previous pods to compare the release with, so no rollback would come, and a revert has to step in.
  */
 const predatesProcess = (
   { releaseVerdict, nowMs }: PlanInput,
@@ -121,6 +122,7 @@ const candidatesFor = (
   const rows = scope.context.suspectRows.filter(({ type }) => type !== 'Flag');
   const revert = proposalFor(scope, rows, nowMs);
   if (revert === undefined || isUndone(scope)) return [];
+  // A rule names its own action, so it never leaves the work to `rollback`.
   const isLeftToRollback =
     !isRule &&
     isForRollback(scope, revert, problem.policy) &&
@@ -140,6 +142,7 @@ const candidatesFor = (
   );
 };
 
+/** Returns the plan that takes back an earlier revert which made things worse; none if there is no such revert. */
 const takingBack = (
   problem: PlanInput,
   step: PlanStep,
@@ -170,7 +173,7 @@ const proposeForRule = (problem: PlanInput, step: PlanStep): readonly CandidateP
     )
     .filter(({ change }) => change.atMs >= beganAtMs(evidence) - BEFORE_MS.listed)
     .sort((a, b) => b.change.atMs - a.change.atMs);
-  // A later change may be the fix.
+  // Nothing is proposed if Homeostat made the last change, or if it followed the trigger and so may be the fix.
   if (!workload || !last || !needsUndo(last.change) || last.change.atMs > beganAtMs(evidence))
     return [];
   return candidatesFor(problem, step, new Scope(context, last, [last], workload), true);
@@ -184,7 +187,8 @@ export const proposal: Omit<Remedy, 'id'> = {
     const { changes: context, suspects = [] } = problem;
     if (context === undefined) return [];
     const takeBackPlans = takingBack(problem, step, context);
-    // A revert that has made things worse looks like a bad release, of which a rollback would undo only a part.
+    // A revert that has made things worse looks like a bad release, so a rollback may be proposed too. That would undo
+    // only a part of the revert, which is why this plan excludes all others.
     if (takeBackPlans.length > 0)
       return takeBackPlans.map((plan) => ({
         ...plan,
@@ -210,6 +214,7 @@ export const proposal: Omit<Remedy, 'id'> = {
       if (candidates.some(({ revert }) => !revert?.refusal)) return candidates;
       refused.push(...candidates);
     }
+    // No suspect can be reverted. The first refusal is passed on, so that the Incident can say why.
     return refused.slice(0, 1);
   },
 };

@@ -69,7 +69,10 @@ const workloadIntent = (verb: string, { workload, read }: RevertInput, body: unk
 
 const imagesOf = (template: unknown): string => releaseTraits(null, template).images.join();
 
-/** Without a promotion, an Argo Rollout would wait at each pause while the bad pods serve. */
+/**
+ * The writes that follow the restored values: restarts, and promotions. Without a promotion, an Argo Rollout would wait
+ * at each pause while the bad pods serve.
+ */
 const rolloutIntents = (facts: RevertInput) =>
   workloadsOf(facts).flatMap((each) => [
     ...(restarts(each) ? [workloadIntent('restart', each, facts.record.name)] : []),
@@ -82,8 +85,9 @@ export const intents = (facts: RevertInput): readonly Intent[] =>
   numbered([...objectIntents(facts, ['restore', 'handBack']), ...rolloutIntents(facts)]);
 
 /**
- * The intents that take a revert back, which are sent from the last done write down. `restartAgain` comes last, since
- * the pods must start after the values are back.
+ * The intents that take a revert back. There is one for each write, at the same index, and they are sent from the last
+ * done write down. That is why `handBack` is listed before `reapply`, although it is sent after it. `restartAgain` is
+ * an extra intent that is sent at the very end, since the pods must start after the values are back.
  */
 export const undoIntents = (facts: RevertInput): readonly Intent[] =>
   numbered([
@@ -92,6 +96,7 @@ export const undoIntents = (facts: RevertInput): readonly Intent[] =>
     ...(restarts(facts) ? [workloadIntent('restartAgain', facts, facts.record.name)] : []),
   ]);
 
+/** Lists each object that is written once: the edited objects, and the workloads that are only restarted. */
 export const writtenObjects = (facts: RevertInput): WrittenObject[] => {
   const row = (object: ObjectName, isNew = false): WrittenObject => {
     const { group, resource, name } = placeOf(object);
@@ -120,6 +125,7 @@ const withOwners = (intent: Intent, { object, owners: managers }: ObjectEdit): I
 type Sending = Parameters<Action['request']>[2];
 type Requests = Pick<Action, 'request' | 'probe'>;
 
+/** Builds a merge patch. With the UID and resourceVersion in its metadata, it fails if the object has changed since. */
 const patch = (object: ObjectName, fields: object, { preconditions, dryRun }: Sending) =>
   ({
     ...placeOf(object),
@@ -129,9 +135,11 @@ const patch = (object: ObjectName, fields: object, { preconditions, dryRun }: Se
     body: { ...fields, metadata: { ...Object(at(fields, 'metadata')), ...preconditions } },
   }) as const;
 
+/** Builds the request for `restore`, `reapply` or `handBack`. A deleted object is created from its healthy manifest. */
 const requestFor = (intent: Intent, edit: ObjectEdit, sending: Sending) => {
   const { name, ...collection } = placeOf(edit.object);
   if (intent.verb === 'handBack') {
+    // An object that the revert has created again has a new UID, which the edit cannot know.
     const uid = edit.uid || textAt(sending.object, 'metadata', 'uid');
     return handBackRequest({ ...collection, name }, withOwners(intent, edit), {
       ...sending,
@@ -146,7 +154,10 @@ const requestFor = (intent: Intent, edit: ObjectEdit, sending: Sending) => {
   return { ...collection, verb: 'create', dryRun: sending.dryRun, body } as const;
 };
 
-/** A `restart` is done once the template has this action's stamp, and a `restartAgain` once that stamp is gone. */
+/**
+ * A restart writes the HealingAction's name into a pod annotation, as its "stamp". A `restart` is done once the
+ * template has that stamp, and a `restartAgain` once it no longer has. `keep` writes nothing, so it is always done.
+ */
 const probeRestart: Requests['probe'] = ({ verb, body = '""' }, workload) => {
   const stamp = textAt(workload, 'spec', 'template', 'metadata', 'annotations', RESTARTED_BY);
   const isRestarted = stamp === JSON.parse(body);
@@ -154,8 +165,9 @@ const probeRestart: Requests['probe'] = ({ verb, body = '""' }, workload) => {
 };
 
 /**
- * The Rollout's controller clears `promoteFull` when it first sees a template, so this waits until it has. A release
- * that came meanwhile is not promoted.
+ * Says whether a Rollout still has to be promoted. If it has another template than the restored one, a new release has
+ * come and must go through its steps, so the result is `done`. The Rollout's controller clears `promoteFull` when it
+ * first sees a template, so the result is `unknown` until it has.
  */
 const probePromotion = (
   { body = '{}' }: Intent,
@@ -191,6 +203,7 @@ const probeValues = (intent: Intent, object: unknown, edit: ObjectEdit): ProbeRe
   }
   if (hasValues(edit, 'healthy', object)) return 'done';
   if (hasValues(edit, 'changed', object)) return 'notDone';
+  // The object has neither side, so someone else has written it.
   return isRedeployed(edit, object) ? 'redeployed' : 'conflict';
 };
 
@@ -244,12 +257,14 @@ export const requestsWith = (edits: readonly ObjectEdit[]): Requests => ({
     const edit = editAt(edits, intent);
     const writesValues = VALUE_VERBS.includes(intent.verb);
     if (edit && writesValues) return { ...requestFor(intent, edit, sending), isConfidential: true };
+    // A verb that writes values gets here only without its edit, which is when the stored values are not loaded.
     const workload = writesValues ? { ...firstWorkload, namespace } : workloadAt(intent, namespace);
     if (intent.verb === 'promote')
       return {
         ...patch(workload, { status: { promoteFull: true } }, sending),
         subresource: 'status',
       };
+    // `restartAgain` needs a different stamp than `restart` wrote, or the template would not change.
     const stamp = `${JSON.parse(intent.body ?? '""')}${intent.verb === 'restart' ? '' : '-undone'}`;
     const template = { metadata: { annotations: { [RESTARTED_BY]: stamp } } };
     return patch(workload, { spec: { template } }, sending);

@@ -22,6 +22,7 @@ const MAX_MESSAGE = 1024;
 
 type Ports = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'events' | 'leadership'>;
 
+/** The fields whose return is reported. A checksum is left out, since it only follows from its ConfigMap. */
 const fieldsOf = ({ spec }: HealingAction): readonly WrittenField[] =>
   spec.revert?.fields?.filter(({ path }) => !checksumAt(path)) ?? [];
 
@@ -80,6 +81,7 @@ const reportReturnedValues = async (
 /** Returns a source of tasks. An object is read only when the log of changes has seen a new version of it. */
 export const returnedValueTasks = (ports: Ports, options: StoreOptions) => {
   const { state, clock, leadership } = ports;
+  // By UID of the HealingAction: the versions of its objects that were last checked in full, and when to check again.
   const lastChecks = new Map<string, { readonly versions?: string; readonly dueMs: number }>();
   return (): readonly Task[] => {
     if (!options.revertSecret) return [];
@@ -97,7 +99,7 @@ export const returnedValueTasks = (ports: Ports, options: StoreOptions) => {
         return [];
       const run = async (): Promise<void> => {
         const dueMs = clock.monoMs() + SWEEP_MS;
-        const versions = [
+        const snapshots = [
           ...new Set(
             fieldsOf(record).map((each) => state.changes.snapshot({ ...each, namespace })),
           ),
@@ -107,9 +109,10 @@ export const returnedValueTasks = (ports: Ports, options: StoreOptions) => {
           .workloads(namespace)
           .some(({ ref }) => ref.uid === record.spec.workload.uid);
         const isDone =
-          versions === last?.versions ||
+          snapshots === last?.versions ||
           (workloadExists && (await reportReturnedValues(ports, options, record)));
-        lastChecks.set(uid, { dueMs, ...(isDone && { versions }) });
+        // After an incomplete check no versions are remembered, so that the next one reads the objects again.
+        lastChecks.set(uid, { dueMs, ...(isDone && { versions: snapshots }) });
       };
       return { namespace, run };
     });

@@ -24,7 +24,7 @@ import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.t
 /** How long an edit is kept once its new version looks healthy too: a fault may show long after its change. */
 const RECENT_MS = 3_600_000;
 /** The other parts of a deploy, such as new objects, may be this much older than its first edit. */
-const LEAD_MS = 300_000;
+const BEFORE_FIRST_EDIT_MS = 300_000;
 /** The pause after each result of `#sync`, and (`check`) between two checks for displaced entries. */
 const PAUSE_MS = { idle: 1_000, written: 3_000, failed: 10_000, check: 60_000 } as const;
 /** The most namespaces in one write, since compressing blocks the thread that renews the Lease. */
@@ -43,23 +43,31 @@ interface Saved extends Stored {
 
 /** An edit of an object that has a healthy version from before it. */
 interface RecentEdit {
+  /** The edited object, as `Kind/name`. */
   readonly key: string;
   readonly atMs: UnixMs;
   readonly expiresMs: UnixMs;
 }
 
-/** Scalings by an autoscaler are not saved, since they would cause a write every few seconds. */
+/**
+ * Whether an autoscaler made a scaling. These are not saved, since they would cause a write every few seconds. A
+ * scaling to zero always is, because a revert may have to undo it.
+ */
 const isAutoscaling = ({ kind, fields, manager }: ObservedChange): boolean =>
   kind === 'Replicas' &&
   fields[0]?.to !== '0' &&
+  // No manager, as after a write to `scale`; the HorizontalPodAutoscaler's controller; KEDA; or any other scaler.
   /^$|^kube-controller-manager$|keda|scaler/.test(manager);
 
-/** Drops objects from the end until the entry fits. A revert that needs a dropped object is refused. */
+/**
+ * Drops objects from the end until the entry fits, both before and after compression; `undefined` if not even one does.
+ * A revert that needs a dropped object is refused.
+ */
 const trimmedToFit = (saved: Saved, maxBytes: number): Saved | undefined => {
-  let length = 0;
+  let jsonBytes = 0;
   const objects = saved.objects.filter(({ versions }) => {
-    for (const { manifest } of versions) length += manifest.length;
-    return length <= MAX_JSON_BYTES;
+    for (const { manifest } of versions) jsonBytes += manifest.length;
+    return jsonBytes <= MAX_JSON_BYTES;
   });
   // The compressed size cannot be predicted, so each attempt drops a quarter of the objects.
   for (let count = objects.length; count > 0; count = Math.floor(0.75 * count)) {
@@ -75,7 +83,9 @@ export class SavedDeploys {
   readonly #versions: HealthyVersions;
   /** For each namespace whose entry was loaded: the digest of what was last saved. */
   readonly #savedFor = new Map<string, string>();
+  /** When `#sync` runs next. */
   #dueMs = -Infinity;
+  /** When `#sync` next checks for displaced entries. */
   #checkMs = -Infinity;
 
   constructor(ports: Ports, options: StoreOptions, versions: HealthyVersions) {
@@ -111,11 +121,13 @@ export class SavedDeploys {
     const hasEdits = (namespace: string): boolean => this.#recentEdits(namespace).length > 0;
     const isCheckDue = clock.monoMs() >= this.#checkMs;
     if (isCheckDue) this.#checkMs = clock.monoMs() + PAUSE_MS.check;
+    // The Secret is read only if there may be work. A namespace that was never loaded has no digest, so it is outdated.
     if (!namespaces.some((each) => isOutdated(each) || (isCheckDue && hasEdits(each))))
       return 'idle';
     const read = await ValueStore.require(this.#ports, this.#options);
     if (read.kind === 'unknown') return 'failed';
     const store = read.value;
+    // Load before saving, or this process would overwrite what the previous leader knew.
     for (const each of namespaces) if (!this.#savedFor.has(each)) this.#load(store, each);
     const isDisplaced = (namespace: string): boolean =>
       isCheckDue && hasEdits(namespace) && !store.entry({ namespace, name: DEPLOYS });
@@ -123,8 +135,13 @@ export class SavedDeploys {
     return due.size === 0 ? 'idle' : this.#save(store, [...due].slice(0, MAX_NAMESPACES));
   }
 
+  /**
+   * Adopts the saved changes and versions of a namespace, unless they have expired or are from a former namespace of
+   * that name.
+   */
   #load(store: ValueStore, namespace: string): void {
     const { state, clock } = this.#ports;
+    // Marks the namespace as loaded. `[]` is the digest of no edits, so nothing is written until there is one.
     this.#savedFor.set(namespace, '[]');
     const saved = store.entry<Saved>({ namespace, name: DEPLOYS }) ?? {};
     const { changes = [], objects = [], storedMs = 0, expiresMs = 0 } = saved;
@@ -139,6 +156,7 @@ export class SavedDeploys {
     const share = historyShare(store.slots(), namespaces);
     const updates = namespaces.map((namespace) => {
       const edits = this.#recentEdits(namespace);
+      // An entry of `undefined` deletes what was saved for the namespace.
       const entry =
         edits.length > 0 ? trimmedToFit(this.#entryOf(namespace, edits), share) : undefined;
       if (edits.some(({ key }) => !entry?.objects.some(({ object }) => keyOf(object) === key)))
@@ -156,8 +174,8 @@ export class SavedDeploys {
   }
 
   /**
-   * Changes whenever the entry has to be saved again. It covers the Jobs that followed the edits, but only by their
-   * images, so that the many Jobs of a work queue cause one write.
+   * Returns a text that changes whenever the entry has to be saved again. It covers the edits, and the Jobs that
+   * followed them. A Job counts only by its images, so that the many Jobs of a work queue cause one write.
    */
   #digest(namespace: string, edits: readonly RecentEdit[]): string {
     const images = this.#ports.state.changes.jobs
@@ -180,6 +198,7 @@ export class SavedDeploys {
       .map(({ object, atMs }) => ({
         key: keyOf(object),
         atMs,
+        // A healthy version that was read after the edit means that the edit looks sound, so it expires sooner.
         expiresMs: atMs + (this.#versions.lastReadMs(object) > atMs ? RECENT_MS : KEPT_MS),
       }))
       .filter(({ expiresMs }) => expiresMs > nowMs);
@@ -195,6 +214,8 @@ export class SavedDeploys {
     const editedMsOf = ({ object }: KnownVersions): number => editedMs.get(keyOf(object)) ?? 0;
     const objects = this.#versions
       .in(namespace)
+      // `editedMsOf` is 0 for an unedited object. That is saved only if it still exists, and only with its last
+      // version.
       .filter((each) => editedMsOf(each) > 0 || state.changes.snapshot(each.object) !== undefined)
       .map((each) => (editedMsOf(each) > 0 ? each : { ...each, versions: each.versions.slice(-1) }))
       .sort((a, b) => editedMsOf(b) - editedMsOf(a));
@@ -202,7 +223,10 @@ export class SavedDeploys {
       storedMs: clock.wallMs(),
       expiresMs: Math.max(...edits.map(({ expiresMs }) => expiresMs)),
       namespaceUid: state.namespace(namespace)?.uid,
-      changes: state.changes.saved(namespace, Math.min(...edits.map(({ atMs }) => atMs)) - LEAD_MS),
+      changes: state.changes.saved(
+        namespace,
+        Math.min(...edits.map(({ atMs }) => atMs)) - BEFORE_FIRST_EDIT_MS,
+      ),
       jobs: state.changes.jobs.in(namespace),
       objects,
     };

@@ -76,12 +76,13 @@ export class Scope {
   readonly context: ChangeContext;
   /** The suspect that the scope starts from. */
   readonly suspect: WeighedChange;
+  /** All suspects of the Incident, including `suspect`. */
   readonly suspects: readonly WeighedChange[];
   /** The workload that the suspect reaches. */
   readonly first: WorkloadFacts;
   /** All changes of the namespace. */
   readonly log: readonly ObservedChange[];
-  /** The first deploy with a suspect. */
+  /** The earliest deploy that contains a suspect. "Earlier" and "later" deploys are relative to this one. */
   readonly suspected: Deploy;
   /** The deploys that are undone, the oldest first. */
   deploys: readonly Deploy[];
@@ -179,7 +180,10 @@ export class Scope {
     );
   }
 
-  /** Whether the object has not been healthy since this change, and the change has not been undone. */
+  /**
+   * Whether a change came after the object's last healthy version from before the suspected deploy, and has not been
+   * undone. False if no healthy version is known, or if the change is of a kind that can stay.
+   */
   isUnproven(change: ObservedChange): boolean {
     const healthy = this.context.versions.before(change.object, this.suspected.fromMs);
     if (!needsUndo(change) || healthy === undefined) return false;
@@ -194,8 +198,11 @@ export class Scope {
   /** Whether the revision from before the suspect has been deleted, so that no rollback leads to it. */
   lacksHistory(): boolean {
     const { ref, revisionHistoryLimit = Infinity } = this.first;
+    // A workload without ReplicaSets, such as a StatefulSet, is assumed to keep its current revision and the allowed
+    // history.
     const keptRevisions = this.context.state.replicaSetCount(ref.uid) || revisionHistoryLimit + 1;
     return (
+      // Each template change from the suspect on has made a revision, so one more than that must have been kept.
       this.suspect.change.kind === 'Template' && keptRevisions <= this.#templatesSince().length
     );
   }
@@ -218,7 +225,10 @@ export class Scope {
     );
   }
 
-  /** Later releases by hand join the revert only if `rollback` lacks the history to go past them. */
+  /**
+   * The releases by hand that followed the suspect, if they have to join the revert. Usually they do not, because
+   * `rollback` can go back past them. It cannot once the revision from before the suspect has been deleted.
+   */
   #laterByHand(): readonly ObservedChange[] {
     return (this.lacksHistory() ? this.#templatesSince().slice(1) : []).filter(
       (each) => needsUndo(each) && each.manager !== '' && !isDeployTool(each.manager),
@@ -232,7 +242,10 @@ export class Scope {
       .filter(({ ref }) => ref.uid !== this.first.ref.uid);
   }
 
-  /** Adds the workloads and deploys that the present scope draws in. Returns whether it has added any. */
+  /**
+   * Recomputes `changes`, and adds the workloads and deploys that the present scope draws in. Returns whether it has
+   * added any, in which case these may draw in more.
+   */
   #grow(): boolean {
     const size = (): number => this.deploys.length + this.workloads.size + this.#sharing.size;
     const before = size();
@@ -243,6 +256,8 @@ export class Scope {
         !isHomeostatChange(each) && (this.isDeployed(each) || isDuring(each, this.suspected)),
     );
     this.changes = nearbyChanges.filter((change) => {
+      // A change of an undone deploy counts for any workload in scope. One that another tool made at the same moment
+      // counts only for the workloads of `#sharing`.
       const candidates = this.isDeployed(change) ? this.workloads : this.#sharing;
       return [...candidates].some((workload) => this.uses(workload, change));
     });
@@ -314,7 +329,11 @@ export class Scope {
     );
   }
 
-  /** An earlier deploy that worked stays, unless a restored object goes back past it, which would leave half of it. */
+  /**
+   * Whether an earlier deploy can stay, given its changes. It must have worked: its objects served, and no symptom
+   * began before the suspected deploy. And the revert must not restore a part that it changed too, since that part
+   * would go back to before the earlier deploy, and leave only half of it.
+   */
   #mayStay(changes: readonly ObservedChange[]): boolean {
     const { versions, symptoms } = this.context;
     const { fromMs } = this.suspected;

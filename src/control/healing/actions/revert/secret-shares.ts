@@ -9,7 +9,7 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isRecord, parseJson } from '../../../../base/domain/runtime/json.ts';
 
-/** Measured in base64, although a Secret limits only the decoded size, so a margin remains. */
+/** Sizes of entries in base64. Kubernetes limits the decoded size, which is a quarter less, so a margin remains. */
 const MAX_BYTES = {
   all: 2 ** 20,
   /** Once all open requests take more than this, each namespace is held to `small`, so none crowds out the others. */
@@ -23,8 +23,9 @@ export const MAX_JSON_BYTES = 2 ** 20;
 /** Entries up to this size are not compressed, since earlier versions of the plugin read only those. */
 const PLAIN_BYTES = 2 ** 12;
 /**
- * How a compressed entry begins. Unlike gzip, zstd finds the copies of a large file: both of its versions, and the
- * annotation of `kubectl apply`.
+ * The magic number of zstd in base64, by which a compressed entry is recognized. An entry may contain a large file
+ * several times: in both versions, and in the annotation of `kubectl apply`. zstd finds copies that far apart, and gzip
+ * does not.
  */
 const ZSTD_IN_BASE64 = 'KLUv';
 
@@ -43,7 +44,7 @@ export interface Slot {
   readonly expiresMs: UnixMs | undefined;
 }
 
-/** Returns `undefined` if the entry is larger than `MAX_JSON_BYTES`. */
+/** Encodes an entry for the Secret, compressed if it is large; `undefined` if it is larger than `MAX_JSON_BYTES`. */
 export const packed = (entry: Stored): string | undefined => {
   const json = Buffer.from(JSON.stringify(entry));
   if (json.length > MAX_JSON_BYTES) return undefined;
@@ -68,7 +69,10 @@ const isHistory = ({ expiresMs }: Slot): boolean => expiresMs !== undefined;
 const bytesOf = (slots: readonly Slot[]): number =>
   slots.reduce((sum, { bytes }) => sum + bytes, 0);
 
-/** How large another open request of a namespace may be. */
+/**
+ * How large another open request of a namespace may be. Usually a namespace may use `namespace` bytes of the `shared`
+ * half of the Secret. When that half is full, it may still use `small` bytes of the rest.
+ */
 export const spaceForRequest = (slots: readonly Slot[], namespace: string): number => {
   const open = slots.filter((each) => !isHistory(each));
   const usedByAll = bytesOf(open);
@@ -88,15 +92,19 @@ export const historyShare = (slots: readonly Slot[], writers: readonly string[])
   return Math.min(MAX_BYTES.namespace, free / sharing.size);
 };
 
-/** The history that has to go for the rest to fit: the namespace that has the most loses its oldest. */
+/**
+ * Returns the history to delete so that the Secret and each namespace are within their limits. In each step, the
+ * namespace with the most history loses its oldest entry.
+ */
 export const displaced = (slots: readonly Slot[]): readonly Slot[] => {
   const oldestFirst = slots.filter(isHistory).sort((a, b) => a.storedMs - b.storedMs);
-  const shares = [...Map.groupBy(oldestFirst, ({ namespace }) => namespace).values()];
+  const historyByNamespace = [...Map.groupBy(oldestFirst, ({ namespace }) => namespace).values()];
   const dropped: Slot[] = [];
   for (;;) {
-    const largest = shares.reduce((a, b) => (bytesOf(b) > bytesOf(a) ? b : a), []);
+    const largest = historyByNamespace.reduce((a, b) => (bytesOf(b) > bytesOf(a) ? b : a), []);
     const fits =
       bytesOf(slots) - bytesOf(dropped) <= MAX_BYTES.all && bytesOf(largest) <= MAX_BYTES.namespace;
+    // `shift` also removes the entry from `historyByNamespace`, so the next step sees the smaller size.
     const oldest = largest.shift();
     if (fits || oldest === undefined) return dropped;
     dropped.push(oldest);

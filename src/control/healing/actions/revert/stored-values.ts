@@ -29,7 +29,7 @@ const PRUNE_MS = 60_000;
 /** After this time any shard deletes an entry, since no shard owns a deleted namespace. */
 const ORPHANED_MS = 30 * 86_400_000;
 const RETRY_MS = 5_000;
-/** History and other namespaces' requests are written to the same Secret. */
+/** How often a write is retried after a conflict. Conflicts are normal, since all namespaces share one Secret. */
 const MAX_CONFLICTS = 3;
 
 type Ports = ReadPorts & Pick<ExecutionPorts, 'leadership'>;
@@ -43,6 +43,7 @@ const refused = (facts: RevertInput, why: string): Refusal & { readonly remedy?:
   };
 };
 
+/** Words the decoded size: four characters of base64 stand for three bytes. */
 const kibOf = (base64Length: number): string => `${((0.75 * base64Length) / 1024).toFixed(1)} KiB`;
 
 /**
@@ -78,13 +79,16 @@ const put = async (
   if (facts.revert === undefined) return null;
   const store = await ValueStore.require(ports, options);
   if (store.kind === 'unknown') return { reason: 'FactMissing', message: store.missing };
-  const { live: _, digest: __, problems: ___, key, ...reversal } = facts.revert;
+  // The first three are dropped, since they are read or computed again for each check. The digest key has its own
+  // entry.
+  const { live: _, digest: __, problems: ___, key: digestKey, ...reversal } = facts.revert;
   const { namespace } = facts.workload.ref;
   const { name } = facts.record;
   const entry = { ...reversal, edits: editsOf(facts), storedMs: facts.nowMs };
   const bytes = packed(entry)?.length;
   if (bytes === undefined)
     return refused(facts, `the previous and present values exceed ${MAX_JSON_BYTES / 2 ** 20} MiB`);
+  // An entry of the same name is about to be replaced, so it takes no space.
   const others = store.value
     .slots()
     .filter((each) => each.namespace !== namespace || each.name !== name);
@@ -93,7 +97,7 @@ const put = async (
       facts,
       `the values take ${kibOf(bytes)}, more than is left of this namespace's share of the operator's Secret`,
     );
-  const failure = await store.value.update([{ namespace, name, entry }], key);
+  const failure = await store.value.update([{ namespace, name, entry }], digestKey);
   if (failure === null) return null;
   return failure.isConflict && conflicts < MAX_CONFLICTS
     ? put(ports, options, facts, conflicts + 1)
@@ -109,6 +113,9 @@ export const storeValues = async (
   (await uncheckedObjects(ports, options, facts as RevertInput)) ??
   put(ports, options, facts as RevertInput);
 
+/**
+ * Whether the stored values must be loaded to carry on. A dry run writes nothing, and a verification has written all.
+ */
 export const needsValues = ({ withValues }: Action, record: HealingAction): boolean =>
   withValues !== undefined && record.spec.mode !== 'DryRun' && phaseOf(record) !== 'Verifying';
 
@@ -126,6 +133,7 @@ export const withStoredValues = async (
   const store = await ValueStore.read(ports, options);
   const values = store.kind === 'known' ? store.value?.get(record.metadata) : undefined;
   if (values !== undefined) return { ...action, ...action.withValues?.(values) };
+  // The Secret could be read, so the values are lost for good. After a failed read, the caller only tries again.
   if (store.kind === 'known') {
     const hasBegun = record.status?.steps !== undefined;
     const ending = {
@@ -154,6 +162,8 @@ const expiryOf = (
   }
   const record = state.actions(namespace).find(({ metadata }) => metadata.name === name);
   if (record === undefined) {
+    // The values are stored before their HealingAction is created, so a new entry may have none yet. The leader of the
+    // namespace waits briefly for it. Any other shard cannot be sure that there is none, and waits much longer.
     const graceMs = leadsNamespace ? PRUNE_MS : ORPHANED_MS;
     return clock.wallMs() - storedMs < graceMs ? expiresMs : 0;
   }
@@ -174,6 +184,7 @@ export const valuePruning = (ports: PruningPorts, options: StoreOptions) => {
       if (expiresMs === undefined) return [];
       const isKept = expiresMs > clock.wallMs();
       if (isKept && expiresMs === slot.expiresMs) return [];
+      // An entry that is kept is written again with its expiry, which makes it history. `undefined` deletes any other.
       const entry = isKept ? store.value.get(slot) : undefined;
       return { ...slot, entry: entry && { ...entry, expiresMs } };
     });

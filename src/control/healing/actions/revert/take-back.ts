@@ -56,8 +56,10 @@ const objectsIn = (record: HealingAction) => [
 const actedMsOf = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedAt ?? '');
 
 /**
- * Whether a recent change outside the undone deploy may be what fails. Changes to the revert's own objects count only
- * after it has finished, since its writes may lack a field manager.
+ * Whether a recent change outside the undone deploy may be what fails. From when a change counts depends on its object:
+ * - an object of the revert: once the revert has finished, since its own writes may lack a field manager
+ * - another object of the undone deploy: once the revert was planned, since earlier changes are that deploy
+ * - any other object: unless it had its whole effect before the compared window began
  */
 const mayBeOtherChange = (record: HealingAction, changes: readonly ObservedChange[]): boolean => {
   const revertedKeys = objectsIn(record).map(keyOf);
@@ -70,7 +72,6 @@ const mayBeOtherChange = (record: HealingAction, changes: readonly ObservedChang
   const countsFromMs = (change: ObservedChange): UnixMs => {
     if (revertedKeys.includes(keyOf(change.object)))
       return Date.parse(record.status?.finishedAt ?? '');
-    // An unrelated change is ignored only if it had its whole effect before the compared window began.
     return deployed.includes(change) ? plannedMs : plannedMs - MOUNT_DELAY_MS - WINDOW_MS.before;
   };
   return changes.some((change) => {
@@ -79,6 +80,10 @@ const mayBeOtherChange = (record: HealingAction, changes: readonly ObservedChang
   });
 };
 
+/**
+ * Adds up the requests of the steps that lie within a period. `ifWorse` singles out no pod, so these two groups have
+ * all.
+ */
 const sumOf = (steps: readonly ComparedStep[], fromMs: UnixMs, toMs: UnixMs): Outcomes =>
   steps
     .filter((each) => each.fromMs >= fromMs && each.toMs <= toMs)
@@ -87,7 +92,9 @@ const sumOf = (steps: readonly ComparedStep[], fromMs: UnixMs, toMs: UnixMs): Ou
 
 const shareOf = ({ bad, total }: Outcomes): number => bad / total;
 
-/** A z-test for two proportions. */
+/**
+ * Whether the share of failed requests has risen by enough, and by more than chance explains (a two-proportion z-test).
+ */
 const isWorse = (before: Outcomes, after: Outcomes): boolean => {
   const pooled = (before.bad + after.bad) / (before.total + after.total);
   const standardError = Math.sqrt(pooled * (1 - pooled) * (1 / before.total + 1 / after.total));
@@ -154,14 +161,16 @@ const lastingRise = (steps: readonly ComparedStep[], actedMs: UnixMs, effectiveM
   const untilMs = Math.max(effectiveMs, ...steps.map(({ toMs }) => toMs));
   const before = sumOf(steps, actedMs - WINDOW_MS.before, actedMs);
   const after = sumOf(steps, effectiveMs, untilMs);
-  // After a quick revert, `before` includes requests from before the fault.
+  // After a quick revert, `before` includes good requests from before the fault, which makes any later share look like
+  // a rise. So the share must also be higher than in the last seconds before the revert.
   const justBefore = sumOf(steps, actedMs - halfWindowMs, actedMs);
   if (justBefore.total >= MIN_REQUESTS && shareOf(after) - shareOf(justBefore) < MIN_RISE.share)
     return undefined;
   // If no request failed right after the revert, the later failures have another cause.
   const justAfter = sumOf(steps, effectiveMs, effectiveMs + halfWindowMs);
   if (justAfter.total >= MIN_REQUESTS && justAfter.bad === 0) return undefined;
-  // Neither a rise after a recovery counts, nor a rise that has passed.
+  // The share must be higher both at the start and at the end of the time since. That excludes a rise that came only
+  // after a recovery, and one that has passed.
   const isSteady = [effectiveMs, untilMs - halfWindowMs].every(
     (ms) => shareOf(sumOf(steps, ms, ms + WINDOW_MS.least)) > shareOf(before),
   );
@@ -181,7 +190,7 @@ export const ifWorse = (
   const { record, answers, nowMs } = check;
   if (mayBeOtherChange(record, check.changes?.() ?? [])) return undefined;
   const actedMs = actedMsOf(record);
-  const fromMs = effectiveMsOf(record);
+  const effectiveMs = effectiveMsOf(record);
   const sinceMs = actedMs - WINDOW_MS.before;
   const uids = new Set([
     ...workloadsIn(record).map(({ uid }) => uid),
@@ -193,6 +202,7 @@ export const ifWorse = (
     const query = {
       kind: 'compared-requests',
       workloadUid,
+      // No pod is singled out, and slow requests do not count as failed.
       podUid: '',
       slowMs: undefined,
       sinceMs,
@@ -200,12 +210,13 @@ export const ifWorse = (
     } as const;
     if (answer === undefined)
       return { kind: 'ask', as: workloadUid, question: { kind: 'query', query } };
+    // The query has failed, so it is not known whether more requests fail.
     if (answer.kind !== query.kind) return undefined;
     // A workload with requests only before or only after the revert would distort the comparison.
-    const sides = [sumOf(answer.steps, sinceMs, actedMs), sumOf(answer.steps, fromMs, nowMs)];
+    const sides = [sumOf(answer.steps, sinceMs, actedMs), sumOf(answer.steps, effectiveMs, nowMs)];
     if (sides.every(({ total }) => total > 0)) steps.push(...answer.steps);
   }
-  const rise = lastingRise(steps, actedMs, fromMs);
+  const rise = lastingRise(steps, actedMs, effectiveMs);
   if (rise === undefined) return undefined;
   const { before, after } = rise;
   const worsened = {
@@ -221,7 +232,11 @@ export const ifWorse = (
   });
 };
 
-/** A node or a dependency may have failed during the rollout. A caller's own errors may well come from the revert. */
+/**
+ * Whether the diagnosis confirms a cause that the revert cannot have brought about: a node, a zone, DNS, or another
+ * workload that is down or crashes. Mere errors of another workload do not count, since a caller's may well come from
+ * the revert.
+ */
 const hasOtherCause = (record: HealingAction, cause?: Cause | null): boolean => {
   if (!cause?.isConfirmed) return false;
   const { kind, party } = cause;
@@ -281,7 +296,8 @@ export const takeBackFor = ({
 };
 
 /**
- * Splits the pod annotations into single fields, since a restart has added one to a template that may have had none.
+ * Splits a field that has all pod annotations into one field for each; any other field stays as it is. The revert's
+ * restart may have added an annotation since, so the map as a whole would match neither side.
  */
 const byAnnotation = (field: ObjectEdit['fields'][number]): ObjectEdit['fields'] =>
   field.path.join('.') === 'spec.template.metadata.annotations'
@@ -292,7 +308,11 @@ const byAnnotation = (field: ObjectEdit['fields'][number]): ObjectEdit['fields']
       }))
     : [field];
 
-/** Swaps the healthy and the changed values of a stored revert. An object that the revert has created again stays. */
+/**
+ * Builds the revert that undoes a stored one, by swapping its healthy and changed values. An object that the stored
+ * revert has created again is not deleted.
+ * @param done the stored revert; `undefined` if its values are lost, which leads to a refusal
+ */
 export const takenBack = (
   { objects: _, ...texts }: RevertProposal,
   done: Reversal | undefined,

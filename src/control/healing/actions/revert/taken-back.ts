@@ -19,6 +19,7 @@ const changedInConfigMaps = (facts: RevertInput): readonly Setting[] =>
     .filter(({ object }) => object.kind === 'ConfigMap')
     .flatMap(({ object, fields }) =>
       fields.flatMap(({ path: [part, key = ''], changed, healthy }) =>
+        // A path is `data` or `binaryData` and a key. Under `metadata` is only kubectl's copy of the manifest.
         part === 'metadata' ? [] : changedInKey({ configMap: object.name, key }, changed, healthy),
       ),
     );

@@ -38,14 +38,20 @@ import { changesWorkload, hasNewImage, needsUndo, type Scope, showsInRequests } 
 const POLL_MS = 90_000;
 /** Most passing symptoms of a rollout end within this time, such as the exits of pods that wait for one another. */
 const TRANSIENT_MS = 60_000;
-/** The verdict on pods that crash may be `Pending` for a minute. A request just before an automatic rollback is wasted. */
+/**
+ * How long a revert waits for the verdict on a release, which may be `Pending` for a minute if pods crash. The verdict
+ * may start an automatic rollback, and an approval request just before that would be wasted.
+ */
 const VERDICT_MS = 75_000;
 /**
  * A new pod gets twice the fastest known start, plus `margin`, to become Ready. `unknown` stands in for that start if
  * no pod has been faster.
  */
 const START_MS = { unknown: 120_000, margin: 30_000 } as const;
-/** The values of `servingSinceMs` for a pod that is not Ready. */
+/**
+ * The values of `servingSinceMs` for a pod that does not serve. As infinities they can be compared with times: a pod
+ * that may start is Ready later than any time, so it is waited for, and a pod that fails gives nothing to wait for.
+ */
 const POD_FAILS = -Infinity;
 const POD_MAY_START = Infinity;
 
@@ -78,8 +84,9 @@ const servingSinceMs = (
 };
 
 /**
- * Whether the symptoms are known to have gone on after `sinceMs`. A detector fires for a while after its fault has
- * ended, and only failed requests say when they were last seen.
+ * Whether the symptoms are known to have gone on after `sinceMs`. That a detector still fires does not prove it, since
+ * it does so for a while after its fault has ended. Failed requests say when they were last seen. For any other
+ * symptom, that lag is subtracted from the present time.
  */
 const symptomsOutlast = (
   { context: { symptoms } }: Scope,
@@ -93,7 +100,10 @@ const symptomsOutlast = (
   return sinceMs < lastedUntilMs;
 };
 
-/** Whether the last deploy has nothing new, and ends by bringing back values that had been undone. */
+/**
+ * Whether the last of several deploys only brings back values that had been undone, as when a pipeline runs again after
+ * a revert. All its changes restore an earlier version, and its last change reverses an undo.
+ */
 const isRepeat = ({ log, deploys }: Scope): boolean => {
   if (deploys.length <= 1) return false;
   const changes = deploys.at(-1)?.changes ?? [];
@@ -104,7 +114,10 @@ const isRepeat = ({ log, deploys }: Scope): boolean => {
   return last.overwritesMs !== undefined || isInverse(before, last);
 };
 
-/** A deploy that follows the failure may be its fix, until its pods fail too or the symptoms outlast it. */
+/**
+ * Whether the last of several deploys may be the fix, because it followed the onset. It counts as one until a pod of it
+ * fails, or the symptoms go on after all its pods are Ready.
+ */
 const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const last = scope.deploys.at(-1) ?? scope.suspected;
   if (scope.deploys.length === 1 || last.fromMs <= onsetMs) return false;
@@ -117,7 +130,10 @@ const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   );
 };
 
-/** Whether a rollout stops all previous pods before it starts a new pod. */
+/**
+ * Whether a rollout stops all previous pods before it starts a new one. A workload without a Deployment's strategy
+ * (`rollout` is `null`), such as a StatefulSet, stops one pod at a time, which is all if it has only one.
+ */
 const stopsPodsFirst = ({ rollout, desiredReplicas }: WorkloadFacts): boolean =>
   rollout === null ? desiredReplicas === 1 : rollout.strategy === 'Recreate';
 
@@ -131,6 +147,8 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
     const { ref } = workload;
     if (!stopsPodsFirst(workload) || !templates.some((each) => changesWorkload(each, workload)))
       return false;
+    // Downtime explains failed or slow requests of other workloads. In the workload itself, it explains what its
+    // callers report and an outage of its pods, but no fault of a Service.
     const explainsAll = symptoms.every((each) => {
       if (subjectKey(each) !== ref.uid) return showsInRequests(each);
       const isPodOutage = each.outage !== undefined && each.outage.service === undefined;
@@ -139,6 +157,7 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
     const firstReadyMs = Math.min(
       ...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs),
     );
+    // The gap ends with the first Ready pod, or when a pod should have started at the latest.
     const gapEndMs = Math.min(firstReadyMs, lastDeployMs(scope) + START_MS.unknown);
     return explainsAll && onsetMs <= firstReadyMs && !symptomsOutlast(scope, gapEndMs, nowMs);
   });
@@ -162,7 +181,11 @@ const mayBeUndone = (scope: Scope, nowMs: UnixMs): boolean =>
     );
   });
 
-/** Returns what has to happen before the revert is submitted, as a clause; `undefined` if nothing has to. */
+/**
+ * Returns what has to happen before the revert is submitted, as a clause that follows "not undone before"; `undefined`
+ * if nothing has to. The first two waits, for unread ConfigMaps and for a possible fix, apply even if the cause is
+ * certain.
+ */
 export const awaitedBy = (
   scope: Scope,
   { deploy }: RevertProposal,
@@ -170,6 +193,8 @@ export const awaitedBy = (
 ): string | undefined => {
   const { context, suspect, first } = scope;
   const onsetMs = Math.min(...context.symptoms.map(beganAtMs));
+  // ConfigMaps are polled, so one that was last read before the deploy ended may have an edit that the revert would
+  // miss.
   const hasStaleConfigMaps =
     deploy !== undefined &&
     nowMs < deploy.toMs + POLL_MS &&
@@ -202,7 +227,10 @@ export const awaitedBy = (
     : undefined;
 };
 
-/** Whether `rollback` can see this fault. It needs unready pods, or a symptom that the workload itself shows. */
+/**
+ * Whether `rollback` can see this fault. It needs unready pods, or a symptom that the workload itself shows. It sees
+ * neither bad database statements nor the outage of a Service.
+ */
 const mayBeRolledBack = ({ first, suspect, context: { symptoms } }: Scope): boolean =>
   suspect.check !== 'BadStatements' &&
   symptoms.every(({ outage }) => outage?.service === undefined) &&
@@ -301,6 +329,7 @@ const cannotStart = ({ first, suspect, context }: Scope): boolean =>
  * and an approver may end the wait.
  */
 export const isStalled = (scope: Scope, { mode, releaseVerdict, nowMs }: PlanInput): boolean => {
+  // A release that has no verdict yet is treated like one whose verdict is pending.
   if (mode !== 'Auto' || (releaseVerdict ?? 'Pending') !== 'Pending') return false;
   const hasRelease = scope.changes.some(
     (each) => each.kind === 'Template' && changesWorkload(each, scope.first) && needsUndo(each),
@@ -324,20 +353,24 @@ export const rulesOutRollback = (
   const alsoChangesSettings =
     objects.some(({ object, keptPaths }) => object.kind === 'ConfigMap' || keptPaths.length > 0) &&
     scope.changes.some((each) => changesWorkload(each, first) && needsUndo(each));
+  // Failing requests are urgent, so any sign that a rollback will not come, or will not be enough, ends the wait.
   const failsRequests = context.symptoms.some(({ detector }) => detector === 'ErrorRate');
   if (failsRequests) {
-    // A verdict that comes later still leads to the automatic rollback.
+    // If only one object would go back, the wait has no limit, since a late verdict still leads to the automatic
+    // rollback.
     const isOverdue =
       objects.length > 1 && nowMs >= Math.min(...context.symptoms.map(beganAtMs)) + TRANSIENT_MS;
     return alsoChangesSettings || isOverdue || scope.deploys.length > 1 || !mayBeRolledBack(scope);
   }
+  // No requests fail, so the wait ends only for pods that keep crashing after a deploy that also changed settings.
   const isCrashing = scope
     .podsOf(first)
     .some(
       ({ facts }) =>
         !facts.ready && facts.containers.some(({ restartCount }) => restartCount >= MIN_CRASHES),
     );
-  // A ConfigMap that the template no longer reads may still exist, and then a rollback is enough.
+  // A ConfigMap that is only presumed pruned may still exist, and then a rollback is enough. So the verdict gets its
+  // full time.
   const isDue = objects.some(({ mayBePruned }) => mayBePruned)
     ? isVerdictOverdue(scope, nowMs)
     : nowMs >= lastDeployMs(scope) + TRANSIENT_MS;

@@ -13,12 +13,14 @@ import type { Reversal } from './edits.ts';
 import { displaced, packed, type Slot, type Stored, unpacked } from './secret-shares.ts';
 
 /**
- * The name of the entry that contains the secret key for digests. All other entries are named `NAMESPACE.HEALINGACTION`
- * or `NAMESPACE._deploys`.
+ * An "entry" is one item in the Secret's `data`. This one contains the "digest key": the secret that is mixed into each
+ * digest, so that nobody can guess a value from its digest. All other entries are named `NAMESPACE.HEALINGACTION` or
+ * `NAMESPACE._deploys`.
  */
 const DIGEST_KEY_ENTRY = 'key';
+/** Takes the place of a HealingAction's name in the entry with the recent deploys of a namespace. */
 export const DEPLOYS = '_deploys';
-/** History stays at most this long. */
+/** The longest time for which the values of an ended revert, or of a past deploy, are kept. */
 export const KEPT_MS = 86_400_000;
 
 export interface StoreOptions {
@@ -27,21 +29,24 @@ export interface StoreOptions {
   readonly revertSecret?: string | undefined;
 }
 
+/** Identifies an entry: `name` is that of a HealingAction, or `DEPLOYS`. */
 interface RecordName {
   readonly namespace: string;
   readonly name: string;
 }
 
-type Entry = Reversal & Stored;
+type RevertEntry = Reversal & Stored;
 type Data = Readonly<Record<string, string>>;
 
-const keyOf = ({ namespace, name }: RecordName): string => `${namespace}.${name}`;
+const entryNameOf = ({ namespace, name }: RecordName): string => `${namespace}.${name}`;
 
+/** Lists the owner, size and age of each entry, from which `secret-shares.ts` works out what still fits. */
 const slotsOf = (data: Data): readonly Slot[] =>
   Object.entries(data)
-    .filter(([key]) => key !== DIGEST_KEY_ENTRY)
-    .map(([key, text]) => {
-      const [namespace = '', ...rest] = key.split('.');
+    .filter(([entryName]) => entryName !== DIGEST_KEY_ENTRY)
+    .map(([entryName, text]) => {
+      // The name of a namespace has no dots, but that of a HealingAction may.
+      const [namespace = '', ...rest] = entryName.split('.');
       const { storedMs = 0, expiresMs } = unpacked(text) ?? {};
       return { namespace, name: rest.join('.'), bytes: text.length, storedMs, expiresMs };
     });
@@ -54,13 +59,17 @@ const placeOf = ({ operatorNamespace: namespace, revertSecret: name = '' }: Stor
   name,
 });
 
-export const storedEntry = (data: Data, record: RecordName): Entry | undefined => {
-  const entry = unpacked<Entry>(data[keyOf(record)]);
-  return Array.isArray(entry?.edits) ? (entry as Entry) : undefined;
+/** Returns the values of one revert; `undefined` if its entry is missing, damaged or of another kind. */
+export const storedEntry = (data: Data, record: RecordName): RevertEntry | undefined => {
+  const entry = unpacked<RevertEntry>(data[entryNameOf(record)]);
+  return Array.isArray(entry?.edits) ? (entry as RevertEntry) : undefined;
 };
 
 /** One version of the Secret, as it was read. A write fails if there is a newer version. */
 export class ValueStore {
+  /**
+   * The digest key. If the Secret has none yet, this is a new one, which is stored only when it is passed to `update`.
+   */
   readonly key: string;
   readonly #data: Data;
   readonly #write: (data: object) => ReturnType<ReadPorts['cluster']['send']>;
@@ -80,7 +89,7 @@ export class ValueStore {
       });
   }
 
-  /** The value is `null` if the Secret is known not to exist. */
+  /** Reads the Secret. The value is `null` if no Secret is configured, or if it is known not to exist. */
   static async read(ports: ReadPorts, options: StoreOptions): Promise<Fact<ValueStore | null>> {
     if (!options.revertSecret)
       return { kind: 'known', value: null, observedAtMs: 0, source: '--revert-secret' };
@@ -98,7 +107,10 @@ export class ValueStore {
       : { ...read, value: read.value };
   }
 
-  /** Identifies the values of a revert, so that the same change is recognized when it comes back. */
+  /**
+   * Identifies the values of a revert, so that the same change is recognized when it comes back. Edits that restore
+   * checksum annotations are left out, since those only follow from the ConfigMaps.
+   */
   digest({ edits }: Reversal): string {
     const values = edits
       .filter(({ checksums }) => !checksums)
@@ -106,12 +118,14 @@ export class ValueStore {
     return digestWith(this.key, values);
   }
 
-  get(record: RecordName): Entry | undefined {
+  /** Returns the stored values of the revert with this HealingAction. */
+  get(record: RecordName): RevertEntry | undefined {
     return storedEntry(this.#data, record);
   }
 
-  entry<T extends Stored>(name: RecordName): Partial<T> | undefined {
-    return unpacked<T>(this.#data[keyOf(name)]);
+  /** Returns an entry of any kind, without checking that it has the fields of `T`. */
+  entry<T extends Stored>(record: RecordName): Partial<T> | undefined {
+    return unpacked<T>(this.#data[entryNameOf(record)]);
   }
 
   slots(): readonly Slot[] {
@@ -120,27 +134,36 @@ export class ValueStore {
   }
 
   /**
-   * Sets entries, deletes those that are `undefined`, and displaces history to make space.
-   * @param key the key with which the digests of a new request were made
-   * @returns why the write failed; `null` if it is done
+   * Stores each `entry`, or deletes it from the Secret if it is `undefined`. If the result would be too large, old
+   * history is deleted in the same write. This object keeps showing the Secret as it was read.
+   * @param digestKey only for a new revert: the key with which its digests were made, which is stored with it
+   * @returns why the write failed; `null` if it is done, or if nothing had to change
    */
   async update(
     updates: readonly (RecordName & { readonly entry: Stored | undefined })[],
-    key?: string,
+    digestKey?: string,
   ): Promise<{ readonly isConflict: boolean; readonly message: string } | null> {
-    // Another writer has stored a different key, so the digests of the request would not match.
-    if (key !== undefined && (this.#data[DIGEST_KEY_ENTRY] ?? key) !== key)
+    // If the Secret had no digest key, the caller made its digests with a new one. Another writer may have stored its
+    // own since, and then those digests could never be recognized again.
+    const hasOtherDigestKey =
+      digestKey !== undefined && (this.#data[DIGEST_KEY_ENTRY] ?? digestKey) !== digestKey;
+    if (hasOtherDigestKey)
       return { isConflict: false, message: "the operator's Secret has just changed" };
-    const texts = new Map(updates.map((each) => [keyOf(each), each.entry && packed(each.entry)]));
-    const slots = [
-      ...this.slots().filter((each) => !texts.has(keyOf(each))),
-      ...[...texts].flatMap(([name, text]) => (text ? slotsOf({ [name]: text }) : [])),
+    // The new content by entry name. `undefined` marks an entry for deletion.
+    const newTexts = new Map(
+      updates.map((each) => [entryNameOf(each), each.entry && packed(each.entry)]),
+    );
+    const slotsAfterWrite = [
+      ...this.slots().filter((each) => !newTexts.has(entryNameOf(each))),
+      ...[...newTexts].flatMap(([name, text]) => (text ? slotsOf({ [name]: text }) : [])),
     ];
-    for (const each of displaced(slots)) texts.set(keyOf(each), undefined);
-    if (key !== undefined) texts.set(DIGEST_KEY_ENTRY, key);
-    const changed = [...texts].filter(([name, text]) => text !== this.#data[name]);
+    for (const each of displaced(slotsAfterWrite)) newTexts.set(entryNameOf(each), undefined);
+    if (digestKey !== undefined) newTexts.set(DIGEST_KEY_ENTRY, digestKey);
+    const changed = [...newTexts].filter(([name, text]) => text !== this.#data[name]);
     if (changed.length === 0) return null;
     const reply = await this.#write(
+      // A merge patch deletes a field that is `null`, whereas JSON omits `undefined`. The default turns one into the
+      // other.
       Object.fromEntries(changed.map(([name, text = null]) => [name, text])),
     );
     if (reply.kind === 'ok') return null;

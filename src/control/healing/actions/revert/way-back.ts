@@ -44,16 +44,23 @@ type Check = Precondition<RevertParams>;
 /** The most restart commands that fit into a manual step. */
 const MAX_RESTARTS = 4;
 
-/** Returns the deploy tool's own undo, or the advice to fix forward if that undo would break dependent workloads. */
+/**
+ * Returns the deploy tool's own undo, or the advice to fix forward if that undo would break dependent workloads. An
+ * edit by hand has no such tool, so without dependents the result is `undefined`.
+ */
 export const stepOfOwner = ({ revert, workload, deploy }: RevertInput): ManualStep | undefined => {
-  const span = revert?.deploy;
-  if (revert?.dependents?.length && !(span && revert.ownsDependents))
+  const toolDeploy = revert?.deploy;
+  // The tool's undo is safe despite dependents if they came with the same deploy, since it takes them back too.
+  if (revert?.dependents?.length && !(toolDeploy && revert.ownsDependents))
     return forwardStep(revert.dependents);
-  if (span === undefined) return undefined;
+  if (toolDeploy === undefined) return undefined;
   const deployed = deploy?.changes.filter(
-    (each) => isSameDeployer(each, span) && isDuring(each, span),
+    (each) => isSameDeployer(each, toolDeploy) && isDuring(each, toolDeploy),
   );
-  return withRestart(undoStep(span, workload.ref.namespace, span.count > 1), deployed ?? []);
+  return withRestart(
+    undoStep(toolDeploy, workload.ref.namespace, toolDeploy.count > 1),
+    deployed ?? [],
+  );
 };
 
 /** Makes a check of one workload cover all of them. */
@@ -66,18 +73,22 @@ export const onEveryWorkload = ({ objection, manualStep, ...check }: Check): Che
 /** Names what may have migrated data for the new version. */
 const migration = (facts: RevertInput): string | undefined => {
   const { revert, deploy } = facts;
+  // A refused proposal has no edits, and so no templates to compare. Only a Job that the deploy is known to have run
+  // counts.
   if (revert?.refusal) return deploy?.migration && `Job ${deploy.migration}`;
   const undo = undoOf(facts);
   return migrationOf(undo) ?? upgradedMember(undo) ?? skippedUpgrade(undo);
 };
 
 /**
- * Refuses if the pods wait for something that the change does not explain; the request may be older than that wait. It
- * passes while previous pods serve, since those may have a fault of their own.
+ * Refuses if the pods all wait for the same thing, such as a node, and the undone change does not explain that:
+ * restored pods would wait too. It passes while previous pods are Ready, since those may have a fault that the revert
+ * does fix.
  */
 const unrelatedWait = (facts: RevertInput): string | null => {
   const wait = sharedWaitOf(workloadsOf(facts).flatMap(({ peers }) => peers));
   if (wait === null || facts.peers.some(({ ready }) => ready)) return null;
+  // A change of replicas or of a Service may explain any wait, a ConfigMap none, and a template only by certain fields.
   const isExplained = editsOf(facts).some(
     ({ kinds, fields }) =>
       kinds.some((kind) => kind !== 'Template' && kind !== 'ConfigMap') ||
@@ -98,6 +109,7 @@ const sameCredentials = (facts: RevertInput): string | null => {
   const editsOnlyTemplates = editsOf(facts).every(({ kinds }) => kinds.includes('Template'));
   if (!editsOnlyTemplates || !restoresTemplate(facts) || facts.revert?.takesBack) return null;
   const clauses = workloadsOf(facts).map((each) => refusedLogin(undoOf(each), facts));
+  // `null` means that this workload's previous template may help, which is enough to pass.
   return clauses.includes(null) ? null : `${workloadText(facts.workload.ref)} ${clauses[0]}`;
 };
 
@@ -125,6 +137,10 @@ const replaceConfigMapStep = (facts: RevertInput): ManualStep => {
   };
 };
 
+/**
+ * The first check that objects gives the refusal and its manual step. Migrations and dependents come first, because
+ * later checks advise the deploy tool's undo, which is not safe in those two cases.
+ */
 export const wayBack: readonly Check[] = [
   onEveryWorkload({
     title: 'Has no migration run with an image that would be replaced?',

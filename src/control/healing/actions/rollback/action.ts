@@ -71,6 +71,7 @@ const writeTarget = (
 ) => {
   const { group, version, resource } = collectionOf(kind);
   return {
+    // A placeholder: `intents` numbers the writes at the end.
     seq: 0,
     path: `/apis/${group}/${version}/namespaces/${namespace}/${resource}/${name}${subresource}`,
     preconditions: { uid, resourceVersion: textAt(raw, 'metadata', 'resourceVersion') },
@@ -86,7 +87,10 @@ const placeOf = ({ path }: Intent, { namespace, workload }: IntentTarget) => {
     : { ...collectionOf(workload.kind), namespace, name: workload.name };
 };
 
-/** Lists the writes in order: suspend Git, restore the template, hand its fields back, promote, evict stuck pods. */
+/**
+ * Lists the writes in order: suspend Git, restore the template (verb `revert`), hand its fields back, promote, evict
+ * stuck pods. An abort is a single write instead, and without a plan there is none.
+ */
 const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
   const plan = writtenPlan(facts);
   if (typeof plan === 'string') return [];
@@ -95,6 +99,7 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
   const body = JSON.stringify([...plan.changes, ...fluxChanges(facts)]);
   const statusWrite = writeTarget(ref, plan.raw, '/status');
   if (plan.isAbort) return [{ ...statusWrite, verb: 'abort', body }];
+  // The object with the template: the workload itself, unless a Rollout's `workloadRef` names a Deployment.
   const holder = { ...ref, ...argo?.workloadRef, uid: textAt(plan.holder, 'metadata', 'uid') };
   const patch = { ...writeTarget(argo ? holder : ref, plan.holder), verb: 'revert', body };
   const patches = [
@@ -110,7 +115,11 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
     .map((intent, seq) => ({ ...intent, seq }));
 };
 
-/** Says what an approver has to weigh. In Auto, a request is withdrawn when more evidence becomes due. */
+/**
+ * Says why the release may not be the cause; `null` if there is no such doubt. In mode Auto, a verdict that is
+ * `Pending` or a slow start gives no doubt: a precondition waits for the evidence instead, so no approval is requested,
+ * or an open request is withdrawn.
+ */
 const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { verdict, check, text } = verdictOn(facts);
   const reason = isCompeting(check) ? 'OtherCause' : 'NoContrast';
@@ -136,7 +145,10 @@ const mayBeFixOfProblem = (facts: ActionFacts<RollbackParams>): string | null =>
     : null;
 };
 
-/** The doubt for a rule, which is a step with its own triggers. It needs no confirmed cause, but needs the registry. */
+/**
+ * The doubt for a rule, which is a step with its own triggers. A rule needs no confirmed cause, so only two doubts
+ * remain: the previous image may not be pullable either, or the release may be the fix.
+ */
 const doubtAboutRule = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { check, text } = verdictOn(facts);
   return because('NoContrast', check === 'CannotPull' ? text : mayBeFixOfProblem(facts));

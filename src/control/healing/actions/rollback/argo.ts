@@ -31,9 +31,10 @@ export const argoDoubt = (facts: ActionFacts): Clause | null => {
   if (!argo) return null;
   const plan = planRollback(facts);
   if (typeof plan === 'string') return null;
-  const consent = at(facts.policyParams, 'argoRollouts');
-  // A policy that names the Rollout without this option was written for versions that aborted at once.
-  if (plan.isAbort && facts.isNamedTarget && consent === undefined) return null;
+  const argoOption = at(facts.policyParams, 'argoRollouts');
+  // Earlier versions aborted at once for a policy that names the Rollout. Without the newer option, such a policy keeps
+  // that behavior, even during an analysis.
+  if (plan.isAbort && facts.isNamedTarget && argoOption === undefined) return null;
   if (argo.analysis)
     return because('ArgoAnalysis', `${argo.analysis} is deciding on this update of ${ref.name}`);
   if (plan.isGuess)
@@ -41,7 +42,8 @@ export const argoDoubt = (facts: ActionFacts): Clause | null => {
       'PreviousUnproven',
       `revision ${plan.to.number} of ${ref.name} is not known to have been the stable one`,
     );
-  if (plan.isAbort || consent === 'Allow') return null;
+  // `Allow` covers only the promotion, which is why a running analysis and a guessed revision are checked first.
+  if (plan.isAbort || argoOption === 'Allow') return null;
   return because(
     'ArgoRollout',
     `the update of ${ref.name} is promoted, and the step does not set \`rollback.argoRollouts: Allow\``,
@@ -53,28 +55,29 @@ export const holderBlocked = (
   { raw, holder, isAbort }: RollbackPlan,
   { read, workload }: ActionFacts,
 ): string | null => {
+  // No Deployment is written for an abort, or if the workload (`raw`) contains its own template.
   if (isAbort || holder === raw) return null;
   const metadata = at(holder, 'metadata');
-  const lead = `gets its template from Deployment ${textAt(metadata, 'name')}`;
+  const opening = `gets its template from Deployment ${textAt(metadata, 'name')}`;
   if (textAt(raw, 'status', 'workloadObservedGeneration') !== String(at(metadata, 'generation')))
-    return `${lead}, and has not seen its last change yet`;
+    return `${opening}, and has not seen its last change yet`;
   const protection = protectingMark({
     labels: textsAt(metadata, 'labels'),
     annotations: textsAt(metadata, 'annotations'),
   });
-  if (protection !== null) return `${lead}, which is protected: revert the template yourself`;
+  if (protection !== null) return `${opening}, which is protected: revert the template yourself`;
   const owner = controllerOf(holder);
   if (owner !== null)
-    return `${lead}, which ${owner.kind} ${owner.name} controls: revert the release there`;
+    return `${opening}, which ${owner.kind} ${owner.name} controls: revert the release there`;
   const sharing = listAt(read, 'siblings').find(
     (each) =>
       textAt(each, 'metadata', 'uid') !== workload.ref.uid &&
       textAt(each, 'spec', 'workloadRef', 'name') === workload.argo?.workloadRef?.name,
   );
   if (sharing !== undefined)
-    return `${lead}, so Rollout ${textAt(sharing, 'metadata', 'name')} would change too: revert the template yourself`;
+    return `${opening}, so Rollout ${textAt(sharing, 'metadata', 'name')} would change too: revert the template yourself`;
   return countAt(holder, 1, 'spec', 'replicas') > 0
-    ? `${lead}, which also has pods of its own: roll that back`
+    ? `${opening}, which also has pods of its own: roll that back`
     : null;
 };
 
@@ -102,7 +105,10 @@ export const promotionRequest = (
   body: { metadata: preconditions, status: { promoteFull: true } },
 });
 
-/** Reports a conflict if another release was deployed meanwhile, which must go through its steps. */
+/**
+ * Says whether the promotion has taken effect. It is a conflict if the update was aborted, or if another release was
+ * deployed meanwhile, which must go through its steps. It is unknown while the Rollout's status is outdated.
+ */
 export const probePromotion = (intent: Intent, rollout: unknown): ProbeResult => {
   const { currentPodHash, stableRS, promoteFull, abort } = Object(at(rollout, 'status'));
   if (currentPodHash !== promotedHash(intent) || abort === true) return 'conflict';

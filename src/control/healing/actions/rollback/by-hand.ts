@@ -11,7 +11,9 @@ import { ownerStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import { type RollbackPlan, undoCommand } from '../../diagnose/release/revisions.ts';
 import { lastManagerOf } from './other-half.ts';
 
-/** `undefined` unless Helm has made the release. */
+/**
+ * Returns the `helm rollback` that undoes the release; `undefined` for an abort, or if Helm did not make the release.
+ */
 export const helmRollback = (plan: RollbackPlan): ManualStep | undefined => {
   const { holder, from, to, isAbort } = plan;
   const manager = lastManagerOf(plan);
@@ -20,6 +22,10 @@ export const helmRollback = (plan: RollbackPlan): ManualStep | undefined => {
     : undefined;
 };
 
+/**
+ * Words the command that fits: an abort, Helm's rollback, or else a plain undo, which Git would overwrite at its next
+ * sync.
+ */
 export const manualRollback = (plan: RollbackPlan, ref: WorkloadRef): string => {
   const { holder, to, isAbort } = plan;
   const helm = helmRollback(plan);
@@ -27,6 +33,6 @@ export const manualRollback = (plan: RollbackPlan, ref: WorkloadRef): string => 
     return `${FIX_NOW.abort}: \`kubectl argo rollouts abort ${ref.name} -n ${ref.namespace}\``;
   if (helm) return `${FIX_NOW.rollBack}, ${undoWhole(helm)}`;
   const tool = gitToolOf(holder, 'template');
-  const lead = tool === null ? '' : `, revert the commit, or until ${tool} syncs again`;
-  return `${FIX_NOW.rollBack}${lead}: ${templateCommand(undoCommand(ref, to), holder)}`;
+  const gitAdvice = tool === null ? '' : `, revert the commit, or until ${tool} syncs again`;
+  return `${FIX_NOW.rollBack}${gitAdvice}: ${templateCommand(undoCommand(ref, to), holder)}`;
 };

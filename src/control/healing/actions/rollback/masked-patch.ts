@@ -4,8 +4,8 @@
  * annotations are masked, and are read from the revision again when the patch is sent.
  *
  * The masked patch names that revision in a JSON Patch `test` that always fails. So the API server refuses the patch if
- * it is sent still masked, as by an earlier release that takes over. And unlike a new field, the name cannot be dropped
- * by an outdated CRD.
+ * it is sent still masked, as by an earlier version of Homeostat that takes over. The name is kept in the patch because
+ * an outdated CRD would drop a new field of the HealingAction.
  */
 
 import { MASK } from '../../../../base/domain/text/redaction/rule.ts';
@@ -32,6 +32,7 @@ type Patch = readonly PatchOperation[];
 
 const VALUES_FROM = '/valuesFromRevision';
 
+/** Whether this is the failing `test`, whose value is the hash of the revision that has the masked values. */
 const isReference = ({ path }: PatchOperation): boolean => path === VALUES_FROM;
 
 /** Puts a template where the paths of the patch expect it. */
@@ -53,6 +54,7 @@ export const maskedPatch = (patch: Patch, to: Revision): Patch => {
   const { plain, masked } = formsOf(to);
   const result = patch.map((each) => {
     const hidden = { ...each, value: valueAt(masked, each.path) };
+    // If the unmasked revision has the same value, masking changes nothing here, and the operation is kept as it is.
     return hasChange(plain, hidden) ? each : hidden;
   });
   return result.every((each, index) => each === patch[index])
@@ -61,8 +63,9 @@ export const maskedPatch = (patch: Patch, to: Revision): Patch => {
 };
 
 /**
- * Whether `recorded` is `plain` with some values masked. Masking `plain` again would not do: the release that wrote the
- * record may have masked other values.
+ * Whether `recorded` is `plain` with some values masked: wherever the two differ, `recorded` has the start of the plain
+ * text, followed by the mask. Masking `plain` again and comparing would not do, since the version of Homeostat that
+ * wrote the record may have masked other values.
  */
 const isMaskOf = (recorded: unknown, plain: unknown): boolean =>
   difference(recorded, plain).every(({ path, value }) => {

@@ -43,7 +43,10 @@ export const lastManagerOf = ({ holder }: RollbackPlan): string =>
     'manager',
   );
 
-/** The writes of the template that the rollback undoes, the newest first. */
+/**
+ * The writes of the template that the rollback undoes, the newest first. Each is taken from the change log. If that has
+ * none near the time of the revision, the template's last manager is assumed to have made it.
+ */
 const releasesOf = (plan: RollbackPlan, { deploy }: Facts): readonly Write[] =>
   [plan.from, ...skippedBy(plan)].map(({ createdAtMs }) => {
     const logged = deploy?.changes.findLast(
@@ -69,6 +72,8 @@ const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined =
   const { changes = [], suspects = [] } = facts.deploy ?? {};
   const releases = releasesOf(plan, facts);
   const hasChangedChecksum = changedChecksum(plan, 'ConfigMap') !== undefined;
+  // A changed checksum proves that a ConfigMap was edited between the two revisions, so then any edit since the
+  // previous revision's own deploy counts.
   const belongsToDeploy = (edit: Write, withinMs: number): boolean =>
     releases.some((each) => isSameDeploy(each, edit, withinMs)) ||
     (hasChangedChecksum && edit.atMs > plan.to.createdAtMs + DEPLOY_MS.usual);
@@ -77,7 +82,8 @@ const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined =
     releases.some((each) => Math.abs(each.atMs - atMs) <= DEPLOY_MS.usual);
   const edited = usedBy(plan.to).find((use) => {
     const objectChanges = changes.filter(({ object }) => keyOf(object) === keyOf(use));
-    // A path is `data` or `data.KEY`. Without `keys`, the pods read the whole ConfigMap.
+    // A path is `data.KEY`, or only `data` if the changed keys are unknown, which leaves `''` and counts as read. If
+    // `keys` is empty, the pods read the whole ConfigMap.
     const isRead = ({ path }: { readonly path: string }): boolean =>
       use.keys.length === 0 || ['', ...use.keys].includes(path.replace(/^\w+\.?/, ''));
     const logged = objectChanges
@@ -102,11 +108,14 @@ const unreadConfiguration = (
   plan: RollbackPlan,
   { deploy, peers, workload }: Facts,
 ): string | undefined => {
-  const previous = peers.filter((pod) => pod.templateHash === plan.to.hash && serves(pod));
-  if (previous.length >= workload.desiredReplicas) return undefined;
+  const servingPreviousPods = peers.filter(
+    (pod) => pod.templateHash === plan.to.hash && serves(pod),
+  );
+  if (servingPreviousPods.length >= workload.desiredReplicas) return undefined;
   const present = usedBy(plan.from).map(keyOf);
   const shared = usedBy(plan.to).filter((each) => present.includes(keyOf(each)));
   const uses = (kind: string): boolean => shared.some((each) => each.kind === kind);
+  // A checksum that is named like a ConfigMap's may be that of a Secret, if the pods read no ConfigMap.
   const isUnread = uses('ConfigMap') ? deploy?.knowsConfigMaps !== true : uses('Secret');
   const secretChecksum = uses('Secret') ? changedChecksum(plan, 'Secret') : undefined;
   const configMapChecksum = isUnread ? changedChecksum(plan, 'ConfigMap') : undefined;
@@ -119,6 +128,7 @@ const otherSuspect = (plan: RollbackPlan, facts: Facts): string | undefined => {
   const { ref, argo } = facts.workload;
   const row = facts.deploy?.suspects
     .filter((each) =>
+      // The workload's own ConfigMaps are left to `editedConfigMap`, and its own template is what the rollback undoes.
       each.type === 'ConfigMap'
         ? each.workload !== ref.name
         : ![ref, argo?.workloadRef ?? ref].map(keyOf).includes(keyOf(each)),
@@ -133,6 +143,7 @@ const otherSuspect = (plan: RollbackPlan, facts: Facts): string | undefined => {
 export const stepOfOwner = (facts: Facts) => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return undefined;
+  // Restarts and undos with `kubectl rollout` are no deploys of the tool, so they are skipped.
   const [last, ...earlier] = releasesOf(plan, facts).filter(
     ({ manager }) => manager !== 'kubectl-rollout',
   );
@@ -147,8 +158,9 @@ export const neededByPrevious = (facts: Facts) => {
 };
 
 /**
- * Keeps only the skipped releases whose containers differ from the current ones. If the current release has never run,
- * it has migrated nothing, and neither has an earlier revision with the same containers.
+ * Keeps only the skipped releases whose containers differ from the current ones. A revision with the same containers
+ * behaves like the current release, so it needs no check of its own. For example, if the current release has never run,
+ * neither has migrated anything.
  */
 const earlierReleases = (undo: Undo): Undo => ({
   ...undo,
@@ -166,7 +178,11 @@ const migrationStep = ({ to }: RollbackPlan, undo: Undo, hasRun: boolean): strin
   return hasRun ? migrationOf(undo) : skippedMigration(earlierReleases(undo));
 };
 
-/** Names what may have migrated data: a Job, an init container, or a new image that has run on a volume claim. */
+/**
+ * Names what may have migrated data: a Job, an init container, or a new image that has run on a volume claim. An abort
+ * is never held back by one.
+ * @param hasRun whether the current release has run. If not, only the skipped releases can have migrated data.
+ */
 export const migrationIn = (plan: RollbackPlan, undo: Undo, hasRun = true): string | undefined => {
   if (plan.isAbort) return undefined;
   const step = migrationStep(plan, undo, hasRun);
@@ -186,11 +202,13 @@ export const migrationBefore = (facts: ActionFacts & Facts): string | undefined 
   const plan = planRollback(facts);
   if (typeof plan === 'string') return undefined;
   const migration = possibleMigration(plan, facts);
+  // `Allow` has already given no migration, so an option that is set here is `Refuse`.
   if (!migration || at(facts.policyParams, 'afterMigration') !== undefined) return migration;
   // Without the option, a single release that is the confirmed cause needs only approval.
   const verdict = verdictOn(facts);
   if (verdict.verdict === 'Cause' && skippedBy(plan).length === 0) return undefined;
-  // That the last image has converted its files is only a guess, so it leads to a warning and not to a refusal.
+  // This is `migrationIn` without `upgradedMember`. That the last image has converted its files is only a guess, so it
+  // leads to a warning and not to a refusal.
   const undo = undoOf(plan, facts);
   return migrationStep(plan, undo, !hasNotRun(verdict)) ?? skippedUpgrade(earlierReleases(undo));
 };
@@ -201,10 +219,13 @@ export const leftOfDeploy = (
   facts: Facts,
 ): { readonly name: string; readonly isSetting: boolean } | undefined => {
   const verdict = verdictOn(facts);
-  // An abort leaves the template to its owner.
+  // An abort does not write the template, so it splits no deploy. A release that never ran cannot have failed on a
+  // setting.
   if (plan.isAbort || hasNotRun(verdict)) return undefined;
   const setting = editedConfigMap(plan, facts) ?? unreadConfiguration(plan, facts);
   if (setting !== undefined) return { name: setting, isSetting: true };
+  // A setting counts whatever the verdict, since the new pods have both changes. Any other object matters only while
+  // the release is not known to be the cause.
   if (verdict.verdict === 'Cause') return undefined;
   const suspect = otherSuspect(plan, facts);
   return suspect === undefined ? undefined : { name: suspect, isSetting: false };

@@ -23,7 +23,11 @@ type Facts = ActionFacts & VerdictFacts;
 const annotationsOf = ({ template }: RollbackPlan['to']) =>
   textsAt(template, 'metadata', 'annotations');
 
-/** Returns the annotations to keep; `undefined`: no pod would start with a setting of the deploy. */
+/**
+ * Returns the changed checksum annotations that the restored template has to keep. The two empty results differ:
+ * - `undefined`: no pod would start with a changed setting, since none stays or all previous pods still serve
+ * - `[]`: pods would start with one, but the template has no checksum to keep
+ */
 const checksumsToKeep = (plan: RollbackPlan, facts: Facts) => {
   const staying = facts.peers.filter((pod) => pod.templateHash === plan.to.hash && serves(pod));
   if (staying.length >= facts.workload.desiredReplicas || !leftOfDeploy(plan, facts)?.isSetting)
@@ -65,9 +69,10 @@ export const writtenPlan = (facts: ActionFacts): RollbackPlan | string => {
  */
 export const whyNotHalf = (plan: RollbackPlan, facts: Facts): string | null => {
   const kept = checksumsToKeep(plan, facts);
-  // An Argo Rollout cannot keep a checksum, because it is promoted by the hash of an existing revision.
+  // The deploy tool's undo still works if no pod starts with the new settings, or if a kept checksum makes it replace
+  // those pods. An Argo Rollout cannot keep a checksum, because it is promoted by the hash of an existing revision.
   const isRecoverable = kept === undefined || (kept.length > 0 && !facts.workload.argo);
-  // The chart can limit `revert` to other namespaces, and then grants no access to these ConfigMaps.
+  // An unread ConfigMap means that `revert` cannot restore it, as when the chart limits `revert` to other namespaces.
   const canRevert =
     facts.deploy?.canRevert && !facts.configMapReads?.some(({ readMs }) => readMs === null);
   return isRecoverable && !canRevert ? null : otherHalf(plan, facts);
@@ -81,6 +86,8 @@ export const dropsChecksum = (plan: RollbackPlan, facts: Facts): string | null =
   const recorded = facts.record.spec?.intents.find(({ verb }) => verb === 'revert');
   const patch: readonly PatchOperation[] = JSON.parse(recorded?.body ?? '[]');
   const isPatched = (annotation: string): boolean => {
+    // A JSON pointer writes `/` as `~1`. The patch overwrites the annotation if it writes this path or any parent of
+    // it.
     const pointer = `/spec/template/metadata/annotations/${annotation.replace('/', '~1')}/`;
     return patch.some(({ path }) => pointer.startsWith(`${path}/`));
   };

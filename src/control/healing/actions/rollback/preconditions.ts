@@ -122,7 +122,6 @@ export const rollbackParams = z
     'Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.',
   );
 
-/** `rollback` in a step. */
 export type RollbackParams = z.output<typeof rollbackParams>;
 type Facts = ActionFacts<RollbackParams>;
 
@@ -148,9 +147,9 @@ const controllerBlocked = ({ workload, read }: Facts): string | null => {
 
 /** Words the refusal for a template that is back after an undo. If it came from Git, a bot may have committed it. */
 const reusedTemplateText = ({ holder, from, to }: RollbackPlan): string => {
-  const tool = gitToolOf(holder, 'template');
-  return tool !== null && from.isReused && from.createdAtMs > to.createdAtMs
-    ? `has the template of revision ${from.number} again from ${tool}, after it had been undone, so it is not rolled back automatically. If image automation committed it, exclude the tag there, and revert that commit`
+  const gitTool = gitToolOf(holder, 'template');
+  return gitTool !== null && from.isReused && from.createdAtMs > to.createdAtMs
+    ? `has the template of revision ${from.number} again from ${gitTool}, after it had been undone, so it is not rolled back automatically. If image automation committed it, exclude the tag there, and revert that commit`
     : `was already rolled back, or returned to the template of revision ${from.number}: the operator does not override that decision`;
 };
 
@@ -158,6 +157,7 @@ const reusedTemplateText = ({ holder, from, to }: RollbackPlan): string => {
 const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
   const { from, to, changes } = plan;
   const isDeployedAgain = isReleasedAgain(plan, facts) || cameBack(plan, facts) !== null;
+  // An earlier template that is back was somebody's decision, unless Git or a pipeline merely deployed it again.
   if ((from.isReused || wasRolledBack(from, facts)) && !isDeployedAgain)
     return reusedTemplateText(plan);
   if (!from.isReused && isMadeByRevert(plan, facts))
@@ -177,6 +177,7 @@ const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
 const neverRolledOut = (plan: RollbackPlan, facts: Facts): string | null => {
   const { to } = plan;
   const { workload } = facts;
+  // A canary or a partition keeps older pods on purpose, so these do not show that a rollout has failed.
   if (workload.argo || workload.update.partition > 0) return null;
   const older = servedInstead(plan, facts);
   if (older === undefined) return null;
@@ -219,6 +220,7 @@ const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
       'Migration',
       `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`,
     );
+  // `halfWarning` already reports what stays, so a changed checksum needs no second warning.
   if (leftOfDeploy(plan, facts) !== undefined) return null;
   const checksum = Object.entries(annotationsOf(from.template)).find(
     ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
@@ -241,6 +243,7 @@ export const leftBehind = (facts: Facts): readonly Clause[] => {
     because('PartialUndo', halfWarning(plan, facts)),
   ]);
   return present([
+    // The texts are joined into one note, and the reasons are passed on without a text of their own.
     note(aboutWorkload(facts, clauses.map(({ text }) => text).join(', and ') || null)),
     ...clauses.map(({ reason }) => reason && named(reason)),
   ]);
@@ -263,7 +266,9 @@ const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): 
   return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${maySuspend ? 'Suspend or ' : ''}Override${trackedText(argoNameOf(holder), '. ')}`;
 };
 
-/** Delays an automatic rollback while the new pods may only be slow to start, and says how to go on by hand. */
+/**
+ * Delays an automatic rollback while the new pods may only be slow to start. Gives the manual command if that is safe.
+ */
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
   const { check, text: why } = verdictOn(facts);
   if (facts.needsApproval === true || check !== 'SlowStart') return null;
@@ -325,7 +330,7 @@ const wholeDeployStep = (facts: Facts) => {
   return needsWholeDeploy ? stepOfOwner(facts) : undefined;
 };
 
-/** What must hold before a template is rolled back. */
+/** The first check that objects gives the refusal, with its manual step. */
 export const preconditions: readonly Precondition<RollbackParams>[] = [
   notOverwritten,
   {

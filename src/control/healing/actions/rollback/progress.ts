@@ -29,6 +29,8 @@ export const predict = (facts: ActionFacts): readonly PredictedState[] => {
     ({ templateHash, deleting }) => templateHash === plan.to.hash && !deleting,
   );
   const serving = peers.filter(serves);
+  // The strategy keeps the desired replicas less `maxUnavailable` serving, so any serving pod beyond that may stop at
+  // once.
   const mayStopCount = Math.max(
     0,
     serving.length - desiredReplicas + unavailable(workload, plan.raw),
@@ -49,6 +51,7 @@ export const predict = (facts: ActionFacts): readonly PredictedState[] => {
 
 /** Decides whether the next write is due, or, after the last write, whether the rollout has finished. */
 export const settle = (input: SettleInput): SettleResult => {
+  // If the workload is gone, `next` is not looked up, and `settleRollout` handles that case.
   const next = input.workload && input.record.spec.intents[input.done];
   if (next?.verb === 'promote') return settleBeforePromotion(next, input);
   // The write of the template has the verb `revert`, and is still to come only after a suspension.
@@ -71,8 +74,8 @@ export const claims = (facts: ActionFacts) => {
 export const interruption = (facts: ActionFacts): string | null => {
   const { evidence, peers, workload, minHealthy = 0 } = facts;
   if (!evidence || !servesBadly(evidence, peers, minHealthy, WORTH_A_GAP.accepted)) return null;
-  const [now = 0, worst = 0] = predict(facts).map(readyReplicasIn);
-  return worst < Math.min(now, healthyFloor(minHealthy, workload.desiredReplicas))
-    ? `${workload.ref.name} has to stop pods first, which leaves ${worst} of ${workload.desiredReplicas} Ready meanwhile, but ${percent(evidence.measures['errorShare'] ?? 1)} of their requests fail already`
+  const [readyNow = 0, readyAtWorst = 0] = predict(facts).map(readyReplicasIn);
+  return readyAtWorst < Math.min(readyNow, healthyFloor(minHealthy, workload.desiredReplicas))
+    ? `${workload.ref.name} has to stop pods first, which leaves ${readyAtWorst} of ${workload.desiredReplicas} Ready meanwhile, but ${percent(evidence.measures['errorShare'] ?? 1)} of their requests fail already`
     : null;
 };

@@ -9,6 +9,8 @@ export const proposal: Omit<Remedy, 'id'> = {
   treats: 'Release',
   propose: (problem, steps) => {
     const deadlocked = deadlockIn(problem);
+    // For deadlocks that the database breaks, the first step is planned once, whatever cause is diagnosed. A
+    // precondition then checks that the previous release was free of them.
     if (deadlocked?.evidence.deadlock?.kind === 'Database')
       return wasTried(problem, steps[0]) ? [] : planOn(problem, steps[0], deadlocked);
     return steps.flatMap((step) => planForCause(problem, step));

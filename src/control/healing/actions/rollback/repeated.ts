@@ -17,7 +17,10 @@ const MAX_IN_A_ROW = 2;
 /** A release that comes more than this long after a rollback is unrelated to it. */
 export const SEQUEL_MS = 24 * 3_600_000;
 
-/** The recent rollbacks since the previous template was new, oldest first: no sound release lies between them. */
+/**
+ * The other rollbacks that have acted within `SEQUEL_MS`, and since the revision to restore was created, oldest first.
+ * No sound release lies between them, or that would be the revision to restore.
+ */
 const earlierRollbacks = (
   { to }: RollbackPlan,
   { history, record, nowMs }: ActionFacts,
@@ -33,7 +36,10 @@ const earlierRollbacks = (
     )
     .toSorted((a, b) => a.createdAtMs - b.createdAtMs);
 
-/** Whether a template is back because Git has it again after a fix. Nobody has overruled the rollback then. */
+/**
+ * Whether a rolled-back template is back because Git has released it again, after the suspension had ended with a fix.
+ * That is a new bad release, and not a user overruling the rollback. It does not apply if that rollback did not help.
+ */
 export const isReleasedAgain = (plan: RollbackPlan, facts: ActionFacts): boolean => {
   const last = earlierRollbacks(plan, facts).at(-1);
   // Right after a rollback, the workload has the older of the two revisions.
@@ -50,6 +56,7 @@ const REVISION_MS = 10_000;
  */
 export const isMadeByRevert = (plan: RollbackPlan, { history, changes }: ActionFacts): boolean => {
   const recordedMs = history
+    // An ordinary rollback reuses an old revision. Only a partial one, which keeps a checksum, makes a new revision.
     .filter(({ action }) => action === 'revert' || (action === 'rollback' && sharesChecksum(plan)))
     .flatMap(({ actedAtMs }) => actedAtMs ?? []);
   const loggedMs = (changes?.own ?? [])
@@ -60,11 +67,12 @@ export const isMadeByRevert = (plan: RollbackPlan, { history, changes }: ActionF
   );
 };
 
-/** Returns what an approver has to weigh; `null`: nothing. */
+/** Asks for approval once `MAX_IN_A_ROW` releases from Git were rolled back one after the other; `null` before that. */
 export const tooManyInARow = (facts: ActionFacts): string | null => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return null;
   const { length: count } = earlierRollbacks(plan, facts).filter(
+    // Only a rollback that suspended Git has `resumedFor`.
     ({ resumedFor }) => resumedFor !== undefined,
   );
   return count < MAX_IN_A_ROW
@@ -83,7 +91,8 @@ export const cameBack = (plan: RollbackPlan, facts: ActionFacts): string | null 
   const isBack =
     from.isReused && to === revisions[1] && (revisions[0]?.createdAtMs ?? 0) > to.createdAtMs;
   if (!isBack || gitToolOf(holder, 'template') !== null) return null;
-  // A deploy within seconds of the undo would otherwise be taken for the undo itself.
+  // If Homeostat made this revision, it is the undo itself, and nothing came back. That is judged by time, so a deploy
+  // within seconds of the undo would be mistaken for it, unless the change log shows that it overwrote the undo.
   const last = facts.changes?.own.findLast(({ kind }) => kind === 'Template');
   const isRedeployed = last?.overwritesMs !== undefined && !isHomeostatChange(last);
   if (!isRedeployed && isMadeByRevert(plan, facts)) return null;

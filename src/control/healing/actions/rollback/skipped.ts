@@ -23,6 +23,8 @@ const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
   const { release, evidence, peers, nowMs } = facts;
   const { verdict } = verdictOn(facts);
   const fault = release?.template === from.hash ? release.fault : undefined;
+  // Pods that are merely not Ready may be a fix that is slow to start. They fail only if they cannot run, or are
+  // overdue.
   if (fault === 'readiness')
     return (
       hasNotRun(verdictOn(facts)) || (verdict !== 'Pending' && nowMs >= from.createdAtMs + START_MS)
@@ -34,7 +36,8 @@ const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
   const pods = peers.filter(({ deleting }) => !deleting);
   const newPods = pods.filter(({ templateHash }) => templateHash === from.hash);
   if (allCrash(newPods)) return true;
-  // The previous pods fail requests until the last of them has gone. Only a ReplicaSet records when that was.
+  // The previous pods fail requests until the last of them has gone. Only a ReplicaSet records when that was, so for
+  // other kinds the creation of the newest pod stands in.
   const rolledOutMs =
     Math.max(0, ...revisions.slice(1).map(({ scaledAtMs }) => scaledAtMs)) ||
     Math.max(from.createdAtMs, ...pods.map(({ createdAtMs }) => createdAtMs));
@@ -45,15 +48,20 @@ const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
   );
 };
 
-/** Waits while the last release may be the fix, since an alarm fires for a while after its fault has ended. */
+/**
+ * Waits while the last release may be the fix, since an alarm fires for a while after its fault has ended. This applies
+ * only if the fault began with an earlier revision (`beganWith`), and only until the HealingAction exists
+ * (`record.spec`).
+ */
 export const mayBeFix = (plan: RollbackPlan, facts: Facts): string | null =>
   plan.beganWith === undefined || facts.record.spec !== undefined || failsToo(plan, facts)
     ? null
     : `is not rolled back yet, because revision ${plan.from.number} may have fixed the fault`;
 
 /**
- * Refuses if the diagnosis has cleared the last release, unless the rollback goes further back: only the last two
- * templates are compared, which clears nothing if both have the fault.
+ * Refuses if the diagnosis has cleared the last release: it has confirmed a fault such as a crash, and has no evidence
+ * against the release. A rollback that goes further back passes, because the diagnosis compares only the last two
+ * templates, and sees no difference if both have the fault. A rule passes too, since it does not rest on the diagnosis.
  */
 export const clearedRelease = (facts: Facts): string | null => {
   const { diagnosed, isUnconfirmed, release, evidence } = facts;
@@ -66,6 +74,10 @@ export const clearedRelease = (facts: Facts): string | null => {
     : null;
 };
 
+/**
+ * Warns that several releases are undone together. That is so if the fault began with an earlier revision, or if
+ * revisions are skipped and no comparison of pods has singled out the last one.
+ */
 export const skipWarning = (plan: RollbackPlan, facts: Facts): string | null => {
   const undone = [plan.from, ...skippedBy(plan)].map(({ number }) => `${number}`).reverse();
   const isOneRelease = undone.length === 1 || verdictOn(facts).check !== 'NotCompared';

@@ -25,8 +25,9 @@ const newPods = ({ from }: RollbackPlan, { peers }: Facts) =>
   peers.filter(({ templateHash, deleting }) => templateHash === from.hash && !deleting);
 
 /**
- * New pods that exit at their start may be waiting for a migration Job. Any requests that fail meanwhile do so in the
- * previous pods, which a rollback keeps.
+ * Says that the new pods, which exit at their start, may be waiting for a migration Job. This applies only while
+ * previous pods serve and no new pod does. Waiting then costs nothing: any failing requests are in the previous pods,
+ * which a rollback would keep.
  */
 const awaitedMigration = (plan: RollbackPlan, facts: Facts): string | null => {
   const { release, peers, deploy } = facts;
@@ -36,9 +37,11 @@ const awaitedMigration = (plan: RollbackPlan, facts: Facts): string | null => {
   const exits = pods.flatMap(({ containers }) =>
     containers.flatMap((each) => each.lastTermination ?? []),
   );
+  // A Job explains the exits only if it is still running, or ended after the last of them.
   const jobs = (deploy?.jobs ?? []).filter(({ endedMs = Infinity }) =>
     exits.every(({ finishedAtMs }) => finishedAtMs < endedMs),
   );
+  // Without pods and skipped releases, `migrationOf` considers only these Jobs.
   const migrator = migrationOf({
     ...undoOf(plan, facts),
     peers: [],
@@ -48,6 +51,7 @@ const awaitedMigration = (plan: RollbackPlan, facts: Facts): string | null => {
   return migrator ? `its new pods serve no requests, and may be waiting for ${migrator}` : null;
 };
 
+/** Says that the exits may be part of a normal start, since one new pod has restarted too and now serves. */
 const startedAfterExits = (plan: RollbackPlan, facts: Facts): string | null =>
   facts.release?.fault === 'crashes' &&
   facts.release.startupExits?.firstReadyMs !== undefined &&
@@ -60,6 +64,9 @@ const startedAfterExits = (plan: RollbackPlan, facts: Facts): string | null =>
 const startupAllowanceMs = ({ template }: Revision): number =>
   Math.max(0, ...listAt(template, 'spec', 'containers').map(startupMsOf));
 
+/**
+ * Says that the release has a more generous startup probe, which suggests a slower start, and that its time is not up.
+ */
 const longerStart = (plan: RollbackPlan, facts: Facts): string | null => {
   const { from, to } = plan;
   const isStarting =
@@ -73,16 +80,18 @@ const longerStart = (plan: RollbackPlan, facts: Facts): string | null => {
 };
 
 /**
- * Returns a clause about the workload. `startupGrace` is ignored here: it is no evidence, and delays only an automatic
- * rollback.
+ * Says why the request is delayed, as a clause about the workload; `null` if it is not. Only a request that has not
+ * been made yet is delayed, and at most until the workload's progress deadline.
  */
 export const mayYetStart = (plan: RollbackPlan, facts: Facts): string | null => {
   const { needsApproval, record, workload, nowMs } = facts;
   const deadlineMs = plan.from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);
   const { verdict } = verdictOn(facts);
   const wouldAsk = verdict === 'Pending' ? needsApproval === true : verdict !== 'Cause';
-  if (!wouldAsk || record.spec !== undefined || nowMs >= deadlineMs) return null;
+  const isAlreadyRecorded = record.spec !== undefined;
+  if (!wouldAsk || isAlreadyRecorded || nowMs >= deadlineMs) return null;
   const why =
+    // Empty `params` leave out `startupGrace`, which is no evidence, and delays only an automatic rollback.
     slowStart({ ...facts, params: {} }) ??
     awaitedMigration(plan, facts) ??
     startedAfterExits(plan, facts) ??

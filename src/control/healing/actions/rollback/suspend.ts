@@ -33,17 +33,20 @@ import {
  */
 const MAX_FAILED_TESTS = 3;
 
+/** Describes what to suspend. The "baseline" is what the Incident has recorded about the release's source in Git. */
 export const suspendable = (facts: SuspendFacts): Suspendable => {
   const raw = at(facts.read, 'workload');
   const { kind } = facts.workload.ref;
   const shouldSuspend =
     facts.params.git === 'Suspend' && isSuspendable(kind) && gitToolOf(raw, 'template') !== null;
   const { gitBaseline } = facts.inGit ?? {};
-  // A baseline that was read for another template, or for a revert, says nothing about this template.
+  // A baseline that was read for another template, or for a revert (it has a `deployHash`), says nothing about this
+  // one.
   const isBaselineCurrent =
     shouldSuspend && gitBaseline?.templateHash === unlabelledHashOf(raw) && !gitBaseline.deployHash;
   return {
     facts,
+    // `member` is the object by which the application is found; `undefined` means that nothing is suspended.
     member: shouldSuspend ? raw : undefined,
     objects: [{ kind, raw }],
     badTemplate: templateHashOf(raw),
@@ -73,13 +76,16 @@ export const unrecognizable = (
 export const fluxChanges = (facts: SuspendFacts): readonly PatchOperation[] =>
   Object.entries(fluxLabels(suspendable(facts))).map(([key, value]) => ({
     op: 'add',
+    // A JSON pointer writes `/` as `~1`.
     path: `/metadata/labels/${key.replace('/', '~1')}`,
     value,
   }));
 
 /**
- * Picks the resourceVersion for the write of the template. No guard runs between the suspension and that write, so if
- * the template has changed meanwhile, the patch keeps the version that it was computed from, and fails.
+ * Picks the resourceVersion for the write of the template. No guard runs between the suspension and that write, so this
+ * has to notice a new release itself. While the workload still has the bad template, the current version is used, so
+ * that a mere status update does not fail the write. Otherwise the patch keeps the version that it was computed from,
+ * and fails.
  */
 export const revertPreconditions = (
   intent: Intent,

@@ -39,7 +39,7 @@ export const migrationLogsSince = (facts: Facts): UnixMs | null => {
   return Math.min(...[plan.from, ...skippedBy(plan)].map(({ createdAtMs }) => createdAtMs));
 };
 
-/** A Secret or a volume is no risk if the release has not run, since no container ever got it. */
+/** Whether a setting is a Secret or a volume. Going back on these is no risk if no container of the release has run. */
 const isAttachment = ({ source }: Setting): boolean => source === 'Secret' || source === 'Storage';
 
 export const risksOfGoingBack = (facts: Facts): Clauses => {

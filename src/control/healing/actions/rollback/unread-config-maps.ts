@@ -6,7 +6,10 @@ import type { ActionFacts } from '../../execute/action.ts';
 const POLL_LAG_MS = 15_000;
 const MAX_NAMED = 3;
 
-/** Says why a rollback needs approval: new pods that fail on an edited ConfigMap look exactly like a bad release. */
+/**
+ * Asks for approval if the step sets `unreadConfigMaps: RequireApproval`, and a ConfigMap has not been read since the
+ * fault began. New pods that fail on an unseen edit look exactly like a bad release.
+ */
 export const unreadConfigMaps = ({
   policyParams,
   configMapReads,

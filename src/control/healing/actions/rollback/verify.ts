@@ -29,6 +29,7 @@ export const verify = (check: VerifyInput): VerifyResult => {
   }
   if (at(stored, 'object', 'status', 'suspension', 'reason') !== 'FixedInGit')
     return checkSymptom(check);
+  // Git has a fix. A success so far ends the verification early, but any other ending is left to the ordinary check.
   const result = unlessSuperseded(check, verdictSoFar(check));
   return result.kind !== 'end' || result.phase === 'Succeeded' ? result : checkSymptom(check);
 };
