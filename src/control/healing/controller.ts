@@ -50,7 +50,7 @@ import type { Pace } from './plan/remedy.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
 import { WorkerPool } from './worker-pool.ts';
 
-/** Refusals that do not apply to the other pods of the workload. */
+/** Refusals that concern only the refused pod, so the other pods of its workload may still be tried. */
 const ABOUT_ONE_TARGET: ReadonlySet<string> = new Set([
   'NotCorroborated',
   'StaleData',
@@ -64,7 +64,10 @@ const ABOUT_ONE_TARGET: ReadonlySet<string> = new Set([
   'InvariantViolated',
 ]);
 
-/** Refusals for lack of capacity, which another plan could take as soon as it is available. */
+/**
+ * Refusals by a limit on actions, such as a budget. Once it allows another action, any plan could be the one to take
+ * it.
+ */
 const WAITS_FOR_CAPACITY: ReadonlySet<string> = new Set([
   'BudgetExhausted',
   'Cooldown',
@@ -131,7 +134,7 @@ export class HealingController {
   readonly #earlyChecks: EarlyChecks;
   readonly #workers: WorkerPool;
   /** Queued and running policies by `namespace/uid`, as of the newest round. */
-  readonly #due = new Map<string, QueuedPolicy>();
+  readonly #queued = new Map<string, QueuedPolicy>();
 
   constructor(ports: HealingPorts, options: HealingOptions, parts: HealingParts) {
     this.#ports = ports;
@@ -148,7 +151,7 @@ export class HealingController {
    */
   async round(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
     this.begin(watched, signal);
-    if (this.#due.size === 0) return;
+    if (this.#queued.size === 0) return;
     const timer = new AbortController();
     await Promise.race([this.idle(), this.#ports.clock.sleep(ROUND_WAIT_MS, timer.signal)]);
     timer.abort('over');
@@ -167,21 +170,23 @@ export class HealingController {
     for (const each of this.#inFairOrder(affected)) {
       const { namespace, uid } = each.policy.metadata;
       const key = `${namespace}/${uid}`;
-      const queued = this.#due.get(key);
+      // A policy is queued only once. If it is queued already, its entry keeps its promise and gets the newest state.
+      const queued = this.#queued.get(key);
       const { promise, resolve } = queued ?? Promise.withResolvers<void>();
       if (queued === undefined) this.#workers.add(namespace, () => this.#heal(key));
-      this.#due.set(key, { watched: each, signal, promise, resolve });
+      this.#queued.set(key, { watched: each, signal, promise, resolve });
     }
   }
 
   /** Resolves when no submission is in progress. */
   async idle(): Promise<void> {
-    await Promise.all([...this.#due.values()].map(({ promise }) => promise));
+    await Promise.all([...this.#queued.values()].map(({ promise }) => promise));
   }
 
   /**
-   * Returns whether a policy has a leak without a fix in progress. Evidence alone does not show that, since it keeps
-   * firing until the replacement is Ready.
+   * Returns whether a policy has work to do: a leak without a fix in progress, or without an Incident. Evidence alone
+   * does not show that, since it keeps firing until the replacement is Ready. Stopgaps and rules run beside a fix, so a
+   * policy that has them has work whenever it fires.
    */
   #needsHealing(watched: WatchedPolicy): boolean {
     const { uid, namespace } = watched.policy.metadata;
@@ -207,6 +212,7 @@ export class HealingController {
     }
     const lastActionOf = ({ policy }: WatchedPolicy): string =>
       lastActionTimes.get(policy.metadata.uid) ?? '';
+    // The timestamps are in RFC 3339, so they sort as text. A policy that has never acted has '', and comes first.
     return policies.toSorted(
       (a, b) =>
         Number(lastActionOf(a) > lastActionOf(b)) - Number(lastActionOf(a) < lastActionOf(b)),
@@ -214,15 +220,15 @@ export class HealingController {
   }
 
   async #heal(key: string): Promise<void> {
-    const due = this.#due.get(key);
-    if (due === undefined) return;
+    const queued = this.#queued.get(key);
+    if (queued === undefined) return;
     try {
-      if (!due.signal.aborted) await this.#healPolicy(due.watched, due.signal);
+      if (!queued.signal.aborted) await this.#healPolicy(queued.watched, queued.signal);
     } catch (error) {
-      this.#logFailure(due.watched, error);
+      this.#logFailure(queued.watched, error);
     } finally {
-      this.#due.delete(key);
-      due.resolve();
+      this.#queued.delete(key);
+      queued.resolve();
     }
   }
 
@@ -234,7 +240,7 @@ export class HealingController {
   async #healPolicy(watched: WatchedPolicy, signal: AbortSignal): Promise<void> {
     const { policy } = watched;
     const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
-    // A pod that is being replaced by Homeostat still makes the others wait.
+    // Terminating pods are left out, except those that Homeostat is replacing: their plans make the other pods wait.
     const runs = leakingRuns(this.#parts.evidenceStore, watched).filter(
       ({ pod, evidence }) => !pod.deleting || inProgress.has(fixKey(evidence)),
     );
@@ -290,20 +296,23 @@ export class HealingController {
       willNeedApproval,
       risksData,
       paceOf: (plan) => this.#paceOf(policy, plan, mode === 'Approve' || willNeedApproval(plan)),
+      // A resize that the guards have refused is not counted on.
       mayResize: ({ diagnosis }) =>
         resizesAutomatically && !refusals.of(stopgapKey(runKey(diagnosis.evidence))),
     });
   }
 
   /**
-   * Only the guards know whether a restart evicts the pod before its replacement is Ready, so this assumes it when in
-   * doubt. The guards drop an exception from the cooldown that turns out to be needless.
+   * Returns how fast the pods of a workload can be replaced. The default limits slow only restarts that evict the pod
+   * before its replacement is Ready. Only the guards know whether a restart does, so this assumes it at any sign. A
+   * wrong guess is harmless, because the guards drop an exception from the cooldown that turns out to be needless.
    */
   #paceOf(policy: HealingPolicy, plan: Plan, needsApproval: boolean): Pace {
     const { clock, state } = this.#ports;
     const { uid, namespace } = plan.target.workload;
     const { reason = '', until } = this.#parts.refusals.of(refusalKey(plan)) ?? {};
     const records = state.actions(namespace).map(summaryOf);
+    // The plan was refused by a limit that ends at a known time, and an earlier action has taken a replica away.
     const waitsForLimit =
       until !== undefined &&
       WAITS_FOR_CAPACITY.has(reason) &&
@@ -365,7 +374,10 @@ export class HealingController {
     }
   }
 
-  /** Submits stopgaps after the guards have evaluated the fixes. */
+  /**
+   * Submits at most one stopgap for each workload. They are planned anew here, after the fixes were submitted, because
+   * a stopgap depends on whether the guards have refused the fix, and for how long.
+   */
   async #submitStopgaps(
     policy: HealingPolicy,
     diagnoses: readonly Diagnosis[],
@@ -393,7 +405,8 @@ export class HealingController {
   }
 
   /**
-   * Submits plans, the most urgent first, up to the last one whose backoff has expired.
+   * Submits the fixes, the most urgent first, and one pod of a workload at a time. It stops after the last plan that is
+   * due, which means that the plan has no fix in progress and is not in backoff.
    * @returns uids of the workloads for which a HealingAction was created
    */
   async #submitDue(policy: HealingPolicy, plans: readonly Plan[], signal: AbortSignal) {
@@ -404,7 +417,8 @@ export class HealingController {
     const isDue = (plan: Plan): boolean =>
       recordOf(plan) === undefined &&
       !refusals.isBackingOff(refusalKey(plan), generation, this.#ports.clock.monoMs());
-    // A more urgent plan that waits for capacity is submitted first, so that a later one cannot take it.
+    // A more urgent plan that waits for a limit is submitted even during its backoff. Otherwise a less urgent plan that
+    // is due could take the action that the limit has just allowed.
     const waitsForCapacity = (plan: Plan): boolean =>
       recordOf(plan) === undefined &&
       WAITS_FOR_CAPACITY.has(refusals.of(refusalKey(plan))?.reason ?? '');
@@ -419,6 +433,7 @@ export class HealingController {
       if (busyWorkloads.has(uid)) continue;
       const isItsTurn = isDue(plan) || waitsForCapacity(plan);
       if (isItsTurn && (await this.#submissions.submit(policy, plan, signal))) started.add(uid);
+      // This also runs for a plan that was not submitted, since its fix or its refusal may hold up the other pods.
       if (this.#blocksWorkload(plan, recordOf(plan))) busyWorkloads.add(uid);
     }
     return started;
@@ -432,11 +447,16 @@ export class HealingController {
   #blocksWorkload(plan: Plan, record: HealingAction | undefined): boolean {
     if (record !== undefined) return !isAwaitingApproval(record) && phaseOf(record) !== 'Verifying';
     const refusal = this.#parts.refusals.of(refusalKey(plan));
+    // Without a refusal, the plan has just been accepted, and the watch does not show its HealingAction yet.
     if (refusal === null) return true;
+    // A required `remedy` is a step that a user has to take for this pod, which may be long in coming.
     return !ABOUT_ONE_TARGET.has(refusal.reason) && refusal.remedy?.isRequired !== true;
   }
 
-  /** Returns the name of a leak's Incident, without waiting for the pass that would open it; `null` if that fails. */
+  /**
+   * Returns the name of a leak's Incident. If there is none yet, it opens one, so that the fix need not wait for the
+   * root cause controller to do so. Returns `null` if that fails.
+   */
   async #incidentOf(policy: HealingPolicy, runs: readonly LeakingRun[]): Promise<string | null> {
     const symptoms = runs.map(({ evidence }) => evidence) as [Evidence, ...Evidence[]];
     return (

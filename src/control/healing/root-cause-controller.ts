@@ -50,7 +50,7 @@ export class RootCauseController {
   readonly #submissions: Submissions;
 
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
-  #busy: Promise<void> | null = null;
+  #runningPass: Promise<void> | null = null;
 
   constructor(ports: HealingPorts, options: HealingOptions, parts: Parts) {
     const { state, clock } = ports;
@@ -79,8 +79,8 @@ export class RootCauseController {
   /** Starts a pass if one is due, without waiting for it. */
   round(watched: readonly WatchedPolicy[], signal: AbortSignal): void {
     const { clock, log } = this.#ports;
-    if (this.#busy !== null || clock.monoMs() < this.#dueAtMs) return;
-    this.#busy = this.#runPass(watched, signal)
+    if (this.#runningPass !== null || clock.monoMs() < this.#dueAtMs) return;
+    this.#runningPass = this.#runPass(watched, signal)
       .catch((error) =>
         log.error('the root cause analysis failed', {
           error: error instanceof Error ? (error.stack ?? '') : String(error),
@@ -88,13 +88,13 @@ export class RootCauseController {
       )
       .finally(() => {
         this.#dueAtMs = clock.monoMs() + INTERVAL_MS;
-        this.#busy = null;
+        this.#runningPass = null;
       });
   }
 
   /** Resolves when no pass is in progress. */
   async idle(): Promise<void> {
-    await this.#busy;
+    await this.#runningPass;
     await this.#queue.idle();
   }
 
@@ -103,7 +103,7 @@ export class RootCauseController {
     const symptoms = firingSymptoms(this.#parts.evidenceStore, watched);
     this.#investigator.follow(symptoms);
 
-    // Diagnose, part 1.
+    // Diagnose, part 1: group the symptoms into Incidents.
     const grouping = await this.#diagnosis.group(watched, symptoms);
 
     const policies = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
@@ -113,6 +113,7 @@ export class RootCauseController {
     if (tasks.length > 0) void serveTasks(this.#queue, tasks, signal);
   }
 
+  /** Makes a task for each Incident to open, for each to update, and for each whose victims are to be listed. */
   #tasksFor(
     { openings, updates, members }: Grouping,
     policies: Policies,
@@ -139,12 +140,14 @@ export class RootCauseController {
     if (policy !== undefined) await this.#parts.opener.open(opening, policy);
   }
 
+  /** Handles one Incident. A duplicate is only merged, and a new occurrence only reopened. Any other gets a report. */
   async #update(update: Update, policies: Policies, signal: AbortSignal): Promise<void> {
     const { incident, duplicateOf, leak, clearedMs } = update;
     if (duplicateOf) return this.#writer.report(incident, mergedInto(duplicateOf.metadata));
     const newOccurrence = newOccurrenceOf(update);
     if (newOccurrence) return this.#parts.opener.reopen(incident, newOccurrence);
-    // The last report says what has ended the fault, which may be an edit that was not read yet.
+    // The last report says what has ended the fault. That may be an edit that was not read yet, so read the changes
+    // first.
     if (isAboutToResolve(update, this.#ports.state))
       await this.#parts.changes.catchUp(incident.metadata.namespace, clearedMs);
     if (!leak) return this.#respondToFault(update, policies, signal);
@@ -157,14 +160,15 @@ export class RootCauseController {
   async #respondToFault(update: Update, policies: Policies, signal: AbortSignal): Promise<void> {
     const { incident } = update;
 
-    // Diagnose, part 2.
+    // Diagnose, part 2: decide the cause of this Incident.
     const diagnosed = await this.#diagnosis.diagnose(update, policies.values());
     const { input, assessedCase } = diagnosed;
 
     // Plan.
     const offer = assessedCase && this.#proposals.offerFor(assessedCase, policies, input.actions);
 
-    // Report, before the fix that the status explains.
+    // Report first, so that the status explains a fix before it starts. `report` also lets the diagnosis remember what
+    // was reported. It returns the stored Incident, or `null` if the write has failed.
     const report = (target: Incident, assessment: Assessment) => {
       const status = this.#reporter.reportOnFault({ input, assessment, offer });
       this.#diagnosis.remember(update, assessment, status, signal);
@@ -193,7 +197,9 @@ export class RootCauseController {
     if (patch !== undefined) await this.#writer.amend(incident, patch);
   }
 
-  /** A refusal is kept by the name of its Incident, or for a leak by its container run. */
+  /**
+   * Keeps only the refusals of existing Incidents and of firing leaks. Their keys are the names and the container runs.
+   */
   #forgetOldRefusals(incidents: readonly Incident[], policies: Policies): void {
     const { refusals, evidenceStore } = this.#parts;
     const names = incidents.map(({ metadata }) => metadata.name);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/** The queue in which controller.ts reconciles its policies, so that one namespace cannot take all workers. */
+
 import type { Clock } from '../../base/domain/runtime/clock.ts';
 
 /** Must not reject. */
@@ -16,21 +18,22 @@ export class WorkerPool {
   readonly #limits: Limits;
   /** The waiting jobs of each namespace. The namespace whose turn is next comes first. */
   readonly #waiting = new Map<string, Job[]>();
-  #busy = 0;
+  #busyWorkers = 0;
 
   constructor(clock: Clock, limits: Limits) {
     this.#clock = clock;
     this.#limits = limits;
   }
 
-  /** The job never starts before this call has returned. */
+  /** Queues a job. It never starts before this call has returned, so the caller can still store what the job needs. */
   add(namespace: string, job: Job): void {
     const jobs = this.#waiting.get(namespace) ?? [];
     jobs.push(job);
     this.#waiting.set(namespace, jobs);
-    if (this.#busy < this.#limits.workers) void this.#work();
+    if (this.#busyWorkers < this.#limits.workers) void this.#work();
   }
 
+  /** Removes the next job from the queue, and passes the turn to the next namespace. */
   #take(): Job | undefined {
     const [next] = this.#waiting;
     if (next === undefined) return undefined;
@@ -42,7 +45,7 @@ export class WorkerPool {
   }
 
   async #work(): Promise<void> {
-    this.#busy += 1;
+    this.#busyWorkers += 1;
     for (let job = this.#take(); job !== undefined; job = this.#take()) {
       // Lets `add` return before the job starts.
       await Promise.resolve();
@@ -50,6 +53,6 @@ export class WorkerPool {
       await Promise.race([job(), this.#clock.sleep(this.#limits.deadlineMs, deadline.signal)]);
       deadline.abort('over');
     }
-    this.#busy -= 1;
+    this.#busyWorkers -= 1;
   }
 }

@@ -14,8 +14,9 @@ import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { durationMs } from '../../../base/domain/text/duration.ts';
 
 /**
- * Returns `Scaling` while the rule is at work, `Ineffective` once it has failed, and `undefined` without such a rule.
- * The rule has failed if its trigger still fires `verify.window` after the next increase was possible.
+ * Returns `Scaling` while the rule is at work, and `Ineffective` once it has failed. Returns `undefined` if the trigger
+ * has no such rule, or its ReplicaHold has no status yet. The rule may add replicas once in each `every`. It has failed
+ * if it could have done so again, and its trigger still fires `verify.window` later.
  * @param times `sinceMs` is when the Incident occurred
  */
 export const replicaRuleState = (
@@ -41,6 +42,7 @@ export const replicaRuleState = (
       : `the rule ${step.name} has added no replicas, and ReplicaHold ${hold.metadata.name} is ${phase}`;
 
   const { every = '2m' } = addReplicas.params.safeParse(step[addReplicas.id]).data ?? {};
+  // Without any change the date is NaN, which becomes 0, so the wait counts from the start of the Incident.
   const lastChangeMs = Date.parse(changes?.at(-1)?.time ?? '') || 0;
   const waitedMs = times.nowMs - Math.max(times.sinceMs, lastChangeMs);
   const mayScale = isActingMode(mode) && phase !== 'AwaitingApproval';

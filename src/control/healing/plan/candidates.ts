@@ -51,7 +51,10 @@ export const planOn = (
   ];
 };
 
-/** Plans a step for the root cause of a symptom, if the step can cure that cause and was not tried yet. */
+/**
+ * Plans a step for the root cause of a symptom, if the step can cure that cause and was not tried yet. It also plans
+ * nothing after any attempt whose result is unknown. A confirmed diagnosis is preferred to one that is only plausible.
+ */
 export const planForCause = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   const isRuledOut = attemptsOf(problem).some((attempt) => {
     const phase = verifiedPhase(attempt);
@@ -61,7 +64,8 @@ export const planForCause = (problem: PlanInput, step: PlanStep): readonly Plan[
   const isCurable = ({ fault, subject }: Diagnosis) =>
     fault !== undefined && cures(step.action, fault, subject.pod.uid);
   const curable = problem.diagnoses.filter(isCurable);
-  // Errors and crashes do not wait for a warm-up, even if the latency symptom fired first.
+  // The plan for a latency symptom would wait while new pods warm up. Errors and crashes need not, so such a symptom is
+  // preferred, even if the latency fired first.
   const confirmed = curable.find(({ evidence }) => !isWarmingUp(evidence)) ?? curable[0];
   const diagnosis = confirmed ?? problem.unconfirmed?.find(isCurable);
   if (isRuledOut || diagnosis === undefined) return [];

@@ -35,6 +35,7 @@ export const fixKey = ({ trigger, subject }: Evidence): string =>
 
 const keyOf = (record: HealingAction): string => {
   const { cause, incidentRef, target } = record.spec;
+  // Only a symptom of a whole workload has `since`. A leak is about one container.
   const isForLeak = cause.since === undefined;
   if (isForLeak) return targetKey(policyUidOf(record), target.uid, target.container);
   return incidentRef.name;
@@ -95,7 +96,8 @@ export class Decisions {
     if (matching.length === 0) return [];
     const inProgress = fixesInProgress(this.#state.actions(namespace));
     return matching.map((evidence) => {
-      if (evidence.symptom !== undefined) return this.#causes.decisionOn(evidence, inProgress);
+      const isLeak = evidence.symptom === undefined;
+      if (!isLeak) return this.#causes.decisionOn(evidence, inProgress);
       return {
         evidence,
         incident: this.#incidentOf(evidence),
@@ -112,6 +114,7 @@ export class Decisions {
   #incidentOf(evidence: Evidence): Incident | null {
     const { namespace, uid } = evidence.subject.pod;
     const incidents = openedFor(this.#state.incidents(namespace), namespace, problemKey(evidence));
+    // Only the entry of a leak has a `run`.
     const listsPod = ({ status }: Incident): boolean =>
       status?.occurrences?.containers?.some(
         ({ podUid, run }) => podUid === uid && run !== undefined,

@@ -39,7 +39,9 @@ export class DuePlans {
   }
 
   /**
-   * Returns the plans to submit now. Call it once for each attempt to write the status, because it counts the failures.
+   * Returns the plans to submit now. There are none if the Incident has been handed over to a user, if its status could
+   * not be written yet, or during the backoff after a refusal. It also counts the failed writes, so call it once for
+   * each attempt to write the status.
    */
   afterWrite(incident: Incident, { plans, policy }: Offer, isWritten: boolean): readonly Plan[] {
     const failures = this.#countFailures(incident, isWritten);
@@ -47,6 +49,7 @@ export class DuePlans {
     if (!isWritten && failures < MAX_FAILED_WRITES) return [];
     const possible = isWritten ? plans : plansThatNeedNoStatus(plans);
     const { name } = incident.metadata;
+    // A remedy that was not on offer at the last refusal need not wait out that refusal's backoff.
     if (this.#refusals.isNewOffer(name, possible)) return possible;
     const nowMs = this.#clock.monoMs();
     return this.#refusals.isBackingOff(name, policy.metadata.generation, nowMs) ? [] : possible;

@@ -43,7 +43,10 @@ interface PaceFacts extends Pick<PlanInput, 'policy' | 'nowMs'> {
   readonly mayEvictFirst: boolean;
 }
 
-/** Estimates how long one restart takes, from the fastest start of a pod and from the last replacement. */
+/**
+ * Estimates how long one restart takes: as long as the fastest start of a pod or the last replacement, whichever is
+ * longer. The fastest start is used because a pod that was unready in between seems to have started slowly.
+ */
 const turnMsOf = (
   plan: Plan,
   pods: readonly ObservedPod[],
@@ -62,19 +65,26 @@ const turnMsOf = (
   return OVERHEAD_MS + Math.max(fastestStartMs, lastReplacementMs);
 };
 
-/** Returns whether an action is a request to skip the cooldown that is still open, or was rejected in the pod's lifetime. */
+/**
+ * Returns whether an action is a request to skip the cooldown that has neither acted nor ended, or that was made in the
+ * pod's lifetime and rejected.
+ */
 const isCooldownRequest = (record: ActionSummary, podCreatedAtMs: number): boolean => {
   if (!record.exceptions?.includes('Cooldown')) return false;
   if (record.phase === 'Rejected') return record.createdAtMs > podCreatedAtMs;
   return (record.finishedAtMs ?? record.actedAtMs) === null;
 };
 
-/** Returns the pause between two restarts that the default cooldowns and budget demand. A user's own limits are left out. */
+/**
+ * Returns the pause between two restarts that the default cooldowns and budget demand. A limit that the user has set
+ * counts as 0 here, because Homeostat asks for exceptions only from its own defaults.
+ */
 const defaultPauseMs = ({ spec: { safety } }: HealingPolicy, podCount: number): number => {
   const limits = limitsFor(safety, true);
   const cooldownsMs = (['perTarget', 'perAction'] as const).map((field) =>
     safety.cooldown[field] ? 0 : durationMs(limits[field].value),
   );
+  // With more pods than the budget allows at once, the restarts have to be spread over its window.
   const exceedsDefaultBudget = !safety.budgets && podCount > DEFAULT_BUDGET.max;
   const budgetMs = exceedsDefaultBudget
     ? durationMs(DEFAULT_BUDGET.window) / DEFAULT_BUDGET.max
@@ -82,7 +92,10 @@ const defaultPauseMs = ({ spec: { safety } }: HealingPolicy, podCount: number): 
   return Math.max(...cooldownsMs, budgetMs);
 };
 
-/** Returns how fast the pods of a plan's workload can be replaced. */
+/**
+ * Returns how fast the pods of a plan's workload can be replaced. The result is `limited` only if restarts evict the
+ * pod first, and no approved exception from the cooldown covers the pod.
+ */
 export const paceOf = (
   plan: Plan,
   { policy, nowMs, pods, records, mayEvictFirst }: PaceFacts,
@@ -94,8 +107,8 @@ export const paceOf = (
     turnMs: turnMsOf(plan, pods, history),
     isAsked: history.some((record) => isCooldownRequest(record, createdAtMs)),
   };
-  // A leak that is already due when it is detected has had no early check. But the approval request for its first pod
-  // shows whether restarts evict first.
+  // The caller's `mayEvictFirst` relies on an early check, and a leak that is already due when it is detected has had
+  // none. But the approval request for its first pod shows whether restarts evict first.
   const evictsFirst =
     mayEvictFirst ||
     history.some(({ phase, disrupts }) => phase === 'AwaitingApproval' && disrupts);
@@ -114,7 +127,7 @@ export interface Schedule {
 
 /**
  * Returns the time until the OOM kill, as of now. Evidence that is not due is reported only once a minute, so its age
- * is subtracted. The estimate already allows for two sample intervals.
+ * is subtracted. The estimate already allows for an age of two sample intervals, so only the rest counts.
  */
 const timeLeftMs = ({ timeToOomMs, plan }: PlannedLeak, nowMs: number): number => {
   const { newestSampleMs, sampleIntervalMs } = plan.diagnosis.evidence;
@@ -122,7 +135,11 @@ const timeLeftMs = ({ timeToOomMs, plan }: PlannedLeak, nowMs: number): number =
   return timeToOomMs - Math.max(0, extraAgeMs);
 };
 
-/** @param queue the leaking pods of one workload that are not being replaced, in the order of their turns */
+/**
+ * Plays the restarts of a queue through, and says whether the first must begin now, or a pod would not get its turn in
+ * time. The result is empty if neither is so, and for a dry run.
+ * @param queue the leaking pods of one workload that are not being replaced, in the order of their turns
+ */
 export const scheduleOf = (
   queue: readonly PlannedLeak[],
   { policy, nowMs, paceOf: readPace }: PlanInput,
@@ -149,14 +166,18 @@ export const scheduleOf = (
     slopeBytesPerSecond = Infinity,
   } = first.plan.diagnosis.evidence.measures;
   const stepMs = Math.max(turnMs, limited.pauseMs);
+  // The time in which the first pod grows by `EARLY_SHARE` of its limit.
   const maxEarlyMs = mayStartEarly ? (1_000 * EARLY_SHARE * limitBytes) / slopeBytesPerSecond : 0;
   const untilEarliestStartMs = first.timeToOomMs - first.horizonMs - maxEarlyMs;
   const untilFirstTurnMs = Math.max(limited.waitMs, untilEarliestStartMs);
+  // Even if the first pod starts as early as it may, this pod's turn would come too late to replace it before its kill.
+  // It counts only if the limits are what it waits for, since an exception from them would not help otherwise.
   const late = queue.find((leak, index) => {
     const waitsForLimits = limited.waitMs + index * limited.pauseMs > 0;
     const untilTurnMs = untilFirstTurnMs + index * stepMs;
     return waitsForLimits && untilTurnMs > timeLeftMs(leak, nowMs) - replacementMs;
   });
+  // One request for an exception is enough, and a rejected one is not repeated.
   if (late !== undefined) return isAsked ? {} : { late };
   const mustStartNow = untilEarliestStartMs <= 0 && slackMs(stepMs, first.horizonMs) <= 0;
   return mustStartNow ? { early: first } : {};

@@ -34,7 +34,10 @@ export const hasLeakRule = oncePer(({ spec }: HealingPolicy): boolean =>
 const timeLeftMs = ({ evidence }: Diagnosis): number =>
   evidence.measures['lower80TimeToOomMs'] ?? Number.MAX_VALUE;
 
-/** Returns the plans to try, in order. `problem` has the leaks of one workload. */
+/**
+ * Returns the plans to try, in order; none while a rule of the policy is under way on the workload. Of the pods that
+ * share an Incident and a trigger, only the most urgent gets plans. `problem` has the leaks of one workload.
+ */
 export const planLeakRules = (
   state: ClusterState,
   watched: WatchedPolicy,
@@ -51,7 +54,8 @@ export const planLeakRules = (
     const incident = ongoingFor(state, evidence);
     const pod = state.pod(subject.pod.uid)?.facts;
     if (!incident || !pod) return [];
-    // Every new pod starts with little memory, so an old leak also seems to begin with the last release.
+    // A leak is dated within its pod, so an old leak also seems to begin with the last release. An Incident that is
+    // older than the pod shows that earlier pods leaked too. An undo then needs approval.
     const predatesPod = openedAtMs(incident) < pod.createdAtMs;
     const doubtsRelease = predatesPod || problem.nowMs - beganAtMs(evidence) > RECENT_MS;
     const input = {

@@ -46,8 +46,9 @@ export const leaksFor = (
 const SIMULATE_AGAIN_MS = 600_000;
 
 /**
- * A dry run leaves the leak in place. Without this check it would repeat in every round, because no default cooldown
- * limits an action that keeps every replica Ready.
+ * Returns whether the same dry run was recorded a short while ago. A dry run leaves the leak in place, so it would
+ * repeat in every round. The default cooldowns prevent that only for an action that `disrupts`, by taking a replica
+ * away.
  */
 const wasJustSimulated = (
   { policyUid, target, step }: Plan,
@@ -65,13 +66,15 @@ const wasJustSimulated = (
   );
 
 /**
- * Approvers need time, so approval is requested as soon as the leak is established. After a request has expired, the
- * next one waits until it would stay open up to the OOM kill.
+ * Returns whether to request approval for a fix that is not due yet. Approvers need time, so a fix that will need
+ * approval is requested as soon as the leak is established. If that request expires, the next one is made only when the
+ * OOM kill is so near that the request would stay open until then.
  */
 const isTimeToAsk = (
   { plan, timeToOomMs }: PlannedLeak,
   { mode, policy, records = [], willNeedApproval }: PlanInput,
 ): boolean => {
+  // An exception from the cooldown always needs approval.
   const asksInAutoMode = mode === 'Auto' && (plan.skipsCooldown ?? willNeedApproval?.(plan));
   if (mode !== 'Approve' && !asksInAutoMode) return false;
   const timeoutMs = durationMs(policy.spec.approval?.timeout ?? APPROVAL_TIMEOUT);
@@ -116,7 +119,11 @@ const UNTESTED_AFTER_RESTART = 2;
 /** With less than this share of the time that a replacement takes, the restart no longer waits for a resize. */
 const MIN_TIME_SHARE_FOR_TEST = 0.75;
 
-/** Returns whether the restart waits for a resize, because a higher limit will show whether the memory levels off. */
+/**
+ * Returns whether the restart waits for a resize. The memory has grown again after one restart, so it may be a cache
+ * that fills, and a higher limit will show whether it levels off. The restart does not wait if too little time is left,
+ * or if the resize has failed or is stuck.
+ */
 export const isTestedByResize = (
   { plan, timeToOomMs }: PlannedLeak,
   { mayResize, records = [], nowMs }: PlanInput,
@@ -146,7 +153,10 @@ const awaitsApproval = (
       phase === 'AwaitingApproval' && action === step.action && targetUid === target.pod.uid,
   );
 
-/** An exception from the cooldown cannot be added to an existing request. So its pod goes first, and a later pod asks for one. */
+/**
+ * Moves the pods whose restart awaits approval to the front of the queue. An exception from the cooldown cannot be
+ * added to an existing request. So such a pod must take the first turn, and a later pod asks for the exception.
+ */
 const requestedFirst = (queue: readonly PlannedLeak[], input: PlanInput): readonly PlannedLeak[] =>
   queue.toSorted((a, b) => Number(awaitsApproval(b, input)) - Number(awaitsApproval(a, input)));
 
@@ -172,6 +182,7 @@ const asksForException = (
  */
 export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] => {
   const liveRecords = input.records?.filter((record) => record.live) ?? [];
+  // A pod whose fix has begun stays in the list, because the controller makes its peers wait for it.
   const leaks = leaksFor(input, step).filter(
     (leak) => !isTestedByResize(leak, input) || hasOpenAction(leak, input),
   );

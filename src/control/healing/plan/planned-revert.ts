@@ -25,6 +25,7 @@ export const plannedRevert = (
   params: unknown,
   isLeftToGit: boolean,
 ): PlannedRevert | undefined => {
+  // `Object` makes missing parameters an empty object.
   const { git, pullRequest } = Object(params);
   const usesGit = git === 'Suspend' || pullRequest === true;
   if (revert === undefined || !usesGit) return undefined;

@@ -33,14 +33,23 @@ const inPolicyOrder: RankingStep = (candidates) => {
   );
 };
 
-/** Drops the plans for unconfirmed diagnoses if a confirmed one has a plan other than undoing a change. */
+/**
+ * Drops the plans for unconfirmed diagnoses if a confirmed diagnosis has a plan. A plan to undo a change does not count
+ * for this, so the others stay on offer beside it.
+ */
 const confirmedOverPlausible: RankingStep = (candidates, { unconfirmed = [] }) => {
   const confirmed = candidates.filter(({ plan }) => !unconfirmed.includes(plan.diagnosis));
   return confirmed.some(({ treats }) => treats !== 'Change') ? confirmed : candidates;
 };
 
-/** A rollback that the verdict allows, or soon may, needs no approval. So the plans that would ask for one wait. */
+/**
+ * Holds back the plans that would ask for approval while a rollback, which needs none, may still come:
+ *
+ * - A last resort is dropped if a rollback is on offer and its release is, or may still be, proven bad.
+ * - A revert is dropped while the verdict is `Pending`, unless its remedy says that it need not wait.
+ */
 const awaitReleaseVerdict: RankingStep = (candidates, { releaseVerdict }) => {
+  // A release that has no verdict yet may still get `Cause`, so it counts as `Pending` here.
   const mayBeCause = ['Pending', 'Cause'].includes(releaseVerdict ?? 'Pending');
   const expectsRollback = mayBeCause && treating(candidates, 'Release').length > 0;
   return candidates.filter(({ treats, isLastResort, needsNoVerdict }) => {
@@ -50,7 +59,11 @@ const awaitReleaseVerdict: RankingStep = (candidates, { releaseVerdict }) => {
   });
 };
 
-/** While a pending approval request is still the policy's first choice, only a suspect change leads to a second one. */
+/**
+ * Avoids a second approval request beside a pending one. The pending action is not planned again. While it is still the
+ * policy's first choice, the other plans remain only if they need no approval. The undo of a suspect change always
+ * remains, since it may be the better remedy.
+ */
 const oneRequestAtATime: RankingStep = (candidates, { pendingAction }) => {
   const firstChoice = candidates.find(({ treats }) => treats !== 'Change');
   const isFirstChoicePending = firstChoice?.plan.step.action === pendingAction;
@@ -67,7 +80,10 @@ const onlyAutomatic = (candidates: readonly Candidate[]): readonly Candidate[] =
     .filter(({ plan }) => !plan.needsApproval)
     .map((each) => ({ ...each, plan: { ...each.plan, isOnlyAutomatic: true } }));
 
-/** If a suspect change can be undone, drops the remedies for pods: a new pod would only spread a bad setting. */
+/**
+ * If a suspect change can be undone, keeps only the undos, and orders them. The remedies for pods are dropped, because
+ * a new pod would only load the bad setting.
+ */
 const suspectChangeFirst: RankingStep = (candidates, problem) => {
   const reverts = treating(candidates, 'Change');
   const rollbacks = treating(candidates, 'Release');
@@ -75,7 +91,9 @@ const suspectChangeFirst: RankingStep = (candidates, problem) => {
   // A revert that is impossible goes last, where it only adds the reason for its refusal.
   if (reverts.every(({ isImpossible }) => isImpossible))
     return [...candidates.filter((each) => !reverts.includes(each)), ...reverts];
-  // A release that is proven bad is rolled back first. But if that needs approval, the request is for the whole deploy.
+  // A release that is proven bad is rolled back first. But if that needs approval and a revert covers the whole deploy,
+  // the request should be for the revert. So the rollbacks are listed twice: first as automatic only, and after the
+  // reverts as they are.
   if (problem.releaseVerdict === 'Cause')
     return reverts.some(({ coversRelease }) => coversRelease)
       ? [...onlyAutomatic(rollbacks), ...reverts, ...rollbacks]
@@ -84,11 +102,16 @@ const suspectChangeFirst: RankingStep = (candidates, problem) => {
   return isReleaseSuspect ? [...reverts, ...rollbacks] : reverts;
 };
 
+/** Keeps only the first exclusive candidate, if there is one. */
 const exclusiveAlone: RankingStep = (candidates) => {
   const exclusive = candidates.find(({ isExclusive }) => isExclusive);
   return exclusive ? [exclusive] : candidates;
 };
 
+/**
+ * `inPolicyOrder` comes before `oneRequestAtATime`, which looks at the first choice. `suspectChangeFirst` comes last,
+ * so that a revert which an earlier step has dropped does not push the other remedies out.
+ */
 const RANKING_STEPS = [
   exclusiveAlone,
   inPolicyOrder,
@@ -99,19 +122,21 @@ const RANKING_STEPS = [
 ];
 
 /**
- * Puts the trials after the other candidates, but before the guesses. A trial with `precedesUndo` follows only the
- * automatic rollbacks.
+ * Adds the trials to the ranked candidates. They go after the others, but before the guesses. A trial with
+ * `precedesUndo` goes before everything except the automatic rollbacks.
  */
 const withTrials = (
   others: readonly Candidate[],
   trials: readonly Candidate[],
   problem: PlanInput,
 ): readonly Candidate[] => {
-  const rollbacks = onlyAutomatic(treating(others, 'Release'));
-  if (defersUndo(problem)) return rollbacks;
+  const automaticRollbacks = onlyAutomatic(treating(others, 'Release'));
+  // A trial with `precedesUndo` is under way or has helped. Only a proven release does not wait for it.
+  if (defersUndo(problem)) return automaticRollbacks;
+  // No trial begins while an approval request is pending.
   if (trials.length === 0 || problem.pendingAction !== undefined) return others;
   const early = trials.filter(({ precedesUndo }) => precedesUndo);
-  if (early.length > 0) return [...rollbacks, ...early, ...others];
+  if (early.length > 0) return [...automaticRollbacks, ...early, ...others];
   return [
     ...others.filter(({ isGuess }) => !isGuess),
     ...inPolicyOrder(trials, problem),
@@ -143,6 +168,7 @@ const rankedCandidates = (
   const isRevertPending = remedies.some(
     ({ id, treats }) => id === problem.pendingAction && treats === 'Change',
   );
+  // While a revert awaits approval, only a rollback that needs none may overtake it.
   if (isRevertPending) return onlyAutomatic(treating(candidates, 'Release'));
   let others: readonly Candidate[] = candidates.filter(({ treats }) => treats !== 'Trial');
   for (const step of RANKING_STEPS) others = step(others, problem);

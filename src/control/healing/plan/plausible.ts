@@ -46,7 +46,8 @@ const outlastsRollout = (symptoms: readonly Evidence[], pods: readonly PodFacts[
 
 /**
  * Returns whether the pods of the release started only after the failure was detected, as when they waited for a node.
- * Then the previous pods had the failure too.
+ * Then the previous pods had the failure too. That is known only while the release's first pod exists and no container
+ * has restarted, because otherwise an earlier start may have left no trace.
  */
 const startedTooLate = (
   pods: readonly PodFacts[],
@@ -65,8 +66,9 @@ const startedTooLate = (
 };
 
 /**
- * Returns whether the pods of a release after the suspect one crash too. The analysis then blames no release, because
- * the crashes are older than the last rollout.
+ * Returns whether another release has followed the suspect one, and its pods crash too. The analysis then blames no
+ * release, because the crashes are older than the last rollout. It does not count if Homeostat made the later change,
+ * or if a lack of memory or disk space explains the crashes.
  */
 const crashesAgain = (suspect: WeighedChange, { assessedCase, pods }: Input): boolean => {
   if (suspect.change.kind !== 'Template' || suspect.verdict !== 'Likely') return false;
@@ -101,18 +103,22 @@ const failureAfterRelease = (input: Input): Evidence | undefined => {
   const crashes = symptoms.find(({ detector }) => detector === 'CrashLoop');
   if (crashes && crashesAgain(suspect, input)) return crashes;
 
+  // The suspect is the only recent release, or one of several in quick succession.
   const isOneOfSeveral = suspect.check === 'OneOfReleases';
   const fitsRelease = isOneOfSeveral ? outlastsRollout(symptoms, pods) : suspect.isOnlyRelease;
   const isRolledOut = pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash);
+  // While old and new pods run side by side, the analysis can still compare them. And a confirmed cause has its own
+  // plans.
   if (!fitsRelease || !isRolledOut || actionableCause?.isConfirmed) return undefined;
   if (startedTooLate(pods, suspect.change.atMs, occurredAtMs(incident))) return undefined;
 
+  // Failed requests are enough. Slow ones count only after several releases, where they have outlasted the warm-up.
   const errors = symptoms.find(({ detector }) => detector === 'ErrorRate');
   if (errors) return errors;
   return isOneOfSeveral ? symptoms.find(({ detector }) => detector === 'Latency') : undefined;
 };
 
-/** Returns at most one diagnosis. */
+/** Returns at most one diagnosis: `Rollout` for the release, or else `Silent` for the pod that is not Ready. */
 export const plausibleDiagnoses = (input: Input): readonly Diagnosis[] => {
   const name = input.assessedCase.incident?.metadata.name ?? '';
   const failure = failureAfterRelease(input);

@@ -71,7 +71,10 @@ export interface Offer {
   readonly restart?: Restart | undefined;
 }
 
-/** Joins the plans for the pods of a call cycle into one; none unless every stuck pod has its plan. */
+/**
+ * Joins the plans for the pods of a call cycle into one, so that they are replaced together. Returns none unless every
+ * stuck pod has its plan, or if there are more than `MAX_TOGETHER`.
+ */
 const joinCyclePlans = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[] => {
   const [first, ...together] = plans;
   const isComplete =
@@ -93,7 +96,10 @@ const isOvertaken = (record: HealingAction, { assessment }: AssessedCase): boole
   isAwaitingApproval(record) &&
   record.status?.approval?.approvedBy === undefined;
 
-/** The plans behind a revert that is not due wait with it. Otherwise an approver would be asked about half of the deploy. */
+/**
+ * Cuts the plans off at the first revert that is not due yet. The plans behind it wait too, since an approver would
+ * otherwise be asked about a rollback of half of the deploy. If no plan is left, `wait` says why.
+ */
 const untilFirstWaitingRevert = (plans: readonly Plan[]): Omit<Offer, 'policy'> => {
   const index = plans.findIndex(({ revert }) => revert?.waitsUntil);
   if (index < 0) return { plans };
@@ -121,6 +127,7 @@ const forStoppedResponses = (offer: Offer, { symptoms }: AssessedCase): Offer =>
     const restartsBackend = Boolean(trial?.client);
     return hasFailures || (revert && mayRevert) || restartsBackend;
   });
+  // No fix is possible here, so the offer also loses its `wait` and `restart`, which would suggest that one may come.
   if (!hasFailures && !mayRevert && plans.length === 0) return { policy: offer.policy, plans };
   return { ...offer, plans: plans.map((plan) => asking(plan, 'MayBeIntended')) };
 };
@@ -143,7 +150,10 @@ export class Proposals {
     this.#options = options;
   }
 
-  /** Returns the offer of the most permissive policy that has a step; `undefined` if no policy may act. */
+  /**
+   * Returns the offer of the most permissive policy that has a step, merged with the plans of all rules. Returns
+   * `undefined` if no policy may act.
+   */
   offerFor(
     assessedCase: AssessedCase,
     policies: Policies,
@@ -169,6 +179,7 @@ export class Proposals {
         changes: this.#changeContext(watched, assessedCase, [evidence]),
       }),
     });
+    // A rule with `addReplicas` has no plan. If it is at work, the offer says so, and does not look idle.
     if (plans.length === 0 && !offer.wait) {
       const wait = this.#replicaRuleState(assessedCase, policies);
       if (wait) return { ...offer, plans, wait };
@@ -180,6 +191,7 @@ export class Proposals {
     return { ...offer, ...untilFirstWaitingRevert(plans) };
   }
 
+  /** Returns whether the policy of an offer makes real changes, and does not only simulate them. */
   mayAct({ policy }: Offer): boolean {
     return isActingMode(modeOf(this.#ports, this.#options, policy));
   }
@@ -213,7 +225,8 @@ export class Proposals {
     const { deadlock } = symptoms[0];
     if (deadlock?.kind !== 'Cycle') return offer;
 
-    // A case has the evidence of one namespace, so a workload of the cycle in another namespace gets no plan.
+    // The pods of a call cycle are replaced together, so its other workloads need plans too. A case has the evidence of
+    // one namespace, so a workload in another namespace gets none, and the cycle is then not acted on.
     const otherPlans = blockingWorkloads(deadlock)
       .filter((uid) => uid !== workloadUid)
       .flatMap((uid) => this.#offerOn(uid, assessedCase, policies, actions)?.plans ?? []);
@@ -242,10 +255,14 @@ export class Proposals {
       !unhelpful.includes(fix) && !isOutlasted(summarise(fix), assessedCase.assessment.shortages);
     const wasOverwritten = (fix: HealingAction): boolean =>
       summarise(fix).overwritten !== undefined;
+    // Nothing new is planned while a fix may still help. Nor after someone has overwritten a fix, so as not to fight
+    // them.
     if (openFixes.some(mayStillHelp) || fixes.some(wasOverwritten))
       return { policy: firstPolicy, plans: [] };
 
-    // A rollback or the restart of one pod needs a contrast between pods, which the new pods of an open fix blur.
+    // The fixes that are still open here are not helping, so some remedies may go ahead: a trial, and a revert if all
+    // of them are `unhelpful`. A rollback or the restart of one pod may not. It needs a contrast between pods, which
+    // the new pods of an open fix blur.
     const remedies = this.#ports.remedies.filter(({ treats }) => {
       if (openFixes.length === 0 || treats === 'Trial') return true;
       return treats === 'Change' && unhelpful.length === openFixes.length;
@@ -259,6 +276,7 @@ export class Proposals {
       trials,
       trial: this.#trialContext(policies.get(policy.metadata.uid), assessedCase),
     }));
+    // Take the first policy that has any plan. Then plan again for that policy alone, now with the changes to undo.
     const problem = problems.find((each) => plansFor(remedies, each).length > 0) ?? problems[0];
     if (problem === undefined) return undefined;
 
@@ -275,8 +293,13 @@ export class Proposals {
   }
 
   /**
-   * Sorts the actions of an Incident. Only the `fixes` hold up other plans. Trials, and the approval `requests` that a
-   * better remedy may overtake, must not delay a rollback or a revert that has become possible.
+   * Sorts the actions of an Incident into three groups:
+   *
+   * - `requests`: approval requests that a better remedy may overtake. A concurrency finding has no better remedy.
+   * - `trials`.
+   * - `fixes`: the rest, except for the undos of an earlier deploy.
+   *
+   * Only the fixes hold up other plans. The others must not delay a rollback or a revert that has become possible.
    */
   #sortActions(assessedCase: AssessedCase, actions: readonly HealingAction[]) {
     const requests = isFinding(assessedCase)
@@ -296,6 +319,7 @@ export class Proposals {
   ): ChangeContext | undefined {
     if (!watched || !this.#versions || isFinding(assessedCase)) return undefined;
     const { uid, namespace } = watched.policy.metadata;
+    // A policy may only undo changes for an Incident of its own namespace.
     if (assessedCase.incident?.metadata.namespace !== namespace) return undefined;
     return {
       state: this.#ports.state,
@@ -326,6 +350,7 @@ export class Proposals {
       .some((change) => isUndoByOthers(change) && change.atMs <= finishedAtMs);
   }
 
+  /** Returns what a trial needs to know; `undefined` if the policy has no step that runs trials, or none fits. */
   #trialContext(
     watched: WatchedPolicy | undefined,
     assessedCase: AssessedCase,
@@ -339,7 +364,11 @@ export class Proposals {
     return context && trialFactsOf(context, this.#ports.clock.wallMs());
   }
 
-  /** Builds the planner's input for one policy and workload. */
+  /**
+   * Builds the planner's input for one policy and workload. It has no diagnoses if the case is not about the Incident's
+   * own workload, if the workload is only watched, or if the policy sees no symptom in it. What only its callers report
+   * does not count.
+   */
   #problem(policy: HealingPolicy, assessedCase: AssessedCase, workloadUid: string): PlanInput {
     const input = {
       nowMs: this.#ports.clock.wallMs(),
@@ -373,6 +402,7 @@ export class Proposals {
     // Approve and Auto rank alike. The lowest mode only observes, and has the rank 0.
     const modeRank = (policy: HealingPolicy): number =>
       Math.min(MODES.indexOf('Approve'), MODES.indexOf(modeOf(this.#ports, this.#options, policy)));
+    // A paused policy goes last, whatever its mode, because its plans would be refused.
     const pausedRank = ({ spec }: HealingPolicy): number =>
       Number(spec.suspend || spec.pauseRequests.length > 0);
     // Rules are planned for every policy anyway, so a policy that has other steps too is preferred.
@@ -390,7 +420,8 @@ export class Proposals {
   }
 
   /**
-   * Returns a diagnosis for each symptom. It has a `fault`, which remedies need, only if there is an actionable cause.
+   * Returns a diagnosis for each symptom except the outages. It has a `fault`, which remedies need, only if there is an
+   * actionable cause.
    */
   #diagnoses(assessedCase: AssessedCase, symptoms: readonly Evidence[]): readonly Diagnosis[] {
     const { state } = this.#ports;
@@ -403,7 +434,8 @@ export class Proposals {
     if (cause === null) return withoutFault;
     const pods = state.podsOf(workloadUidOf(assessedCase)).map(({ facts }) => facts);
     const fault = located(cause, pods);
-    // The only pod does worse than the previous release did, and so would its replacement.
+    // A single pod that does worse than the previous release looks like one faulty pod, which a restart would cure. But
+    // its replacement would run the same release, so the diagnosis gets no fault.
     const isOnlyPodRegressed =
       pods.length === 1 && symptoms.some(({ detector }) => detector === 'RolloutRegression');
     if (fault.kind === 'Code' && isOnlyPodRegressed) return withoutFault;

@@ -4,7 +4,7 @@
  * once.
  *
  * The key of a refusal is the name of its Incident or, for a leak, the container run. A suffix keeps the refusals of a
- * stopgap, a rule and an early check apart from that of the fix.
+ * stopgap (a resize that only postpones an OOM kill), a rule and an early check apart from that of the fix.
  */
 
 import type { Refusal } from '../../../api/container-decision.ts';
@@ -21,12 +21,13 @@ interface RefusalEntry extends Refusal {
   readonly step?: Plan['step'];
   /** The actions that were on offer at this refusal or an earlier one. */
   readonly offered: readonly string[];
+  /** The current step of the backoff, from which the next one is doubled. */
   readonly delayMs: number;
   /** When the first of these refusals in a row came, whatever its reason. */
   readonly sinceMs: MonoMs;
   /** When the backoff ends. */
   readonly untilMs: MonoMs;
-  /** When the guard's verdict will change; Infinity if that is unknown. */
+  /** When the guard expects its refusal to end; Infinity if that is unknown. */
   readonly endsAtMs: MonoMs;
 }
 
@@ -88,7 +89,10 @@ export class Refusals {
     };
   }
 
-  /** Returns the refusal that a run's restart has got or would get, and for how long it has been refused. */
+  /**
+   * Returns the refusal that the restart of a container run has got or, failing that, the one that its early check
+   * predicts. `forMs` counts from the earlier of the two.
+   */
   expected(key: string, nowMs: MonoMs): (Refusal & { readonly forMs: number }) | null {
     const refusals = [key, aheadKey(key)].flatMap((each) => this.#byKey.get(each) ?? []);
     if (refusals[0] === undefined) return null;
@@ -125,7 +129,7 @@ export class Refusals {
     return refusal?.policyGeneration === policyGeneration && nowMs < refusal.untilMs;
   }
 
-  /** Notes the plans that have just been refused. */
+  /** Remembers the remedies that were on offer at a refusal, for `isNewOffer`. Does nothing if there was no refusal. */
   noteOffer(key: string, plans: readonly Plan[]): void {
     const refusal = this.#byKey.get(key);
     if (refusal === undefined) return;
@@ -134,8 +138,8 @@ export class Refusals {
   }
 
   /**
-   * Returns whether a remedy has become possible since the last refusal. It does not wait out the backoff of another
-   * remedy.
+   * Returns whether the plans include a remedy that was not on offer at the refusals so far. Such a remedy need not
+   * wait out their backoff. Returns false if nothing was refused.
    */
   isNewOffer(key: string, plans: readonly Plan[]): boolean {
     const { offered } = this.#byKey.get(key) ?? {};
@@ -143,8 +147,8 @@ export class Refusals {
   }
 
   /**
-   * Records a refusal. The backoff doubles while the reason stays the same, but ends when the guard's verdict is due to
-   * change.
+   * Records a refusal. The backoff doubles while the reason stays the same, but ends when the guard expects its refusal
+   * to end.
    * @param wait the API server's Retry-After, which is always honored, and the guard's estimate; each may be `null`
    * @returns true if the reason is new for this key
    */
@@ -183,7 +187,7 @@ export class Refusals {
     this.#byKey.delete(key);
   }
 
-  /** Forgets every refusal whose key is not among `keys`. */
+  /** Forgets every refusal and planned revert whose key, without its suffix, is not among `keys`. */
   retain(keys: ReadonlySet<string>): void {
     for (const key of this.#byKey.keys()) {
       const baseKey = key

@@ -68,9 +68,14 @@ export interface ChangeContext {
   readonly weighed: readonly WeighedChange[];
   /** All suspects of the Incident, also those that only an earlier leader has seen. */
   readonly suspectRows: readonly IncidentChange[];
+  /** The actionable cause of the Incident; `null` if it has none. */
   readonly cause?: Cause | null;
 }
 
+/**
+ * One problem as a remedy sees it: the fault of an Incident, or the leaks of a policy. The last five fields are for
+ * leaks.
+ */
 export interface PlanInput {
   readonly nowMs: UnixMs;
   readonly policy: HealingPolicy;
@@ -82,6 +87,7 @@ export interface PlanInput {
   readonly incident?: Incident | undefined;
   /** The suspect changes of the Incident, the likeliest first. */
   readonly suspects?: readonly WeighedChange[] | undefined;
+  /** Whether the workload's last release caused the fault. Absent if no release is suspected. */
   readonly releaseVerdict?: CauseVerdict['verdict'] | undefined;
   /** Absent if no healthy versions are kept, or the Incident is another namespace's. */
   readonly changes?: ChangeContext | undefined;

@@ -26,17 +26,22 @@ const writesOf = (record: HealingAction) => traitsOf(actionIdOf(record)).writes;
 const appliedAtMs = ({ status }: HealingAction): number =>
   Date.parse(status?.verification?.startedAt ?? '');
 
-/** Returns whether an action was meant to end an alert. */
+/**
+ * Returns whether an action was meant to end an alert. An action on a whole workload is meant for every alert of the
+ * same name. One that acts on a single pod or runs a Job is meant only for the object that its own alert named.
+ */
 const isMeantToEnd = (
   record: HealingAction,
   alert: Omit<SeenAlert, 'state' | 'sinceMs'>,
 ): boolean => {
   const { rule, peersBefore, job } = record.spec;
+  // The action has recorded no alert, so none can be ruled out.
   if (rule?.alert === undefined) return true;
   if (rule.alert.name !== alert.name) return false;
   // A query without a result cannot say that it is about another pod.
   if (alert.unevaluated && alert.podUid === undefined) return true;
 
+  // A higher limit helps only the container that got it.
   const raisesLimit = traitsOf(actionIdOf(record)).effect === 'LimitRaised';
   const namesOtherContainer =
     rule.container && (alert.container ?? rule.container) !== rule.container;
@@ -44,12 +49,15 @@ const isMeantToEnd = (
 
   const actsOnOneObject = rule.alert.object && (writesOf(record) === 'Pod' || job);
   if (!actsOnOneObject) return true;
-  // A replacement inherits the alert of the pod that it replaces.
+  // A replacement inherits the alert of the pod that it replaces. Any pod that did not exist before the action may be
+  // it.
   const namesNewPod = alert.object?.kind === 'Pod' && !peersBefore.includes(alert.podUid ?? '');
   return alertKey(rule.alert) === alertKey(alert) || namesNewPod;
 };
 
-/** A list at its size limit may have been cut, so a missing alert proves nothing. */
+/**
+ * Returns whether an alert that is missing from the list has really ended. A list at its size limit may have been cut.
+ */
 const isCompleteList = (alerts: readonly SeenAlert[]): boolean =>
   alerts.length > 0 && alerts.length < MAX_LISTED_ALERTS;
 
@@ -58,7 +66,11 @@ const whyNotEnded = (alert: SeenAlert | undefined): string => {
   return alert?.state === 'Pending' ? 'is pending again' : 'has not clearly ended';
 };
 
-/** Returns the evidence as the verification of an action sees it: with only the alerts that the action was meant to end. */
+/**
+ * Returns the evidence as the verification of an action sees it: with only the alerts that the action was meant to end.
+ * If none of those goes on, the evidence no longer fires, whatever the trigger's other alerts do. It is healthy once
+ * they have all ended, and unknown until then.
+ */
 export const withVerifiedAlerts = (record: HealingAction, evidence: Evidence): Evidence => {
   const { symptom, window, measures } = evidence;
   const { rule, workload } = record.spec;
@@ -70,6 +82,7 @@ export const withVerifiedAlerts = (record: HealingAction, evidence: Evidence): E
   const startedWithResult = rule.alert.unevaluated === undefined;
   const goesOn = ({ state, unevaluated }: SeenAlert): boolean => {
     if (unevaluated && startedWithResult) return false;
+    // A silence must not pass for a cure. While the trigger fires for other alerts, a suppressed one is left undecided.
     return state === 'Firing' || (state === 'Suppressed' && !evidence.firing);
   };
   if (alerts.some(goesOn)) return narrowed;
@@ -91,7 +104,8 @@ export const withVerifiedAlerts = (record: HealingAction, evidence: Evidence): E
 const cannotEnd = (record: HealingAction, alert: SeenAlert | undefined): boolean => {
   if (phaseOf(record) !== 'Verifying' || alert?.podUid === undefined) return false;
   if (alert.podUid === record.spec.target.uid) return false;
-  // A Job may also have ended the alerts that fired before it, which only its verification shows.
+  // An action on one pod cannot help another. Any other action, such as a Job, may also have ended the alerts that
+  // fired before it, which only its verification shows. So only a later alert is beyond its reach.
   return writesOf(record) === 'Pod' || alert.sinceMs > appliedAtMs(record);
 };
 
@@ -103,10 +117,12 @@ export const nextAlert = ({ symptom }: Evidence, actions: readonly HealingAction
   const alerts = symptom?.alerts ?? [];
   const firing = alerts.filter(({ state }) => state === 'Firing');
   if (!isCompleteList(alerts)) return { alert: firing[0], actions };
+  // An action whose alert has ended is done with, and must not use up a step for the next alert.
   const withAlertLeft = actions.filter((record) =>
     alerts.some((each) => isMeantToEnd(record, each)),
   );
   const last = withAlertLeft.at(-1);
+  // Stay with the alert of the last action while it fires.
   const alert = firing.find((each) => last && isMeantToEnd(last, each)) ?? firing[0];
   const isRelevant = (record: HealingAction): boolean =>
     withAlertLeft.includes(record) || (isOpen(record) && !cannotEnd(record, alert));
@@ -114,8 +130,9 @@ export const nextAlert = ({ symptom }: Evidence, actions: readonly HealingAction
 };
 
 /**
- * Finds a step that has not ended an alert, but only reset the timer of its `for`. Alertmanager does not show that. The
- * sign is that the step has succeeded twice, and both times the alert came back after the same delay.
+ * Finds a step that has not ended an alert, but only reset the timer of its `for`. For example, a restart clears an
+ * alert with `for: 15m`, which is back 15 minutes later. Alertmanager does not show the timer. The sign is that the
+ * step has succeeded twice, and both times the alert came back after the same delay.
  * @param history the actions of the trigger on the workload, oldest first
  */
 export const onlyDelayedBy = (alert: SeenAlert, history: readonly HealingAction[]) => {

@@ -15,7 +15,10 @@ const fullVolumeOf = (assessedCase: AssessedCase | undefined) =>
 /** An OOM kill up to this long before a trigger began to fire may have caused it. */
 const KILL_LEAD_MS = 900_000;
 
-/** Returns the causes that the kubelet reports, even if no policy has the trigger `unavailable`. */
+/**
+ * Returns the causes that the kubelet reports. An outage names them, but only the trigger `unavailable` finds outages.
+ * Without one, they are read from the pods and from the symptom `CrashLoop`.
+ */
 const causesFromKubelet = (
   evidence: Evidence,
   symptoms: readonly Evidence[],
@@ -34,8 +37,11 @@ const causesFromKubelet = (
 };
 
 /**
- * Returns `null` if the step is for other causes. If only the diagnosis matches, the result names that cause for the
- * plan to record, because a diagnosis may rest on a log.
+ * Checks the `causes` of a step. There are three results:
+ *
+ * - `null`: the step is for other causes.
+ * - `{}`: the step has no `causes`, or the kubelet reports one of them.
+ * - `{ diagnosedCause }`: only the diagnosis matches. The plan records that, because a diagnosis may rest on a log.
  */
 export const matchCauses = (
   { causes }: Pick<PolicyActionStep, 'causes'>,

@@ -44,10 +44,12 @@ export const ruleTargetOf = (
     containers.map(({ name }) => name).filter((name) => watchedKeys.has(containerKey(uid, name)));
 
   const preferredUid = alert ? alert.podUid : subject.pod.uid;
+  // Each line breaks the ties of the one before: the preferred pod, then one that is not Ready, then the trigger's pod.
   const byPreference = (a: PodFacts, b: PodFacts): number =>
     Number(b.uid === preferredUid) - Number(a.uid === preferredUid) ||
     Number(a.ready) - Number(b.ready) ||
     Number(b.uid === subject.pod.uid) - Number(a.uid === subject.pod.uid);
+  // `RELEASED` marks a pod that Homeostat has taken out of its ReplicaSet, and is already replacing.
   const pod = pods
     .filter((each) => isLiving(each) && !Object.hasOwn(each.annotations, RELEASED))
     .sort(byPreference)

@@ -75,7 +75,11 @@ interface RuleInput {
 const didNotHelp = (record: HealingAction): boolean =>
   ['Failed', 'Undone'].includes(phaseOf(record)) && record.status?.reason !== 'TargetChanged';
 
-/** Returns the steps that may still be tried. A trigger that fires again after a success begins with its first step. */
+/**
+ * Returns the steps that may still be tried: those after the last one that has failed. There are none while an attempt
+ * is open, or has ended in another way, such as a rejection. A trigger that fires again after a success begins with its
+ * first step.
+ */
 const stepsLeft = (
   steps: readonly PlanStep[],
   records: readonly HealingAction[],
@@ -110,7 +114,13 @@ const ruleAlertOf = (
 const hasSameTrigger = (record: HealingAction, { trigger }: Evidence): boolean =>
   policyUidOf(record) === trigger.policyUid && record.spec.cause.trigger === trigger.trigger;
 
-/** Returns the alert to act on, if the trigger is one for alerts, and the actions that its next step depends on. */
+/**
+ * Returns what the next step of a trigger depends on:
+ *
+ * - `alert`: the alert to act on, if the trigger is one for alerts.
+ * - `actions`: the Incident's actions, without those that were for other alerts of this trigger.
+ * - `delayed`: a step that has only delayed this alert before.
+ */
 const occurrenceOf = ({ actions, history }: RuleInput, evidence: Evidence) => {
   const sharesTrigger = (record: HealingAction) => hasSameTrigger(record, evidence);
   const { alert, actions: relevant } = nextAlert(evidence, actions.filter(sharesTrigger));
@@ -121,6 +131,7 @@ const occurrenceOf = ({ actions, history }: RuleInput, evidence: Evidence) => {
   };
 };
 
+/** Returns whether an action is at work. One that awaits approval is open too, but does nothing yet. */
 const isActing = (record: HealingAction): boolean => isOpen(record) && !isAwaitingApproval(record);
 
 /**
@@ -175,8 +186,10 @@ const firingTriggerOf = (input: RuleInput, evidence: Evidence): FiringTrigger | 
 /** Returns a better target for an action than the pod of the trigger, if there is one. */
 const betterTargetFor = (action: string, firing: FiringTrigger): RuleTarget | undefined => {
   const { input, evidence, watched, workload, pods, alert } = firing;
-  // A release is judged by its pods that are not Ready, wherever the trigger shows. So no pod is preferred.
-  if (restoresTemplate(action) && evidence.symptom !== undefined)
+  // A release is judged by its pods that are not Ready, wherever the trigger shows. The empty alert `{}` names no pod,
+  // so `ruleTargetOf` prefers those. A leak keeps its own pod.
+  const isLeak = evidence.symptom === undefined;
+  if (restoresTemplate(action) && !isLeak)
     return ruleTargetOf(evidence, watched, { workload, pods }, {});
   if (traitsOf(action).effect !== 'Replaced' || namesPod(evidence, alert)) return undefined;
   // Failed or slow requests name no pod, but their cause may.
@@ -194,11 +207,13 @@ const targetOf = ({ action }: PlanStep, firing: FiringTrigger): Plan['target'] =
 /** Returns what the HealingAction of a step records about its rule. */
 const ruleOf = ({ index }: PlanStep, firing: FiringTrigger) => {
   const { input, evidence, watched, steps, workload, pods, target, alert, delayed } = firing;
+  // An alert that names an object already says what the step is about.
   const claim = alert?.object ? undefined : fullClaim(evidence, pods, input.assessedCase);
   // The steps up to one that has only delayed the alert are expected to do the same again.
   const lastDelayingIndex = steps.find(({ name }) => name === delayed?.step)?.index ?? -1;
   const returnsAfterMs = index <= lastDelayingIndex ? delayed?.afterMs : undefined;
   return {
+    // A kind without ReplicaSets, such as a StatefulSet, has no `rollout`, and names its revision in its status.
     revision: workload.rollout === null ? workload.update.revision : target.pod.templateHash,
     ...(claim && { claim }),
     ...(target.knownContainer && { container: target.knownContainer }),
@@ -235,7 +250,8 @@ export const planRulesFor = (
   );
   const untried = stepsLeft(usableSteps, earlierActions);
 
-  // The pod that the alert names is on its way out, and no other pod may be replaced instead.
+  // The target is the alert's pod whenever that can be acted on. If it is another, the alert's pod is on its way out,
+  // and a healthy one must not be replaced in its stead.
   const namesOtherPod = (alert?.podUid ?? target.pod.uid) !== target.pod.uid;
   if (namesOtherPod && untried[0] && isReplacement(untried[0].action)) return [];
 
@@ -256,7 +272,8 @@ export const planRulesFor = (
       },
     ];
   };
-  // A step that was tried may still have to take its own revert back.
+  // All usable steps are planned, and not only the untried ones. A step that was tried may have made a revert that made
+  // things worse, and must still be able to take that back.
   return usableSteps
     .flatMap(plansOf)
     .filter(({ step, takesBack }) => takesBack || untried.includes(step))
@@ -297,24 +314,25 @@ export const withRules = (
   input: RuleInput & { readonly assessedCase: AssessedCase },
 ): readonly Plan[] => {
   const { incident, symptoms, assessment } = input.assessedCase;
+  // A symptom gets no further rule while an action that concerns it is at work.
   const unattended = symptoms.filter((each) => !occurrenceOf(input, each).actions.some(isActing));
   if (incident === null || unattended.length === 0) return diagnosed;
   const others = allowedBesideRequests(diagnosed, input.actions);
-  const rules = unattended
+  const rulePlans = unattended
     .filter(
       (each) =>
         subjectKey(each) === incident.spec.subject.workload.uid && !isReportedByCallers(each),
     )
     .flatMap((each) => planRulesFor(input, each, incident.metadata.name))
     .sort((a, b) => lastResortRank(a) - lastResortRank(b) || a.step.index - b.step.index);
-  if (rules.length === 0) return others;
+  if (rulePlans.length === 0) return others;
   // A revert that has made things worse is taken back before anything else is tried.
-  const takeBack = [...others, ...rules].find(({ takesBack, live }) => takesBack && live);
+  const takeBack = [...others, ...rulePlans].find(({ takesBack, live }) => takesBack && live);
   if (takeBack) return [takeBack];
   const provenUndos = others.filter(
     ({ step }) => assessment.releaseVerdict === 'Cause' && isUndo(step.action),
   );
-  return [...provenUndos, ...rules, ...others.filter((each) => !provenUndos.includes(each))];
+  return [...provenUndos, ...rulePlans, ...others.filter((each) => !provenUndos.includes(each))];
 };
 
 /** Refusals that show that a step does not fit, such as a rollback without a recent release. */

@@ -36,7 +36,10 @@ export const hasRuledOut = (record: ActionSummary, { target, trial }: Plan): boo
   return clientOfRecord === clientOfPlan;
 };
 
-/** Finds a trial of the same remedy on another workload that may have the same fault as the workload of a plan. */
+/**
+ * Finds a trial of the same remedy on another workload that may have the same fault as the workload of a plan: both
+ * faults began together, or the trial belongs to the same Incident and was still open at this onset.
+ */
 export const trialElsewhere = (
   records: readonly ActionSummary[],
   plan: Plan,
@@ -71,8 +74,10 @@ export const hadTrial = (
 ): boolean =>
   trials.filter(isAttempt).some((record) => {
     const { trial, actedAtMs, finishedAtMs } = record;
+    // A trial that helped counts only for the fault that it ended. If the fault comes back, it may run again.
     if (hasHelped(record)) return (actedAtMs ?? 0) >= problem.onsetMs;
     if ((finishedAtMs ?? Infinity) >= problem.onsetMs) return true;
+    // The trial ended before this onset. If it tested the same suspicion and got a verdict, it would only fail again.
     const isSameProblem =
       trial?.incident === problem.incident && trial.suspicion === problem.suspicion;
     return isSameProblem && trial.verdict !== undefined;

@@ -37,12 +37,14 @@ const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts
   return {
     measure,
     minSeconds: Math.ceil(minSeconds),
+    // A kind without ReplicaSets, such as a StatefulSet, has no `rollout`, and names its revision in its status.
     revision: rollout === null ? update.revision : pod.templateHash,
     ...(suspicion && { suspicion }),
     ...(errorClass && { errorClass }),
     ...(singledOutBy && { singledOutBy }),
     ...(client && { client: { kind: client.kind, name: client.name } }),
     ...(measure === 'Latency' && boundMs !== undefined && { slowMs: Math.ceil(boundMs) }),
+    // If the symptom is another workload's, that one is a caller, and its requests show whether the trial helps.
     ...(subjectKey(evidence) !== ref.uid && { callerUid: subjectKey(evidence) }),
   };
 };
@@ -70,11 +72,19 @@ const awaitsOtherTrial = ({ trials = [], nowMs }: PlanInput): boolean =>
     return isUndecided || isRecovering(record, nowMs);
   });
 
-/** An unfinished action on the workload holds up a trial, unless it is only being verified and is no trial of this Incident. */
+/**
+ * Returns whether a trial must wait for an action on its workload. It waits for every unfinished action, with one
+ * exception: an action that is only being verified no longer changes pods. A trial of the same Incident is waited for
+ * even then.
+ */
 const holdsUpTrial = ({ finishedAtMs, phase, trial }: ActionSummary, incident: string): boolean =>
   finishedAtMs === null && (phase !== 'Verifying' || trial?.incident === incident);
 
-/** Returns one plan, or none if a change explains the fault or the problem has had its trial. */
+/**
+ * Returns the plan for a proposed trial. There is none if a change explains the fault, if the problem has had its
+ * trial, or if the policy watches no container of the pod. There is none yet while a CPU reading is due, or while
+ * another trial or action is under way.
+ */
 export const planTrial = (
   problem: PlanInput,
   step: PlanStep,
@@ -88,17 +98,21 @@ export const planTrial = (
   const hasUndoFailed = attemptsOf(problem).some(
     (each) => (isUndo(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
   );
+  // A change that explains the fault should be undone instead. A trial still runs if that undo has not helped, if the
+  // trial completes it, or if the pods ran well with the change at first.
   const runsDespiteChange = hasUndoFailed || proposal.followsFix || suspicion === OUTGROWN;
   if (context.isExplainedByChange && !runsDespiteChange) return [];
 
   const history = context.history.filter(
     ({ workloadUid, live }) => workloadUid === workload.ref.uid && live === isActingMode(mode),
   );
+  // `RELEASED` marks a pod that Homeostat has taken out of its ReplicaSet, and is already replacing.
   if (Object.hasOwn(pod.annotations, RELEASED) || awaitsOtherTrial(problem)) return [];
   if (history.some((record) => holdsUpTrial(record, name))) return [];
 
   const sameRemedy = history.filter(({ action }) => action === step.action);
-  // A second symptom of the same fault may begin much later than the Incident.
+  // A second symptom of the same fault may begin much later than the Incident. The earlier time counts, so that this
+  // symptom does not look like a new problem and get a second trial.
   const onsetMs = Math.min(beganAtMs(evidence), occurredAtMs(incident));
   if (hadTrial(sameRemedy, { incident: name, suspicion, onsetMs })) return [];
 
@@ -123,22 +137,25 @@ export const planTrial = (
 };
 
 /** Returns whether the pod of a plan is Ready, so that only telemetry points to it. Such a plan needs approval, like a trial. */
-export const isGuess = ({ trial }: PlanInput, { target }: Plan): boolean =>
-  trial?.pods.some(({ uid, ready }) => ready && uid === target.pod.uid) === true;
+export const isGuess = ({ trial: context }: PlanInput, { target }: Plan): boolean =>
+  context?.pods.some(({ uid, ready }) => ready && uid === target.pod.uid) === true;
 
 /** Returns whether a guess should wait, because a trial may turn out to fit better. */
-const mayGetBetterTrial = ({ incident, trial }: PlanInput): boolean => {
+const mayGetBetterTrial = ({ incident, trial: context }: PlanInput): boolean => {
   const isNotReportedYet = incident?.status === undefined;
   // A new pod would have the same limits.
-  const mayLackResources = Boolean(trial?.shortage ?? trial?.awaitsCpu);
-  return isNotReportedYet || mayLackResources || trial?.mayBeOfBackend === true;
+  const mayLackResources = Boolean(context?.shortage ?? context?.awaitsCpu);
+  return isNotReportedYet || mayLackResources || context?.mayBeOfBackend === true;
 };
 
 /** Returns the trials of the Incident that count in the current mode. */
 const trialsOf = (problem: PlanInput): readonly ActionSummary[] =>
   attemptsOf({ ...problem, records: problem.trials ?? [] });
 
-/** `ReplacementNotReady` proves something too: if one new pod does not become Ready, neither does the next. */
+/**
+ * Returns whether a trial was applied and has ended, without showing that a new pod does not help. `Ineffective` shows
+ * that, and so does `ReplacementNotReady`: if one new pod does not become Ready, neither will the next.
+ */
 const hasProvedNothing = ({ actedAtMs, open, reason }: ActionSummary): boolean =>
   actedAtMs !== null && !open && reason !== 'Ineffective' && reason !== 'ReplacementNotReady';
 
@@ -150,6 +167,8 @@ export const isLeftToTrial = (problem: PlanInput, plan: Plan): boolean => {
     .filter(isAttempt)
     .some((record) => {
       const isConfirmingSuccess = hasHelped(record) && record.phase === 'Verifying';
+      // Every plan waits for a trial that is still undecided. After that, only a guess is dropped, unless the trial has
+      // proved nothing.
       if (record.open && !isConfirmingSuccess) return true;
       return isOnlyGuess && !hasProvedNothing(record);
     });

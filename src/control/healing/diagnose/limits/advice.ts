@@ -29,11 +29,13 @@ const unreadObjectsWarning = ({ read, dependencies }: LimitFacts): string | null
   return kinds.length === 0 ? null : `first check the ${kinds.join(', ')}, which could not be read`;
 };
 
+/** Makes the checks assume an edit of the pod template, even if the policy resizes pods in place. */
 const asTemplate = (facts: LimitFacts): LimitFacts => ({
   ...facts,
   params: { ...facts.params, method: 'Template' },
 });
 
+/** Returns the limit that the container runs with. Unlike `presentLimit`, it may be the limit of the whole pod. */
 const limitInForce = (facts: LimitFacts): number =>
   limitOf(
     resourceOf(facts),
@@ -42,7 +44,8 @@ const limitInForce = (facts: LimitFacts): number =>
 
 /** Returns the first reason not to make the edit, as a clause. */
 const obstacleTo = (facts: LimitFacts, current: string, proposed: string): string | null => {
-  // VerticalPodAutoscalers that could not be read only lead to a warning here.
+  // `setByVpa` objects if the VerticalPodAutoscalers could not be read. A user can look them up, so the advice only
+  // warns about that, in `unreadObjectsWarning`.
   const vpaObjection = facts.dependencies?.['vpas'] === undefined ? null : setByVpa(facts);
   return (
     vpaObjection ??
@@ -91,13 +94,17 @@ export const templateEdit = (given: LimitFacts, proposal: Proposal): ReachedLimi
   return containerLimit(facts.workload.ref, workload, edit, otherFields);
 };
 
-/** Proposes the usual increase, or as much of it as there is room for. */
+/**
+ * Proposes the usual increase, or as much of it as there is room for. If there is no room at all, it still proposes the
+ * usual increase, and `templateEdit` names the bound that is in the way.
+ */
 export const limitAdvice = (given: LimitFacts, observed: string, nowMs: UnixMs): ReachedLimit => {
   const facts = asTemplate(given);
   const resource = resourceOf(facts);
   const { percent } = RESOURCES[resource];
   const from = presentLimit(facts) || limitInForce(facts);
   const highest = highestLimit(facts, percent);
+  // `current` only goes into the message of `lacksRoom`, which is not used here.
   const hasRoom = presentLimit(facts) > 0 && !lacksRoom(facts, { current: '', proposed: highest });
   return templateEdit(facts, {
     observed,

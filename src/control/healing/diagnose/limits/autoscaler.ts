@@ -17,7 +17,10 @@ export const autoscalerOf = ({ kind, name }: WorkloadRef, hpas: readonly unknown
       textAt(each, 'spec', 'scaleTargetRef', 'name') === name,
   );
 
-/** Returns `undefined` unless the autoscaler says that it wants more replicas. Its maximum may also be just enough. */
+/**
+ * Returns the advice to double the maximum, but only if the autoscaler says that it wants more replicas. Being at the
+ * maximum is not enough, because that many replicas may be just what it needs.
+ */
 export const autoscalerLimit = (
   hpa: unknown,
   scaledObjects: readonly unknown[],
@@ -31,7 +34,7 @@ export const autoscalerLimit = (
   const current = countAt(hpa, 0, 'spec', HPA.max.field);
   if (!isLimited || countAt(hpa, 0, 'status', 'desiredReplicas') < current) return undefined;
 
-  // KEDA would undo an edit of the HorizontalPodAutoscaler that it has created.
+  // KEDA would undo an edit of the HorizontalPodAutoscaler that it has created, so the advice names its ScaledObject.
   const scaledObject = scaledObjects.find(
     (each) => isKedasOwn(hpa) && textAt(each, 'metadata', 'uid') === controllerOf(hpa)?.uid,
   );

@@ -53,6 +53,7 @@ const podTotal = (facts: LimitFacts, amounts: 'limits' | 'requests'): number =>
 /** Returns whether a scope of a ResourceQuota covers a pod. A scope that is not known here is taken to match. */
 const matchesScope = (expression: unknown, pod: unknown): boolean => {
   const scope = textAt(expression, 'scopeName');
+  // The pods of a workload have no deadline, so they are not `Terminating`. A pod with a limit is not `BestEffort`.
   if (scope !== 'PriorityClass') return scope !== 'Terminating' && scope !== 'BestEffort';
   const operator = textAt(expression, 'operator');
   const priorityClass = textAt(pod, 'spec', 'priorityClassName');
@@ -71,7 +72,9 @@ const isInScope = (quota: unknown, pod: unknown): boolean =>
 /** What a ResourceQuota has left is shared among all pods whose limit would be raised. */
 const quotaBounds = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
   const resource = resourceOf(facts);
+  // In a ResourceQuota, a plain `memory` or `cpu` means the same as `requests.memory` or `requests.cpu`.
   const requestKeys = raisesRequest(facts) ? [`requests.${resource}`, resource] : [];
+  // A rollout that may leave no replica unavailable has to start an extra pod first.
   const surges =
     changesTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) === 0;
   return [`limits.${resource}`, ...requestKeys].flatMap((key) => {
@@ -80,6 +83,7 @@ const quotaBounds = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
     const amounts = requestKeys.includes(key) ? 'requests' : 'limits';
     // In a rollout with a surge, the last old pod runs beside all new ones.
     const surge = surges ? podTotal(facts, amounts) : 0;
+    // If the quota does not report its usage yet, it counts as used up.
     const free = hard - (amountAt(quota, 'status', 'used', key) ?? hard) - surge;
     return {
       by: `\`${key}\` of ResourceQuota ${textAt(quota, 'metadata', 'name')}`,
@@ -97,6 +101,7 @@ const limitRangeBounds = (facts: LimitFacts, range: unknown): readonly Bound[] =
     const otherContainers = limitsWholePod ? podTotal(facts, 'limits') - presentLimit(facts) : 0;
     const boundAt = (total: number | null): Bound => ({
       by,
+      // The bound stays `null` if the LimitRange sets none.
       most: total && total - otherContainers,
     });
 
@@ -113,7 +118,10 @@ const limitRangeBounds = (facts: LimitFacts, range: unknown): readonly Bound[] =
 export const nodeUsage = ({ dependencies }: LimitFacts): number | null =>
   amountAt(dependencies?.['usage'], 'usage', 'memory');
 
-/** The kubelet and the scheduler check requests, but nothing stops limits from exceeding what a node has. */
+/**
+ * Bounds the limit by the size of the node and, for memory, by what the node has free. The kubelet and the scheduler
+ * check only requests, so nothing else stops a limit from exceeding what a node has.
+ */
 const nodeBounds = (facts: LimitFacts): readonly Bound[] => {
   const resource = resourceOf(facts);
   const node = facts.dependencies?.['node'];
@@ -124,12 +132,16 @@ const nodeBounds = (facts: LimitFacts): readonly Bound[] => {
   const hasMemoryPressure = listAt(node, 'status', 'conditions').some(
     (each) => textAt(each, 'type') === 'MemoryPressure' && textAt(each, 'status') !== 'False',
   );
-  const pods = Math.max(1, podsToRaise(facts).filter((each) => each.nodeName === nodeName).length);
-  const used = nodeUsage(facts) ?? pods * presentLimit(facts);
+  const podCount = Math.max(
+    1,
+    podsToRaise(facts).filter((each) => each.nodeName === nodeName).length,
+  );
+  // Without metrics of the node, only these pods are counted, each as if it were at its limit.
+  const used = nodeUsage(facts) ?? podCount * presentLimit(facts);
   const free = hasMemoryPressure ? 0 : NODE_SHARE * allocatable - used;
   return [
     size,
-    { by: `the free memory of node ${nodeName}`, most: presentLimit(facts) + free / pods },
+    { by: `the free memory of node ${nodeName}`, most: presentLimit(facts) + free / podCount },
   ];
 };
 
@@ -172,6 +184,8 @@ export const lacksRoom = (
   const resource = resourceOf(facts);
   const to = parseQuantity(proposed) ?? 0;
   const { by, most } = tightestBound(facts, extraBounds);
+  // `highestLimit` cuts a proposal down to the tightest bound. So a tiny increase means that this bound has left no
+  // room.
   if (to < MIN_INCREASE_FACTOR * presentLimit(facts))
     return `it is ${current}, and ${by} leaves no room for more`;
   return stepsIn(resource, most) < stepsIn(resource, to)

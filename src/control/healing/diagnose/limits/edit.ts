@@ -41,13 +41,17 @@ export const ownerOf = (object: unknown, field: string): FieldOwner | undefined 
   return { name, place: `through ${name}, which controls it` };
 };
 
-/** Like `ownerOf`, but for an edit by a user, so Helm counts too. Homeostat may write Helm's fields, as it hands them back. */
+/**
+ * Like `ownerOf`, but for an edit by a user, so Helm counts too: after an edit with kubectl, Helm's next upgrade would
+ * fail with a conflict. `ownerOf` leaves Helm out, because Homeostat hands the fields that it writes back to Helm.
+ */
 export const editorOf = (object: unknown, field: string): FieldOwner | undefined => {
   const release = applyingRelease(object, field);
   const place = `in the values of Helm release ${release?.name} (${HELM_CONFLICT})`;
   return ownerOf(object, field) ?? (release && { name: 'Helm', place });
 };
 
+/** Words an edit of any object. It has a command only if nothing else owns the field, and no obstacle is in the way. */
 export const reachedLimit = (
   { kind, name, namespace }: Pick<WorkloadRef, 'kind' | 'name' | 'namespace'>,
   owner: FieldOwner | undefined,
@@ -92,6 +96,7 @@ type Path = readonly string[];
 
 /** Builds an object that has `value` at each path. The paths `a.b` and `a.c` give `{ a: { b: value, c: value } }`. */
 const nested = (paths: readonly Path[], value: unknown): unknown => {
+  // The path is used up, so this is the place of the value.
   if (paths[0]?.length === 0) return value;
   const byFirstKey = Map.groupBy(paths, ([key]) => key);
   const entries = [...byFirstKey].map(([key, group]) => {
@@ -115,11 +120,13 @@ export const settingFields = (
     return missing < 0 ? path.length : missing + 1;
   };
   const paths = fields.map((field) => field.split('.'));
+  // Fields that lack the same parent share one `add`, since a second one would overwrite the first.
   const byPlace = Map.groupBy(paths, (path) => path.slice(0, depthOfAdd(path)).join('/'));
   const additions = [...byPlace].map(([place, group]) => {
     const subpaths = group.map((path) => path.slice(depthOfAdd(path)));
     return { op: 'add', path: `${pointer}/${place}`, value: nested(subpaths, value) };
   });
+  // The pointer finds the container by its index. The `test` makes the patch fail if another container is there by now.
   return [{ op: 'test', path: `${pointer}/name`, value: textAt(spec, 'name') }, ...additions];
 };
 
@@ -137,6 +144,7 @@ export const rolloutWarning = (workload: unknown, pods: readonly PodFacts[]): st
     : effect;
 };
 
+/** Stands for whatever has added a container to the pods, such as the webhook of a service mesh. */
 const INJECTED_CONTAINER_OWNER = {
   name: 'unknown',
   place: 'where that container is defined, since the pod template does not have it',

@@ -75,6 +75,7 @@ interface Signs {
   /** The kind of the cause, if that is sure. */
   readonly kind: string | undefined;
   readonly shortage: Shortage | undefined;
+  /** The name of a claim on which the workload has logged that no space is left. */
   readonly fullClaim: string | undefined;
 }
 
@@ -86,7 +87,8 @@ interface CachedLimits {
 }
 
 /**
- * An unlikely lack of memory is not suspected until this long after the onset, so that a restart is proposed first.
+ * Where the kernel should not kill single workers, lost connections are unlikely to mean a lack of memory. It is then
+ * not suspected until this long after the onset, so that a restart is proposed first.
  */
 const RESTART_DUE_MS = 90_000;
 
@@ -101,7 +103,7 @@ export class LimitFinder {
     this.#singleProcessOomKill = singleProcessOomKill;
   }
 
-  /** Forgets the Incidents that are resolved or deleted. */
+  /** Forgets the cached limits of the Incidents that are resolved or deleted. */
   retain(incidents: readonly Incident[]): void {
     if (this.#cache.size === 0) return;
     const open = new Set(
@@ -117,6 +119,7 @@ export class LimitFinder {
     return this.#cpuShortage(workload, sinceMs, [])?.observed;
   }
 
+  /** Returns the limits of an Incident's workload. Of the three suspicions, only the first that applies is returned. */
   async find(incident: Incident, incidentCase: IncidentCase): Promise<Limits> {
     return {
       ...(await this.#observed(incident, incidentCase)),
@@ -127,7 +130,10 @@ export class LimitFinder {
     };
   }
 
-  /** Suspects memory if a container is killed without a reason. The outage `Crashing` means that no Event blames a probe. */
+  /**
+   * Suspects memory if a container is killed without a reason, unless another workload is known to be the cause. It
+   * needs the outage `Crashing`, because a kill that an Event blames on a probe would be `KilledByProbe`.
+   */
   #suspectedByKills({ spec }: Incident, { symptoms, disturbance }: IncidentCase) {
     const { uid } = spec.subject.workload;
     if (disturbance && isSure(disturbance) && !isRootOf(disturbance, uid)) return undefined;
@@ -145,10 +151,12 @@ export class LimitFinder {
       return undefined;
     const { state, clock } = this.#ports;
     const pods = state.podsOf(party.workload.uid);
-    // A pod that is slower than its peers has the same limit as they have.
+    // The suspect has a `podUid` if only that pod is slow. Its peers do well with the same limit, so the limit is not
+    // why.
     if (podUid && pods.length > 1) return undefined;
     const times = { sinceMs: disturbance.onsetMs, nowMs: clock.wallMs() };
-    return cpuShortage(pods, this.#polledCpu(party.workload.uid), times, true);
+    const isSuspicion = true;
+    return cpuShortage(pods, this.#polledCpu(party.workload.uid), times, isSuspicion);
   }
 
   /** Suspects memory if a server accepts connections and then drops them, as it does when a worker process is killed. */
@@ -160,22 +168,28 @@ export class LimitFinder {
     const { state, metrics, clock } = this.#ports;
     const { onsetMs } = disturbance;
     const [{ kind, party }] = disturbance.suspects;
+    // `Silent` means that the workload does not answer its callers.
     if (kind !== 'Silent' || party.workload?.namespace !== namespace) return undefined;
     const errors = errorsIn(visibleIn(namespace, disturbance));
+    // `Unreachable` means that connections are not even accepted, so more than one worker is gone.
     if (!errors.includes('ConnectionLost') || errors.includes('Unreachable')) return undefined;
 
     const range = { fromMs: onsetMs - SAMPLE_MS, toMs: Infinity };
     const peakBytes = (podUid: string, container: string): number =>
       Math.max(0, ...metrics.series(podUid, container, range).map(({ bytes }) => bytes));
     const shortage = workerShortage(state.podsOf(party.workload.uid), onsetMs, peakBytes);
-    // With cgroup v2, the kernel kills all processes of a container unless the kubelet sets singleProcessOOMKill.
+    // Only some nodes kill a single worker. With cgroup v2, the kernel kills all processes of a container unless the
+    // kubelet sets singleProcessOOMKill. Without such nodes, the suspicion comes late and is marked as unlikely.
     if (shortage === undefined || this.#singleProcessOomKill) return shortage;
     return clock.wallMs() - onsetMs < RESTART_DUE_MS
       ? undefined
       : { ...shortage, isUnlikely: true };
   }
 
-  /** Returns `reached` and `shortage`. */
+  /**
+   * Returns what is evident: `reached`, which it caches, `shortage` and `awaitsCpu`. It finds nothing for a workload
+   * without symptoms of its own, for a concurrency finding such as a deadlock, or for a victim.
+   */
   async #observed(incident: Incident, incidentCase: IncidentCase): Promise<Limits> {
     const { metadata, spec } = incident;
     const { disturbance } = incidentCase;
@@ -187,21 +201,23 @@ export class LimitFinder {
     // A victim reaches its limits too, but raising them would only put more load on the cause.
     if (sureCause && !isRootOf(sureCause, ref.uid)) return { reached: [] };
 
-    const kind = sureCause?.suspects[0].kind;
-    const shortage = await this.#shortage(ref, symptoms, kind === 'Cpu' || kind === 'Surge');
+    const causeKind = sureCause?.suspects[0].kind;
+    const blamesLoad = causeKind === 'Cpu' || causeKind === 'Surge';
+    const shortage = await this.#shortage(ref, symptoms, blamesLoad);
     const awaitsCpu = shortage === undefined && this.#awaitsCpu(ref, symptoms);
 
     // Working out the edits takes reads from the API server, so the result is cached.
     const reasons = symptoms.map(({ detector, outage }) => outage?.reason ?? detector);
-    const key = [kind, shortage?.container, shortage?.limit, reasons, fullClaim].join();
+    const key = [causeKind, shortage?.container, shortage?.limit, reasons, fullClaim].join();
     const nowMs = this.#ports.clock.monoMs();
     const cached = this.#cache.get(metadata.uid);
     if (cached?.key === key && nowMs < cached.untilMs)
       return { reached: cached.reached, shortage, awaitsCpu };
 
-    const signs = { symptoms, kind, shortage, fullClaim };
+    const signs = { symptoms, kind: causeKind, shortage, fullClaim };
     const limits = await Promise.all([
-      isCausedByChange(kind) ? undefined : this.#replicaLimit(ref, symptoms),
+      // If a release or a setting is the cause, the fix is to undo it, and not to give it more replicas.
+      isCausedByChange(causeKind) ? undefined : this.#replicaLimit(ref, symptoms),
       this.#volumeLimit(ref, signs),
       this.#containerLimit(ref, signs),
     ]);
@@ -210,6 +226,7 @@ export class LimitFinder {
     return { reached, shortage, awaitsCpu };
   }
 
+  /** Returns whether the workload is slow, and the CPU reading that could explain it is still to come. */
   #awaitsCpu({ uid }: WorkloadRef, symptoms: readonly Evidence[]): boolean {
     const latency = symptoms.find(({ detector }) => detector === 'Latency');
     return (
@@ -218,14 +235,21 @@ export class LimitFinder {
     );
   }
 
-  /** A shortage also makes probes fail, so their timing is examined only if there is none. */
-  #containerLimit(ref: WorkloadRef, { symptoms, kind, shortage }: Signs) {
+  /**
+   * Returns the advice for a container: a higher limit if there is a shortage, or else more time for a probe. A
+   * shortage also makes probes fail, so it goes first. If a release or a setting has caused the shortage, there is no
+   * advice.
+   */
+  #containerLimit(ref: WorkloadRef, { symptoms, kind: causeKind, shortage }: Signs) {
     if (!isHealable(ref.kind)) return undefined;
     if (shortage === undefined) return this.#probeLimit(ref, symptoms);
-    return isCausedByChange(kind) ? undefined : this.#resourceLimit(ref, shortage);
+    return isCausedByChange(causeKind) ? undefined : this.#resourceLimit(ref, shortage);
   }
 
-  /** Finds an evident lack of memory or, failing that, of CPU. */
+  /**
+   * Finds an evident lack of memory or, failing that, of CPU. CPU is examined only if something is slow, or with
+   * `blamesLoad`, which means that the diagnosis names CPU or a surge of requests.
+   */
   async #shortage(ref: WorkloadRef, symptoms: readonly Evidence[], blamesLoad: boolean) {
     const { state, analysis, clock } = this.#ports;
     const pods = state.podsOf(ref.uid);
@@ -267,6 +291,7 @@ export class LimitFinder {
     const { state, clock } = this.#ports;
     const { namespace, name } = target;
     const params = { resource };
+    // A place with a name is one object, and any other is a list.
     const [rawTarget, read, optionalReads] = await Promise.all([
       this.#get({ ...CORE, resource: 'pods', namespace, name }),
       this.#readEach(reads({ ref }), (ports, place) =>
@@ -290,9 +315,10 @@ export class LimitFinder {
     return limitAdvice(facts, observed, clock.wallMs());
   }
 
-  async #readEach(places: Readonly<Record<string, Place>>, read: typeof readObject) {
+  /** Reads objects by name. One that cannot be read is `undefined` in the result. */
+  async #readEach(places: Readonly<Record<string, Place>>, readOne: typeof readObject) {
     const entries = Object.entries(places).map(async ([key, place]) => {
-      const fact = await read(this.#ports, place);
+      const fact = await readOne(this.#ports, place);
       return [key, fact.kind === 'known' ? fact.value : undefined] as const;
     });
     return Object.fromEntries(await Promise.all(entries));
@@ -351,6 +377,7 @@ export class LimitFinder {
     return this.#get({ ...collectionOf(kind), namespace, name });
   }
 
+  /** Returns `null` if the object cannot be read. That only costs a piece of advice. */
   async #get(place: Place): Promise<unknown> {
     const read = await readObject(this.#ports, place);
     return read.kind === 'known' ? read.value : null;

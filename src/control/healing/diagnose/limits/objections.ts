@@ -35,6 +35,7 @@ const vpaSetsLimit = (vpa: unknown, facts: LimitFacts): boolean => {
 
   const resources = at(policy, 'controlledResources');
   if (Array.isArray(resources) && !resources.includes(resourceOf(facts))) return false;
+  // One that controls only requests leaves the limit alone. It still matters if the request has to rise with the limit.
   return at(policy, 'controlledValues') !== 'RequestsOnly' || raisesRequest(facts);
 };
 
@@ -49,7 +50,10 @@ export const setByVpa = (facts: LimitFacts): string | null => {
     : `VerticalPodAutoscaler ${textAt(owner, 'metadata', 'name')} sets it; raise \`minAllowed\` or \`maxAllowed\` there`;
 };
 
-/** A HorizontalPodAutoscaler measures utilization as a share of the request, which may rise with the limit. */
+/**
+ * A HorizontalPodAutoscaler measures utilization as a share of the request. If the request rises with the limit, the
+ * same usage looks lower, and it removes replicas.
+ */
 export const misleadsHpa = (facts: LimitFacts): string | null => {
   const hpa = autoscalerOf(facts.workload.ref, listAt(facts.read, 'hpas'));
   const scalesOnUtilization = listAt(hpa, 'spec', 'metrics')
@@ -65,7 +69,10 @@ export const misleadsHpa = (facts: LimitFacts): string | null => {
     : null;
 };
 
-/** Only the scheduler knows whether a node has room for a higher request. A pod that keeps being killed has little to lose. */
+/**
+ * Objects to a rollout that stops a serving pod before it is known that a node has room for the higher request of its
+ * replacement. A pod that keeps being OOM-killed does not count as serving, since little is lost by stopping it.
+ */
 export const mayNotBeScheduled = (facts: LimitFacts): string | null => {
   const stopsFirst =
     changesTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) > 0;
@@ -84,11 +91,16 @@ const heapAt = (facts: LimitFacts, limit: number) => {
   const limits = { memory: String(limit) };
   const requests = raisesRequest(facts) ? limits : at(container, 'resources', 'requests');
   const resized = { ...Object(container), resources: { limits, requests } };
+  // A setting may refer to the limit of a container by its name. The resized copy comes first, so that it is the one
+  // found.
   const containers = [resized, ...listAt(facts.rawTarget, 'spec', 'containers')];
   return declaredCeilings(resized, { containers }, limit)[0];
 };
 
-/** From these shares of the limit on, a heap leaves little room for the rest of the process (`tight`), or none (`whole`). */
+/**
+ * Shares of the limit that a heap may take. A `large` one is worth a warning, a `tight` one leaves little room for the
+ * rest of the process, and a `whole` one leaves none.
+ */
 const HEAP_SHARE = { large: 0.75, tight: 0.9, whole: 0.98 } as const;
 
 /**

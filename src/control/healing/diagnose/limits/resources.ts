@@ -8,7 +8,8 @@ export type Resource = 'memory' | 'cpu';
 /** `step` is one `unit` in bytes or cores, and a new limit is a whole number of them. `percent` is the usual increase. */
 export const RESOURCES = {
   memory: { type: 'Memory', noun: 'memory', step: 2 ** 20, unit: 'Mi', percent: 100 },
-  // Throttling hides how much is needed, a backlog has to be worked off, and unused CPU is not taken from anyone.
+  // CPU is raised by much more than memory. A throttled container does not show how much it needs, and has a backlog to
+  // work off. And a limit that is too high does no harm, because unused CPU stays free for others.
   cpu: { type: 'Cpu', noun: 'CPU', step: 0.001, unit: 'm', percent: 300 },
 } as const;
 

@@ -21,7 +21,7 @@ export interface Shortage {
   readonly limit: number;
   /** A pod in which the shortage shows. For memory it is the newest of those with the lowest limit. */
   readonly pod: PodFacts;
-  /** The longest of the runs that ended in an OOM kill. */
+  /** The longest of the runs that ended in a kill; 0 if there was none, or its length is unknown. */
   readonly runMs: number;
   /** The pods served much longer before their first kill than they do now, so the need arose after they had started. */
   readonly isOutgrown?: boolean;
@@ -35,8 +35,9 @@ export interface Shortage {
 
 /** The input for the planner. */
 export interface Shortages {
+  /** A lack of memory or CPU that is evident. */
   readonly shortage?: Shortage | undefined;
-  /** Enough for a trial, but not for the diagnosis or against other remedies. */
+  /** A lack that is only possible. That is enough for a trial, but not for the diagnosis or against other remedies. */
   readonly suspected?: Shortage | undefined;
   /** The workload is slow, and the measurement that may show a lack of CPU is due shortly. */
   readonly awaitsCpu?: boolean;
@@ -63,7 +64,10 @@ const STALE_MS = 150_000;
 const DEFAULT_GRACE_PERIOD_MS = 30_000;
 /** A pod that became unready this shortly before a kill was Ready until the kill. */
 const READINESS_SLACK_MS = 2_000;
-/** Samples miss the peak at which a worker is killed, but a limit this far above them is unlikely to be reached. */
+/**
+ * Samples miss the short peak at which a worker is killed, so a limit well above them may still be reached. One that is
+ * this many times the highest sample is unlikely to be.
+ */
 const MAX_LIMIT_TO_PEAK = 5;
 
 /** A pod has outgrown its limit if it served this many times longer before its first kill than before its last. */
@@ -102,13 +106,17 @@ const limitedByName = (pods: readonly ObservedPod[], resource: Resource) =>
 const hasOutgrownLimit = ({ servedMs }: ObservedPod): boolean =>
   servedMs !== undefined && servedMs.first > Math.max(AT_ONCE_MS, OUTGROWN_RATIO * servedMs.last);
 
-/** Finds a container that was OOM-killed more than once. One kill may be an accident, which the kubelet has repaired. */
+/**
+ * Finds a container that was OOM-killed in several pods, or in one pod where it has exited before. A single kill may be
+ * an accident, which the kubelet has repaired.
+ */
 export const memoryShortage = (
   pods: readonly ObservedPod[],
   sinceMs: UnixMs,
 ): Shortage | undefined => {
   for (const [name, replicas] of limitedByName(pods, 'memory')) {
     const killed = replicas.filter(({ container }) => wasOomKilled(container, sinceMs));
+    // The lowest limit comes first, and among equals the newest pod.
     const [first] = killed.toSorted(
       (a, b) => a.limit - b.limit || b.pod.facts.createdAtMs - a.pod.facts.createdAtMs,
     );
@@ -141,7 +149,8 @@ export const unexplainedKills = (
   for (const { pod, container, limit } of [...limitedByName(pods, 'memory').values()].flat()) {
     const { name, lastTermination: end, restartCount } = container;
     if (!end?.isKilled || end.finishedAtMs < sinceMs - ONSET_LAG_MS || restartCount < 2) continue;
-    // The Event of a probe can be lost. A probe's kill takes the grace period, and the pod has usually been unready before.
+    // The Event of a probe can be lost, so a probe may be the killer after all. The kubelet then sends SIGKILL only
+    // after the grace period, and the pod has usually been unready before. A kill that fits both signs is skipped.
     const wasReady = (pod.facts.notReadySinceMs ?? 0) >= end.finishedAtMs - READINESS_SLACK_MS;
     const ranThroughGracePeriod =
       (end.ranMs ?? Infinity) >= (pod.graceMs ?? DEFAULT_GRACE_PERIOD_MS);
@@ -168,6 +177,8 @@ export const workerShortage = (
   sinceMs: UnixMs,
   peakBytes: (podUid: string, container: string) => number,
 ): Shortage | undefined => {
+  // The kill of a worker leaves its pod Ready and its container running. An unready pod or a restart since the onset
+  // would explain the lost connections by itself.
   const areSteady = pods.every(
     ({ facts }) =>
       facts.ready &&
@@ -188,9 +199,9 @@ export const workerShortage = (
 };
 
 /**
- * Finds a container that is at its CPU limit in most replicas. If only a few replicas are, the fault is in those, and the
- * limit is not too low.
- * @param isSuspicion a lower usage in half of the replicas is enough, as samples are short and the load is uneven
+ * Finds a container that is at its CPU limit in most replicas. If only a few replicas are, the fault is in those, and
+ * the limit is not too low.
+ * @param isSuspicion lowers the bar, for a trial: half of the limit, in half of the replicas, is then enough
  */
 export const cpuShortage = (
   pods: readonly ObservedPod[],
@@ -201,6 +212,7 @@ export const cpuShortage = (
   const share = isSuspicion ? CPU_SHARE_IN_BURSTS : CPU_SHARE_AT_LIMIT;
   const byPod = Map.groupBy(readings, ({ podUid }) => podUid);
   const readingAtLimit = ({ pod, container, limit }: LimitedContainer): CpuReading | undefined => {
+    // A reading counts if it is from after the onset, is recent, and was taken after the container's start was over.
     const fromMs = Math.max(
       sinceMs,
       nowMs - STALE_MS,
@@ -234,7 +246,7 @@ export const cpuShortage = (
 
 /**
  * Returns whether the next CPU reading is worth waiting for. A reading is the mean of up to a minute, so the first one
- * after the onset partly covers the time before it.
+ * after the onset partly covers the time before it, and may hide a shortage. The wait ends `STALE_MS` after the onset.
  */
 export const isCpuDue = (
   readings: readonly CpuReading[],

@@ -64,7 +64,10 @@ export const dependencies = (facts: Pick<LimitFacts, 'target' | 'params' | 'tria
 export const amountAt = (object: unknown, ...path: readonly string[]): number | null =>
   parseQuantity(String(at(object, ...path)));
 
-/** Returns the resource to raise. Unless the policy names it, it follows from a trial's suspicion or from the maximum. */
+/**
+ * Returns the resource to raise. The policy's step may name it. If not, a trial raises the one that it suspects.
+ * Without a trial it is memory, unless the step sets only `maxCpu`.
+ */
 export const resourceOf = ({ params, trial }: Pick<LimitFacts, 'params' | 'trial'>): Resource => {
   if (params.resource) return params.resource;
   if (trial) {
@@ -95,8 +98,8 @@ export const templateHasRequest = (facts: LimitFacts): boolean =>
   at(inTemplate(facts)?.spec, 'resources', 'requests', resourceOf(facts)) !== undefined;
 
 /**
- * Returns whether the request rises with the limit. It must in a Guaranteed pod, which keeps its QoS class. And a request
- * that the template omits defaults to the limit.
+ * Returns whether the request rises with the limit. In a Guaranteed pod it must, because the pod keeps that QoS class
+ * only while both are equal. And if the template has no request, new pods get their limit as their request.
  */
 export const raisesRequest = (facts: LimitFacts): boolean =>
   isGuaranteed(facts) || (changesTemplate(facts) && !templateHasRequest(facts));

@@ -13,7 +13,7 @@ const GROWTH_FACTOR = 1.5;
 /** The annotation with the ceiling of pvc-autoresizer, which expands the claim by itself up to there. */
 const AUTORESIZER = 'resize.topolvm.io/storage_limit';
 
-/** Returns `undefined` while the claim is already being expanded, or will be automatically. */
+/** Returns `undefined` if the claim has no volume yet, is already being expanded, or will be expanded automatically. */
 export const volumeLimit = (claim: unknown, isFull = false): ReachedLimit | undefined => {
   const current = textAt(claim, 'spec', 'resources', 'requests', 'storage');
   const requested = parseQuantity(current) ?? 0;
@@ -27,7 +27,8 @@ export const volumeLimit = (claim: unknown, isFull = false): ReachedLimit | unde
   const namespace = textAt(claim, 'metadata', 'namespace');
   return reachedLimit(
     { kind: 'PersistentVolumeClaim', name, namespace },
-    // A StatefulSet may own its claims, but never writes their size again.
+    // A StatefulSet may own its claims, but never writes their size again. So it would not undo the edit, as other
+    // owners may.
     hasOrdinals(controllerOf(claim)?.kind) ? undefined : editorOf(claim, 'resources'),
     {
       type: 'Volume',

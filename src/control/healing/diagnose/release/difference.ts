@@ -12,7 +12,10 @@ export interface PatchOperation {
 
 const isTree = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-/** In lists of different lengths, the same index does not mean the same item. */
+/**
+ * Returns whether two values can be compared key by key: two objects, or two lists of the same length. In lists of
+ * different lengths, the same index does not mean the same item.
+ */
 const isComparable = (a: object, b: object): boolean =>
   Array.isArray(a) ? Array.isArray(b) && a.length === b.length : !Array.isArray(b);
 
@@ -34,12 +37,14 @@ export const difference = (from: unknown, to: unknown, path = ''): readonly Patc
 };
 
 /**
- * Applies the differences between `from` and `to` to `written`, and leaves the rest of `written` as it is. `to` cannot
- * simply replace it: `from` and `to` include the API server's defaults, which a custom resource lacks, and which would
- * then stay in it after the next deploy.
+ * Applies the differences between `from` and `to` to `written`, the template as its author wrote it, and leaves the
+ * rest as it is. `from` and `to` come from ReplicaSets, where the API server has filled in defaults that a custom
+ * resource such as an Argo Rollout lacks. Simply writing `to` would add those defaults, and no later deploy would
+ * remove them.
  */
 export const rebased = (written: unknown, from: unknown, to: unknown): unknown => {
   if (difference(from, to).length === 0) return written;
+  // Where the three values do not have the same shape, their parts cannot be matched, so `to` replaces the whole value.
   if (!isTree(written) || !isTree(from) || !isTree(to)) return to;
   if (!isComparable(written, from) || !isComparable(from, to)) return to;
   const entries = Object.keys({ ...written, ...to }).map(

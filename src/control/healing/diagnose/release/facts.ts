@@ -44,9 +44,11 @@ export interface VerdictFacts {
     | undefined;
   /** When the failure began. */
   readonly sinceMs?: UnixMs;
+  /** The evidence of the trigger that fired. */
   readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'>;
   /** What the analysis has found by comparing the new pods with the previous ones. */
   readonly release?: ReleaseEvidence | undefined;
+  /** What else is known about the deploy, such as the limits that Homeostat has raised. */
   readonly deploy?: Undo['deploy'];
   /** The HealingActions on the workload. */
   readonly history?: readonly ActionSummary[];

@@ -13,12 +13,15 @@ import { mapFact, type ReadPorts, readList } from '../../../gather/reads.ts';
 
 const MAX_WORKLOADS = 256;
 const MAX_JOBS_PER_WORKLOAD = 16;
-/** A Job that is missing after a longer pause between two reads may have ended long ago. */
-const MEMORY_MS = 300_000;
+/**
+ * The Jobs of the last read are remembered this long. A Job that has vanished counts as just ended, which could be far
+ * from true after a longer pause between two reads.
+ */
+const REMEMBER_MS = 300_000;
 
 /**
- * Without the permission to list Jobs, as after an upgrade that kept the previous roles, it derives them from their
- * pods.
+ * Lists the Jobs of a namespace. Without the permission for that, as after an upgrade that kept the previous roles, it
+ * derives the Jobs from their pods.
  */
 const listJobs = async (
   ports: ReadPorts,
@@ -58,7 +61,10 @@ export class JobReader {
   /** By the uid of the workload. */
   readonly #lastReads = new FairMap<LastRead>(MAX_WORKLOADS);
 
-  /** Lists the Jobs that matter to a workload, the running ones first. A Job that has vanished counts as just succeeded. */
+  /**
+   * Lists the Jobs that matter to a workload, the running ones first, and remembers them for the next call. A running
+   * Job that has vanished since the last call counts as just succeeded.
+   */
   async read(
     ports: ReadPorts,
     { namespace, uid }: { readonly namespace: string; readonly uid: string },
@@ -67,11 +73,12 @@ export class JobReader {
     return mapFact(await listJobs(ports, namespace), (listed) => {
       const nowMs = ports.clock.wallMs();
       const lastRead = this.#lastReads.get(uid);
-      const remembered = lastRead && nowMs - lastRead.atMs <= MEMORY_MS ? lastRead.jobs : [];
+      const remembered = lastRead && nowMs - lastRead.atMs <= REMEMBER_MS ? lastRead.jobs : [];
       const vanished = remembered
         .filter((job) => listed.every((each) => each.uid !== job.uid))
         .map((job) => ({ ...job, endMs: Math.min(job.endMs, nowMs) }));
-      // A running Job ends at Infinity, so the difference of two is NaN.
+      // The latest end comes first. A running Job ends at Infinity, so the difference of two is NaN, which `|| 0` makes
+      // a tie.
       const jobs = [...listed, ...vanished]
         .filter(matters)
         .sort((a, b) => b.endMs - a.endMs || 0)

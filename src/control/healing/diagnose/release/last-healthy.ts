@@ -37,25 +37,34 @@ export type HealthFacts = Partial<
   Pick<VerdictFacts, 'read' | 'peers' | 'history' | 'sinceMs' | 'nowMs' | 'release' | 'evidence'>
 >;
 
-/** Returns the revision from before the release that `revision` belongs to. It skips the short-lived steps of that release. */
+/**
+ * Returns the revision from before the release that `revision` belongs to. It skips the short-lived steps of that
+ * release. If all older revisions were short-lived, it returns the one right before.
+ */
 export const revisionBefore = (revision: Revision, all: Revisions): Revision | undefined => {
   const upToRevision = all.filter(({ number }) => number <= revision.number);
   const older = upToRevision.slice(1);
   const hasLasted = ({ createdAtMs }: Revision, index: number): boolean => {
+    // `older` is `upToRevision` without its first item, so the same index there is the next newer revision.
     const replacedAtMs = upToRevision[index]?.createdAtMs ?? 0;
     return replacedAtMs - createdAtMs >= MIN_REVISION_AGE_MS;
   };
   return older.find(hasLasted) ?? older[0];
 };
 
-/** If the rollout of `to` was stuck until `from` came, returns the older revision whose pods served meanwhile. */
+/**
+ * Returns an older revision to go back to, if `to` never took over. For example, the rollout of revision 5 got stuck,
+ * and the pods of 4 served until 6 came. A rollback of 6 should then return to 4. Returns `undefined` if a pod of `to`
+ * serves, or if no older revision had pods when `from` came.
+ */
 export const servedInstead = (
   { from, to, revisions }: Record<'from' | 'to', Revision> & { readonly revisions: Revisions },
   { peers = [], nowMs = 0 }: HealthFacts,
 ): Revision | undefined => {
   const hasServingPod = ({ hash }: Revision): boolean =>
     peers.some(({ templateHash, ready, deleting }) => templateHash === hash && ready && !deleting);
-  // A revision that was scaled after `from` came still had pods at that time.
+  // Old revisions stay at zero replicas. So one that was scaled after `from` came must still have had pods at that
+  // time.
   const wasScaledSince = ({ scaledAtMs }: Revision): boolean =>
     scaledAtMs >= from.createdAtMs && scaledAtMs <= nowMs;
   if (hasServingPod(to)) return undefined;
@@ -65,15 +74,16 @@ export const servedInstead = (
 };
 
 /**
- * Returns whether the previous revision crashed too. The onset of crashes starts again with each template, so the only
- * sign is an undo of the previous revision that was still waiting when the newest came.
+ * Returns whether the previous revision crashed too, although nothing but the timing blames the newest. The onset of
+ * crashes is dated anew with each template, so it cannot show that. The only sign is an undo of the previous revision
+ * that was still waiting when the newest came.
  */
 const previousCrashedToo = (
   [newest, previous]: Revisions,
-  { release, history = [] }: HealthFacts,
+  { release: comparison, history = [] }: HealthFacts,
 ): boolean => {
   if (newest === undefined || previous === undefined) return false;
-  if (release?.kind !== 'None' || release.fault !== 'crashes') return false;
+  if (comparison?.kind !== 'None' || comparison.fault !== 'crashes') return false;
   return history.some(({ action, createdAtMs, actedAtMs, finishedAtMs }) => {
     const wasForPrevious = createdAtMs >= previous.createdAtMs && createdAtMs < newest.createdAtMs;
     const wasStillWaiting = actedAtMs === null && (finishedAtMs ?? Infinity) >= newest.createdAtMs;
@@ -81,11 +91,15 @@ const previousCrashedToo = (
   });
 };
 
-/** Returns the oldest revision for which an undo was created during this fault, while that revision was the current one. */
+/**
+ * Returns a replaced revision that was already blamed for this fault: the oldest for which an undo was created during
+ * the fault, while it was the current one. Failing that, it returns the previous revision if that crashed too.
+ */
 const blamedEarlier = (all: Revisions, facts: HealthFacts): Revision | undefined => {
   const { sinceMs = Number.NaN, history = [] } = facts;
   const undos = history.filter(({ action }) => isUndo(action));
   const blamed = all.findLast(({ createdAtMs: rolledOutMs }, index) => {
+    // The newest revision has not been replaced, and gets 0 here, so it is never found.
     const replacedAtMs = all[index - 1]?.createdAtMs ?? 0;
     const fitsOnset = rolledOutMs <= sinceMs + AFTER_MS.reported;
     const hadUndo = undos.some(
@@ -99,22 +113,24 @@ const blamedEarlier = (all: Revisions, facts: HealthFacts): Revision | undefined
 };
 
 /**
- * Returns the revision that the fault began with. An onset in metrics is the start of an export interval, so it may be a
- * little earlier than that revision.
+ * Returns the revision that the fault began with, or `undefined` if none fits. It goes by the strongest sign that it
+ * has: an earlier undo, then a comparison of the pods, and last the revision that is nearest to the onset.
  */
 const firstFaulty = (all: Revisions, facts: HealthFacts): Revision | undefined => {
-  const { sinceMs = Number.NaN, release } = facts;
+  const { sinceMs = Number.NaN, release: comparison } = facts;
   const blamed = blamedEarlier(all, facts);
   if (blamed && sinceMs - blamed.createdAtMs <= BEFORE_MS.listed) return blamed;
 
-  // A contrast shows that the previous pods were healthy.
+  // If a comparison blames the newest pods, or is about to, the fault is theirs. An onset in metrics is the start of an
+  // export interval, so it may be a little earlier than their revision.
   const [newest] = all;
-  const isCompared = release?.kind === 'Contrast' || release?.kind === 'Pending';
+  const isCompared = comparison?.kind === 'Contrast' || comparison?.kind === 'Pending';
   if (isCompared && (newest?.createdAtMs ?? 0) <= sinceMs + 2 * AFTER_MS.reported) return newest;
 
   const isNearOnset = ({ createdAtMs, template }: Revision, index: number): boolean => {
     if (createdAtMs <= sinceMs) return createdAtMs >= sinceMs - BEFORE_MS.usual;
-    // A mere restart just after the onset is a response to the fault.
+    // The onset may be dated too early, so a revision just after it can be the cause. But not a mere restart, which is
+    // someone's response to the fault.
     const isJustAfter = createdAtMs <= sinceMs + AFTER_MS.reported;
     return isJustAfter && couldBeCause(template, all[index + 1]?.template);
   };
@@ -132,6 +148,7 @@ const cameFromUndo = (
   const predecessor = all[all.indexOf(revision) + 1];
   const isInOrder = (predecessor?.createdAtMs ?? Infinity) <= revision.createdAtMs;
   if (!isInOrder) return true;
+  // An undo can also create a new revision, which then appears at about the time when the undo acted.
   return history.some(
     ({ action, actedAtMs }) =>
       isUndo(action) && Math.abs((actedAtMs ?? 0) - revision.createdAtMs) <= DEPLOY_MS.usual,
@@ -153,11 +170,14 @@ export const furtherBack = (
   if (gitToolOf(at(facts.read, 'workload'), 'template') !== null) return undefined;
 
   const faulty = firstFaulty(revisions, facts);
+  // Going back behind a revision that an undo made current would bring back the release that was undone.
   const beganWith = faulty && !cameFromUndo(faulty, revisions, facts) ? faulty : newest;
   const before = revisionBefore(beganWith, revisions);
   if (before === undefined) return undefined;
   const to = servedInstead({ from: beganWith, to: before, revisions }, facts) ?? before;
 
+  // The result is needed if the fault is clearly older than the last release, or if the target differs from that of an
+  // ordinary rollback.
   const isOlderFault = beganWith !== newest && sinceMs < newest.createdAtMs - AFTER_MS.reported;
   const isUsualTarget = to === revisionBefore(newest, revisions);
   return isOlderFault || !isUsualTarget ? { to, beganWith } : undefined;

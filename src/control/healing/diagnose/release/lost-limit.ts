@@ -21,6 +21,7 @@ type Container = PodFacts['containers'][number];
 /** A raise in the template creates its revision within this time. */
 const REVISION_MS = 10_000;
 
+/** Returns the limit of a container in a pod template, or Infinity if it has none. */
 const limitIn = (template: unknown, name: string, resource: Resource): number => {
   const container = ['initContainers', 'containers']
     .flatMap((field) => listAt(template, 'spec', field))
@@ -28,25 +29,37 @@ const limitIn = (template: unknown, name: string, resource: Resource): number =>
   return parseQuantity(textAt(container, 'resources', 'limits', resource)) ?? Infinity;
 };
 
-/** Leaves out the raises from before the previous template, which may need less than the templates before it. */
+/**
+ * Returns the raises since the previous template was deployed. An older raise was for an older version of the program,
+ * and does not show that the previous one needs the higher limit.
+ */
 const recentRaises = ({ deploy, previousMs }: Undo): readonly Raise[] =>
   deploy?.raises?.filter(({ atMs }) => atMs >= previousMs - REVISION_MS) ?? [];
 
+/** Returns whether a new container behaves as if it lacked the resource. */
 const showsShortage = (
-  { release }: Undo,
+  { release: comparison }: Undo,
   { lastTermination }: Container,
   resource: Resource,
 ): boolean => {
   if (resource === 'memory') return lastTermination?.reason === 'OOMKilled';
-  return release?.fault === 'latency' || lastTermination?.isStopped === true;
+  // Too little CPU makes requests slow, or makes a liveness probe fail, so that the kubelet stops the container.
+  return comparison?.fault === 'latency' || lastTermination?.isStopped === true;
 };
 
-/** Returns the limit of the previous pods, or 0 if it is unknown. It shows a resize whose HealingAction has been deleted. */
-const previousLimit = ({ peers, isNew, release }: Undo, name: string, resource: Resource) => {
+/**
+ * Returns the lowest limit of the previous pods, or 0 if it is unknown. It reads the Ready ones or, if none is left,
+ * what the analysis has remembered of them.
+ */
+const previousLimit = (
+  { peers, isNew, release: comparison }: Undo,
+  name: string,
+  resource: Resource,
+) => {
   const running = peers
     .filter((pod) => pod.ready && !isNew(pod))
     .flatMap(({ containers }) => containers);
-  const containers = running.length > 0 ? running : (release?.previousLimits ?? []);
+  const containers = running.length > 0 ? running : (comparison?.previousLimits ?? []);
   const limits = containers
     .filter((each) => each.name === name)
     .map((each) => (resource === 'cpu' ? each.cpuLimitCores : each.memoryLimitBytes) ?? 0);
@@ -60,12 +73,19 @@ const limitLostBy = (undo: Undo, container: Container, resource: Resource): numb
   const raises = recentRaises(undo).filter(
     (each) => each.container === name && each.resource === resource,
   );
+  // If a raise once ended failing requests, their return is a sign of the same shortage.
   const failsAsBefore = undo.release?.fault === 'errors' && raises.some((each) => each.isForErrors);
   if (!failsAsBefore && !showsShortage(undo, container, resource)) return undefined;
 
-  const lostRaise = raises.find(({ from, to }) => from <= deployedLimit && deployedLimit < to);
+  // The deploy's template has the limit from before a recorded raise, or at least a lower one than the raise set.
+  const lostRaise = raises.find(
+    ({ from: lowLimit, to: raisedLimit }) =>
+      lowLimit <= deployedLimit && deployedLimit < raisedLimit,
+  );
   if (lostRaise !== undefined) return lostRaise.to;
 
+  // The HealingAction of a raise may have been deleted. The raise still shows if the previous pods had a higher limit
+  // than the new one. A new container without a limit has 0 here, and lacks nothing.
   const previous = previousLimit(undo, name, resource);
   const previousPodsHadMore = previous > (limitOf(resource, container) || Infinity);
   // If the deploy itself has lowered the limit, an undo does help.

@@ -41,6 +41,10 @@ interface Run {
   readonly isRunning: boolean;
 }
 
+/**
+ * Lists the runs of a pod that may have a log: the current and the previous run of each container, and its init
+ * containers.
+ */
 const runsOf = (pod: PodFacts, initContainers: readonly string[]): readonly Run[] => {
   const sinceMs = pod.createdAtMs - CLOCK_SLACK_MS;
   const requestFor = (container: string, { previous = false } = {}): LogRequest => ({
@@ -58,12 +62,14 @@ const runsOf = (pod: PodFacts, initContainers: readonly string[]): readonly Run[
       runs.push({ request: requestFor(name, { previous: true }), isRunning: false });
   }
   for (const name of initContainers) {
+    // `pod.containers` includes sidecars and failing init containers, so those have their runs already.
     const isListed = pod.containers.some((container) => container.name === name);
     if (!isListed) runs.push({ request: requestFor(name), isRunning: false });
   }
   return runs;
 };
 
+/** Lists the runs of the first pods that were created since the deploy began. */
 const runsSince = ({ peers, read }: Subject, sinceMs: UnixMs): readonly Run[] => {
   const podSpec = at(read, 'workload', 'spec', 'template', 'spec');
   const initContainers = listAt(podSpec, 'initContainers').map((each) => textAt(each, 'name'));
@@ -89,12 +95,14 @@ export class MigrationLogReader {
   }
 
   /**
-   * Never rejects.
+   * Searches the logs of the deploy's pods, and remembers a pod that has migrated. An empty result means that no log
+   * shows a migration. Never rejects.
    * @param sinceMs when the deploy began
    */
   async read(subject: Subject, sinceMs: UnixMs): Promise<MigrationLogs> {
     const { namespace, uid } = subject.workload.ref;
     const remembered = this.#migrations.get(uid);
+    // A remembered pod counts only if it belongs to this deploy, and not to an earlier one.
     if (remembered && remembered.createdMs > sinceMs - CLOCK_SLACK_MS)
       return { migratedBy: remembered.pod };
     const runs = runsSince(subject, sinceMs);

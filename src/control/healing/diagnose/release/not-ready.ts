@@ -63,7 +63,10 @@ const newReferences = ({ from, to }: RollbackPlan) => {
   return referencesOf(from.template).filter((each) => !previous.has(referenceKey(each)));
 };
 
-/** The status of a pod in back-off may not say why the pull failed. Its Events do, or else what the analysis saw last. */
+/**
+ * Returns whether the last pull failed because the image does not exist. The status of a pod in back-off may not say
+ * why the pull failed. Its Events do, or else what the analysis saw last.
+ */
 const wasImageMissing = (facts: VerdictFacts): boolean => {
   const failure = podEvents(facts).find(({ message }) => message.startsWith('Failed to pull'));
   if (failure) return isImageMissing('', failure.message) === true;
@@ -73,7 +76,10 @@ const wasImageMissing = (facts: VerdictFacts): boolean => {
 const isPulling = (facts: VerdictFacts): boolean =>
   podEvents(facts).some(({ reason }) => reason === 'Pulling');
 
-/** Decides on a container that the kubelet cannot create. */
+/**
+ * Decides on a container that the kubelet cannot create. That proves the release bad only if the release changed what
+ * the kubelet fails on: the image, the command, the security context, or an object that the container refers to.
+ */
 const decideOnStuckContainer = (
   plan: RollbackPlan,
   status: unknown,
@@ -145,15 +151,21 @@ const readyDeadlineMs = (plan: RollbackPlan, pod: PodFacts, { evidence }: Verdic
   return (pod.scheduledAtMs ?? pod.createdAtMs) + allowedMs;
 };
 
+/**
+ * Finds the stage of its start that a pod is in. Once its time is up, the rollback is automatic only in a stage where
+ * the release is the likely reason for the delay.
+ */
 const progressOf = (plan: RollbackPlan, target: PodFacts, facts: VerdictFacts): Progress => {
   const pod = facts.rawTarget;
   const untilMs = readyDeadlineMs(plan, target, facts);
 
   const wait = externalWaitOf(target);
+  // Another controller opens a readiness gate, so the delay may be its fault.
   if (wait?.for === 'ReadinessGate') return { doing: wait.text, untilMs, needsApproval: true };
 
   const scheduled = podCondition(pod, 'PodScheduled');
   if (textAt(scheduled, 'status') === 'False') {
+    // A full cluster is not the fault of the release. Only a changed placement that no node matches is.
     const lacksCapacity = textAt(scheduled, 'message').includes('Insufficient');
     const needsApproval = lacksCapacity || !hasChangedPlacement(plan);
     return { doing: 'is waiting for a node', untilMs, needsApproval };
@@ -163,16 +175,19 @@ const progressOf = (plan: RollbackPlan, target: PodFacts, facts: VerdictFacts): 
   const init = running.find(
     ({ spec }) => listAt(pod, 'spec', 'initContainers').includes(spec) && !isSidecar(spec),
   );
+  // An init container may be migrating data, and a rollback would stop it halfway.
   if (init !== undefined)
     return { doing: `is running its init container ${init.name}`, untilMs, needsApproval: true };
 
   if (running.length === 0) {
-    // Volumes are mounted before the pull begins, so a pod that pulls its image lacks no object for them.
+    // A pod does not start while a ConfigMap or Secret of its volumes is missing, which is the release's fault if only
+    // the new template refers to it. But volumes are mounted before the pull begins, so a pod that pulls lacks none.
     const mayLackNewObject = newReferences(plan).length > 0 && !isPulling(facts);
     return { doing: 'has not started', untilMs, needsApproval: !mayLackNewObject };
   }
 
-  // A container that fails a readiness probe which the release has changed gets only its startup time.
+  // Running containers get at least the time that their probes allow, and usually the whole deadline. But if one fails
+  // a readiness probe that the release has changed, the probe is probably wrong, and the deadline is not waited for.
   const startedByMs = Math.max(...running.map(startupEndMs));
   const failsChangedProbe = running.some(
     ({ name, status }) =>
@@ -188,13 +203,20 @@ const progressOf = (plan: RollbackPlan, target: PodFacts, facts: VerdictFacts): 
 /** The paths in a pod spec that only decide which program runs, and with what input. */
 const PROGRAM_FIELD = /\/(image|env|args|command)/;
 
-/** Says what the new pods wait for, if that is all that is wrong with them and their template has not caused it. */
+/**
+ * Says what the new pods wait for (a node, a readiness gate or a volume), if that is all that is wrong with them and
+ * their template has not caused it. Otherwise it returns `null`.
+ */
 export const unrelatedWait = (plan: RollbackPlan, facts: VerdictFacts): string | null => {
   const { from, to } = plan;
   const newPods = facts.peers.filter(({ templateHash }) => templateHash === from.hash);
   const wait = sharedWaitOf(newPods);
+  // They do not all wait for a node or a readiness gate. That leaves a volume, which only the Events show.
   if (wait === null) return failedVolume(plan, facts);
+  // New pods that are Ready or crash have run the new code, so the wait of the others does not clear the release.
   if (newPods.some(({ ready }) => ready) || facts.release?.fault === 'crashes') return null;
+  // `FIELDS_BEHIND` is matched against the paths and the values of the changes. The program's fields are left out,
+  // because they cannot cause a wait, but may contain any word, as in an image named `scheduler`.
   const changes = difference(at(to.template, 'spec'), at(from.template, 'spec')).filter(
     ({ path }) => !PROGRAM_FIELD.test(path),
   );
@@ -202,9 +224,14 @@ export const unrelatedWait = (plan: RollbackPlan, facts: VerdictFacts): string |
   return mayExplainWait ? null : `${wait.text}, which the changes of the template do not explain`;
 };
 
-/** Decides on a release of which no pod has been Ready. */
+/**
+ * Decides on a release of which no pod has been Ready. A container that cannot be created is judged at once. Any other
+ * pod gets the time that its manifest allows, but if fewer than half of the replicas serve, approval is requested
+ * sooner.
+ */
 export const whyNotReady = (plan: RollbackPlan, facts: VerdictFacts): ReleaseDecision => {
   const { rawTarget, target, peers, workload, nowMs } = facts;
+  // There is no pod of this release to examine yet.
   if (target?.templateHash !== plan.from.hash)
     return { kind: 'wait', text: 'its new pods are starting' };
   const stuck = containerStatusesOf(rawTarget).find(isStuck);

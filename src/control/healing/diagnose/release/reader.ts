@@ -37,7 +37,10 @@ const PODS = { group: '', version: 'v1', resource: 'pods' } as const;
 
 type Ports = Pick<HealingPorts, 'clock' | 'cluster' | 'state'>;
 
-/** Returns the parameters of the `rollback` step in the policy with the highest priority that selects the workload. */
+/**
+ * Returns the parameters of the `rollback` step in the policy with the highest priority that selects the workload and
+ * has such a step. Rules, which are the steps with `triggers`, do not count.
+ */
 const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => {
   const step = [...policies]
     .filter(({ policy }) => policy.metadata.namespace === ref.namespace)
@@ -49,9 +52,12 @@ const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => 
 };
 
 /** Returns the new pod to examine: the pod of the symptom, or else one that cannot start, or else the oldest. */
-const targetOf = ({ podUid, release }: ReleaseSuspicion, pods: readonly ObservedPod[]) => {
+const targetOf = (
+  { podUid, release: comparison }: ReleaseSuspicion,
+  pods: readonly ObservedPod[],
+) => {
   const newPods = pods
-    .filter(({ facts }) => facts.templateHash === release.template && !facts.deleting)
+    .filter(({ facts }) => facts.templateHash === comparison.template && !facts.deleting)
     .sort((a, b) => a.facts.createdAtMs - b.facts.createdAtMs);
   return (
     newPods.find(({ facts }) => facts.uid === podUid) ??
@@ -60,14 +66,14 @@ const targetOf = ({ podUid, release }: ReleaseSuspicion, pods: readonly Observed
   );
 };
 
-/** Returns the objects by name, or what could not be read. */
+/** Returns the objects by name. At the first failure it returns a string instead, which says what could not be read. */
 const readAll = async (
   places: Readonly<Record<string, Place>>,
-  read: (name: string, place: Place) => Promise<Fact<unknown>>,
+  readOne: (name: string, place: Place) => Promise<Fact<unknown>>,
 ): Promise<Record<string, unknown> | string> => {
   const objects: Record<string, unknown> = {};
   for (const [name, place] of Object.entries(places)) {
-    const fact = await read(name, place);
+    const fact = await readOne(name, place);
     if (fact.kind === 'unknown') return fact.missing;
     objects[name] = fact.value;
   }
@@ -84,7 +90,10 @@ export class VerdictReader {
     this.#cache = new ReadCache(ports.clock);
   }
 
-  /** Returns `undefined` without a suspicion, or for a kind of workload that is not watched. */
+  /**
+   * Returns `undefined` without a suspicion, or for a kind of workload that is not watched. If a needed object cannot
+   * be read, the verdict is `Pending`.
+   */
   async verdictOn(
     suspicion: ReleaseSuspicion | undefined,
     policies: Iterable<WatchedPolicy>,
@@ -106,21 +115,22 @@ export class VerdictReader {
     params: VerdictFacts['params'],
   ): Promise<VerdictFacts | string> {
     const ports = this.#ports;
-    const { release, sinceMs, measures } = suspicion;
+    const { release: comparison, sinceMs, measures } = suspicion;
     const { ref, generation, observedGeneration } = workload;
     const pods = ports.state.podsOf(ref.uid);
-    const target = release.kind === 'NotReady' ? targetOf(suspicion, pods) : undefined;
+    // A single pod is examined only if none has been Ready, so that there are no requests to compare.
+    const target = comparison.kind === 'NotReady' ? targetOf(suspicion, pods) : undefined;
     // A change of any of these values makes the cached reads stale.
     const cacheVersion = [
       ref.uid,
       generation,
       observedGeneration,
-      release.template,
+      comparison.template,
       target?.facts.uid,
       target?.trouble?.state,
     ];
-    const cached = <T>(name: string, read: () => Promise<T>) =>
-      this.#cache.throttle(`${name} ${cacheVersion}`, REREAD_MS, read);
+    const cached = <T>(name: string, load: () => Promise<T>) =>
+      this.#cache.throttle(`${name} ${cacheVersion}`, REREAD_MS, load);
     const places: Record<string, Place> = {
       ...reads(workload),
       ...(target && { pod: { ...PODS, namespace: ref.namespace, name: target.facts.name } }),
@@ -136,11 +146,11 @@ export class VerdictReader {
     const baseFacts: VerdictFacts = {
       nowMs: ports.clock.wallMs(),
       workload,
-      release,
+      release: comparison,
       sinceMs,
       params,
       read,
-      changes: changesAround(ports.state.changes, { workload, release }),
+      changes: changesAround(ports.state.changes, { workload, release: comparison }),
       deploy: { raises: raisesOn(ref.uid, ports.state.actions(ref.namespace)) },
       evidence: { measures },
       peers: pods.map((each) => each.facts),

@@ -9,9 +9,13 @@ import { difference } from './difference.ts';
 
 /** Variables that are set only to make pods restart: by Stakater Reloader, and by scripts and pipelines. */
 const RESTART_STAMPS = [
+  // Such as `STAKATER_APP_CONFIG_CONFIGMAP`.
   /^STAKATER_/,
+  // The time of a restart or deploy, with any prefix: `RESTARTED_AT`, `APP_DEPLOY_TIME`, `ROLLOUT_DATE`.
   /(^|_)(RESTART|(RE)?DEPLOY|DEPLOYMENT|ROLLOUT)(ED)?_?(AT|TIME|TIMESTAMP|DATE)$/,
+  // Such as `FORCE_RESTART` or `FORCEREDEPLOY`.
   /^FORCE_?(RESTART|(RE)?DEPLOY|ROLLOUT)$/,
+  // Such as `CONFIG_HASH` or `SECRETS_CHECKSUM`.
   /^(CONFIG|CONFIGMAP|SECRETS?)_(HASH|CHECKSUM)$/,
 ];
 
@@ -28,10 +32,11 @@ const effectiveEnv = (container: unknown): readonly unknown[] => {
 
 const effectiveContainer = (container: unknown): object => ({
   ...(container as object),
-  // The tag has no effect if the image has a digest.
+  // The tag has no effect if the image has a digest, so `web:v2@sha256:…` becomes `web@sha256:…`.
   image: textAt(container, 'image').replace(/:[^:/@]*@/, '@'),
   env: effectiveEnv(container),
   volumeMounts: sortedBy(listAt(container, 'volumeMounts'), 'mountPath'),
+  // `difference` treats `undefined` as absent, so these fields are not compared.
   terminationMessagePath: undefined,
   terminationMessagePolicy: undefined,
 });

@@ -45,7 +45,7 @@ export interface RollbackPlan {
   readonly holder: unknown;
   /** The rollback aborts the update of an Argo Rollout, and leaves its template alone. */
   readonly isAbort?: true;
-  /** For an Argo Rollout: another revision than `to` may have been the stable one. */
+  /** For an Argo Rollout: it is not certain that `to` was the last stable revision. */
   readonly isGuess?: boolean;
   readonly from: Revision;
   readonly to: Revision;
@@ -56,7 +56,11 @@ export interface RollbackPlan {
   readonly changes: readonly PatchOperation[];
 }
 
-/** Returns the objects that `planRollback` needs in `read`, by name. */
+/**
+ * Returns the objects that `planRollback` needs in `read`, by name. An Argo Rollout with a `workloadRef` has its
+ * template in a Deployment, the `holder`. Its `siblings` are the Rollouts of the namespace, which may refer to that
+ * Deployment too.
+ */
 export const reads = ({
   ref: { kind, namespace, name },
   podLabels,
@@ -99,14 +103,17 @@ const revisionOf = (raw: unknown): Revision => {
   // A ControllerRevision has its template under `data`.
   const templateHolder = at(raw, 'data') ?? raw;
   return {
+    // A ControllerRevision has its number in the field `revision`. A ReplicaSet has it in the annotation.
     number: countAt(raw, annotatedNumber, 'revision'),
     hash: hashLabel ?? textAt(raw, 'metadata', 'name'),
     createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? Number.NaN,
     replicas: countAt(raw, 0, 'spec', 'replicas'),
+    // `managedFields` records when each manager last wrote the replicas.
     scaledAtMs: Math.max(
       0,
       ...managersOf(raw, 'replicas').map((each) => timeAt(each, 'time') ?? 0),
     ),
+    // The controller adds this annotation, with the earlier numbers, when it returns to an old ReplicaSet.
     isReused: Object.keys(annotations).some((name) => name.endsWith('/revision-history')),
     template: belongsToArgo
       ? argoTemplateOf(raw)
@@ -125,7 +132,8 @@ export const revisionsOf = (list: readonly unknown[], workloadUid: string): read
 
 /**
  * Finds the revision of an Argo Rollout that was stable before `from`. A Rollout does not record that, and the previous
- * revision may be a canary that was aborted. The stable revision still had pods when `from` began, and was scaled down last.
+ * revision may be a canary that was aborted. The stable revision still had pods when `from` began, and was scaled down
+ * last. The result is a guess unless exactly one revision fits, or the Rollout has only ever had two.
  */
 const lastStable = (from: Revision, revisions: readonly Revision[]) => {
   const previous = revisions.filter((each) => each !== from);
@@ -140,6 +148,7 @@ const lastStable = (from: Revision, revisions: readonly Revision[]) => {
 const stableBeforeFault = (from: Revision, revisions: readonly Revision[], facts: HealthFacts) => {
   const stable = lastStable(from, revisions);
   const beganWith = from.isReused ? undefined : furtherBack(revisions, facts)?.beganWith;
+  // A fault that began with a later revision than the stable one is undone by returning to the stable one.
   if (beganWith === undefined || beganWith.number > (stable.to?.number ?? 0)) return stable;
   const upToFaulty = revisions.slice(revisions.indexOf(beganWith));
   return { ...lastStable(beganWith, upToFaulty), beganWith };
@@ -164,15 +173,18 @@ const planForArgo = (
   if (from === undefined || stable === undefined) return 'has no stable revision';
   const holder = referenced ?? raw;
   const plan = { raw, holder, from, revisions };
-  if (from !== stable) {
+  const isUpdating = from !== stable;
+  if (isUpdating) {
     const changes: PatchOperation[] = [{ op: 'add', path: '/status/abort', value: true }];
     // A pending full promotion overrides an abort (argo-rollouts#4461).
     if (at(raw, 'status', 'promoteFull') === true)
       changes.push({ op: 'remove', path: '/status/promoteFull' });
     return { ...plan, to: stable, isAbort: true, changes };
   }
-  if (at(raw, 'spec', 'workloadRef') !== undefined && holder === raw)
+  const lacksReferencedDeployment = at(raw, 'spec', 'workloadRef') !== undefined && holder === raw;
+  if (lacksReferencedDeployment)
     return 'has a `workloadRef` that is not an existing Deployment: revert the template there';
+  // The holder stands in for the workload, because it is the object whose template a GitOps tool may own.
   const { to, ...details } = stableBeforeFault(from, revisions, {
     ...facts,
     read: { workload: holder },
@@ -200,6 +212,7 @@ export const undoCommand = (
  */
 const restoreChangeCause = (raw: unknown, to: Revision): readonly PatchOperation[] => {
   const annotations = at(raw, 'metadata', 'annotations');
+  // A JSON pointer writes a slash within a key as `~1`.
   const path = `/metadata/annotations/${CHANGE_CAUSE.replace('/', '~1')}`;
   return annotations === undefined
     ? []
@@ -207,8 +220,9 @@ const restoreChangeCause = (raw: unknown, to: Revision): readonly PatchOperation
 };
 
 /**
- * Without a `rollingUpdate` section a StatefulSet recreates a pod from `status.currentRevision`, which is the bad
- * one once its rollout has finished. The default partition, written out, makes it use the template.
+ * Returns the patch that makes a StatefulSet recreate its pods from the restored template. Without a `rollingUpdate`
+ * section it recreates them from `status.currentRevision`, which is the bad revision once its rollout has finished.
+ * Writing out the default partition changes that. No patch is needed if `currentRevision` is still the good one.
  */
 const recreateFromTemplate = (raw: unknown, to: Revision): readonly PatchOperation[] => {
   const strategy = at(raw, 'spec', 'updateStrategy');
@@ -255,11 +269,14 @@ export const planRollback = (facts: RollbackFacts): RollbackPlan | string => {
   const [newest, ...previous] = revisions;
   const before = newest && revisionBefore(newest, revisions);
   if (newest === undefined || before === undefined) return NO_PREVIOUS;
+  // Three signs show that the workload has returned to `newest`: its annotation, an earlier rollback, or a revision
+  // with a lower number that was created later.
   const isReused =
     newest.isReused ||
     wasRolledBack(newest, facts) ||
     previous.some(({ createdAtMs }) => createdAtMs > newest.createdAtMs);
-  // Pods below a partition are old on purpose, so they do not show that an older revision is the healthy one.
+  // The search for an older healthy revision goes by the times of creation, which mislead for a reused revision. It
+  // also goes by old pods that still serve, but those below a partition are old on purpose.
   const mayGoFurther = !isReused && !update?.partition;
   const further = mayGoFurther ? furtherBack(revisions, facts) : undefined;
   const to = further?.to ?? before;
@@ -268,6 +285,8 @@ export const planRollback = (facts: RollbackFacts): RollbackPlan | string => {
     ...difference(at(raw, 'spec', 'template'), to.template, '/spec/template'),
     ...(hasOrdinals(ref.kind) ? recreateFromTemplate(raw, to) : restoreChangeCause(raw, to)),
   ];
+  // A reused revision that is younger than `to` is a release that was deployed again. One that is older is itself the
+  // result of an undo, and keeps its time.
   const isRedeployed = isReused && newest.createdAtMs > to.createdAtMs;
   const createdAtMs = isRedeployed ? redeployedAtMs(newest, peers) : newest.createdAtMs;
   const from = { ...newest, isReused, createdAtMs };
@@ -296,6 +315,7 @@ export const undoOf = (
   skipped: skippedBy({ from, to, revisions }).map(({ template, createdAtMs }, index, all) => ({
     from: template,
     fromMs: createdAtMs,
+    // Each revision lasted until the next newer one came. For the first in the list, that is `from`.
     untilMs: (all[index - 1] ?? from).createdAtMs,
   })),
   isNew: ({ templateHash }) => templateHash === from.hash,

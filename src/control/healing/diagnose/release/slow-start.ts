@@ -40,18 +40,23 @@ const hasCapacity = (
   const serving = peers.filter(serves).length;
   const starting = peers.filter(isStartingPreviousPod).length;
 
-  // A ReplicaSet takes a moment to replace an evicted pod.
+  // A ReplicaSet takes a moment to replace an evicted pod. That replacement counts as starting, before it exists.
   const previous = peers.filter(({ templateHash }) => templateHash === to.hash);
   const terminating = previous.filter(({ deleting }) => deleting).length;
   const notCreatedYet = Math.max(0, to.replicas - (previous.length - terminating));
   const aboutToBeReplaced = Math.min(terminating, notCreatedYet);
 
+  // Starting pods count only up to the number that serve already. So if none serves, waiting is never harmless.
   const soonServing = Math.min(serving, starting + aboutToBeReplaced);
   const missing = workload.desiredReplicas - serving - soonServing;
+  // The update strategy must allow that many to be missing, and they must be fewer than half.
   return missing <= unavailable(workload, raw) && 2 * missing < workload.desiredReplicas;
 };
 
-/** Returns the exits of the new pods, if all came before the pods were Ready and enough other pods serve; else `null`. */
+/**
+ * Returns the exits of the new pods with the plan of their rollback, if waiting is harmless: all exits came before the
+ * pods were Ready, no request is seen to suffer, and enough other pods serve. Otherwise it returns `null`.
+ */
 const harmlessExits = (facts: VerdictFacts) => {
   const plan = planRollback(facts);
   const exits = facts.release?.startupExits;
@@ -63,7 +68,10 @@ const harmlessExits = (facts: VerdictFacts) => {
 const overlap = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((each) => b.includes(each));
 
-/** Returns the test for a Job of the same release; `null` if no Job would change the decision. */
+/**
+ * Returns the test for a Job of the same release. Returns `null` if the verdict would not wait for a Job anyway, so
+ * that the Jobs need not be read.
+ */
 export const jobsOfRelease = (facts: VerdictFacts): ((job: JobFacts) => boolean) | null => {
   const plan = harmlessExits(facts)?.plan;
   if (plan === undefined) return null;
@@ -72,12 +80,15 @@ export const jobsOfRelease = (facts: VerdictFacts): ((job: JobFacts) => boolean)
   const newImages = traits.images.filter((each) => !previousImages.includes(each));
   const names = [facts.workload.ref.name, ...traits.releases, ...traits.applications];
   return (job) => {
+    // A Job that runs an image which is new in this release belongs to it, however early it was created.
     if (overlap(job.images, newImages)) return true;
     if (job.createdAtMs < plan.from.createdAtMs - JOB_LEAD_MS) return false;
+    // If both name the release of their deploy tool, such as Helm, that alone decides.
     if (job.releases.length > 0 && traits.releases.length > 0)
       return overlap(job.releases, traits.releases);
     // Plain kubectl records no release name, and Helm adds none to a hook. So any weaker link to the workload counts.
     return (
+      // The dashes make it match whole words: `shop-migrate` has the name `shop`, but `workshop` does not.
       names.some((name) => `-${job.name}-`.includes(`-${name}-`)) ||
       overlap(job.applications, traits.applications) ||
       overlap(job.configuration, traits.configuration) ||
@@ -87,8 +98,8 @@ export const jobsOfRelease = (facts: VerdictFacts): ((job: JobFacts) => boolean)
 };
 
 /**
- * Returns until when the containers that have started since the last exit may take to become Ready; 0 if none has
- * started.
+ * Returns until when the containers that have started since the last exit may take to become Ready: their startup time,
+ * but at least until `deadlineMs`. Returns 0 if none has started.
  */
 const currentAttemptEndMs = (
   { from }: RollbackPlan,
@@ -107,7 +118,10 @@ const currentAttemptEndMs = (
     .reduce((most, startedMs) => Math.max(most, deadlineMs, startedMs + allowedMs), 0);
 };
 
-/** Returns why the exits of the new pods may still be a slow start, as a clause; `null`: they are not. */
+/**
+ * Returns why the exits of the new pods may still be a slow start, as a clause; `null` if they are not. There are four
+ * reasons: a Job of the release runs, a new pod has become Ready, a Job has just ended, or `startupGrace` is not over.
+ */
 export const slowStart = (facts: VerdictFacts): string | null => {
   const harmless = harmlessExits(facts);
   if (harmless === null) return null;
@@ -122,11 +136,14 @@ export const slowStart = (facts: VerdictFacts): string | null => {
   // the obstacle, the pods get one more attempt.
   const attemptEndMs = currentAttemptEndMs(plan, facts, exits.lastEndMs, deadlineMs);
   const awaitsAttemptAfter = (eventMs: UnixMs): boolean => {
+    // A start after the event that has failed too was that one attempt.
     const followsLastFailedStart = exits.lastStartMs <= eventMs && eventMs <= nowMs;
     return followsLastFailedStart && nowMs < Math.max(eventMs + BACKOFF_MS, attemptEndMs);
   };
   if (exits.firstReadyMs !== undefined && awaitsAttemptAfter(exits.firstReadyMs))
     return 'a new pod has become Ready after all';
+  // A Job that has failed or is suspended removes no obstacle. One that ended long after the deadline is not waited
+  // for.
   const endedJob = jobs.find(
     ({ endMs, isStopped }) =>
       !isStopped && endMs <= deadlineMs + START_MS && awaitsAttemptAfter(endMs),

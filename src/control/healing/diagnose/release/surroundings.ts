@@ -23,7 +23,10 @@ const CORE = { group: '', version: 'v1' } as const;
 const MAX_NODES = 8;
 /** A release whose pods have run this long has started well. */
 const STEADY_MS = 60_000;
-/** The fields of a pod that decide where it runs, and how its volumes are set up. */
+/**
+ * The fields of a pod that decide where it runs, and how its volumes are set up. Each is a prefix: `node` stands for
+ * `nodeName` and `nodeSelector`, and `topology` for `topologySpreadConstraints`.
+ */
 const POD_SETUP_FIELD =
   /^\/(volumes|securityContext|serviceAccount|node|affinity|tolerations|topology|runtimeClass|hostUsers)/;
 
@@ -31,18 +34,21 @@ const hasCrashed = ({ containers }: PodFacts): boolean =>
   containers.some(({ lastTermination }) => lastTermination !== null);
 
 /** Returns the nodes with crashing pods, if the release is fully rolled out and only some of its pods crash. */
-const nodesWithCrashes = ({ release, peers }: VerdictFacts): readonly string[] => {
+const nodesWithCrashes = ({ release: comparison, peers }: VerdictFacts): readonly string[] => {
   const pods = peers.filter(({ deleting }) => !deleting);
-  const isRolledOut = pods.every(({ templateHash }) => templateHash === release?.template);
-  if (release?.fault !== 'crashes' || !isRolledOut || pods.every(hasCrashed)) return [];
+  const isRolledOut = pods.every(({ templateHash }) => templateHash === comparison?.template);
+  if (comparison?.fault !== 'crashes' || !isRolledOut || pods.every(hasCrashed)) return [];
   const nodes = new Set(pods.filter(hasCrashed).flatMap(({ nodeName }) => nodeName ?? []));
   return nodes.size <= MAX_NODES ? [...nodes].sort() : [];
 };
 
-/** Returns what to read into `dependencies`. */
+/**
+ * Returns what to read into `dependencies`: the Events of a new pod that has a node but does not start, or else the
+ * Nodes on which pods crash.
+ */
 export const surroundingReads = (facts: VerdictFacts): Readonly<Record<string, Place>> => {
-  const { release, target } = facts;
-  if (release?.kind === 'NotReady' && target?.phase === 'Pending' && target.nodeName !== null) {
+  const { release: comparison, target } = facts;
+  if (comparison?.kind === 'NotReady' && target?.phase === 'Pending' && target.nodeName !== null) {
     const fieldSelector = `involvedObject.uid=${target.uid}`;
     return {
       podEvents: { ...CORE, resource: 'events', namespace: target.namespace, fieldSelector },
@@ -67,6 +73,7 @@ export const podEvents = ({ dependencies, target }: VerdictFacts): readonly Obje
 export const heldVolume = (facts: VerdictFacts): string | null => {
   const { target, peers } = facts;
   const holder = volumeHolder(startFailureIn(podEvents(facts)), peers);
+  // Only a previous pod clears the release. If a new pod has the volume, the rollout is not what blocks the other one.
   if (!holder || holder.templateHash === target?.templateHash) return null;
   return `pod ${target?.name} waits for a ReadWriteOnce volume that pod ${holder.name} uses on another node, as the pod of any release would`;
 };
@@ -88,6 +95,7 @@ export const failedVolume = ({ from, to }: RollbackPlan, facts: VerdictFacts): s
 export const onlyOnNewNodes = (facts: VerdictFacts): string | null => {
   const nodes = nodesWithCrashes(facts);
   if (nodes.length === 0) return null;
+  // A Node that could not be read gets the time 0, so it never counts as new.
   const joinedAtMs = (name: string): number =>
     timeAt(facts.dependencies, `Node/${name}`, 'metadata', 'creationTimestamp') ?? 0;
   const firstJoinedMs = Math.min(...nodes.map(joinedAtMs));

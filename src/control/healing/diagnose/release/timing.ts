@@ -19,13 +19,13 @@ type OnsetFacts = Pick<VerdictFacts, 'sinceMs' | 'release'>;
 
 const whyOnsetDoesNotFit = (
   rollout: { readonly createdAtMs: number; readonly name: string },
-  { sinceMs = Number.NaN, release }: OnsetFacts,
+  { sinceMs = Number.NaN, release: comparison }: OnsetFacts,
   within = DEFAULT_WITHIN,
 ): string | null => {
   const afterMs = sinceMs - rollout.createdAtMs;
-  // An onset in metrics is the start of an export interval, so it may be earlier still. That is allowed for if a
-  // contrast shows that the previous pods were healthy during that interval.
-  const slackMs = release?.kind === 'Contrast' ? 2 * ONSET_SLACK_MS : ONSET_SLACK_MS;
+  // An onset in metrics is the start of an export interval, so it may be dated even further before the rollout. The
+  // slack is doubled for that only if a contrast shows that the previous pods were healthy during that interval.
+  const slackMs = comparison?.kind === 'Contrast' ? 2 * ONSET_SLACK_MS : ONSET_SLACK_MS;
   // This is false if a time is unknown (NaN).
   const beganAfterRollout = afterMs >= -slackMs;
   if (!beganAfterRollout) return `was already failing before the rollout of ${rollout.name}`;
@@ -46,6 +46,7 @@ const whyDeadlocksMayBeOld = (
 ): string | null => {
   if (evidence?.deadlock === undefined) return null;
   const afterMs = Math.max(0, sinceMs - from.createdAtMs);
+  // `quietBeforeMs` is the time without deadlocks up to the onset. The part after the rollout is the new release's.
   const quietBeforeRolloutMs = (evidence.measures['quietBeforeMs'] ?? 0) - afterMs;
   const neededMs = Math.max(MIN_QUIET_MS, afterMs);
   return quietBeforeRolloutMs >= neededMs
@@ -62,7 +63,7 @@ export const whyMistimed = (plan: RollbackPlan, facts: VerdictFacts): string | n
   );
 };
 
-/** The same for a deploy that has no revision to go by. */
+/** Checks the onset against the time of a deploy that has no revision to go by, with the default `within`. */
 export const whyMistimedSince = (createdAtMs: number, facts: OnsetFacts): string | null =>
   whyOnsetDoesNotFit({ createdAtMs, name: 'the change' }, facts);
 

@@ -23,6 +23,7 @@ export interface DeployFacts {
   readonly knowsConfigMaps: boolean;
   /** The operator and the policy can undo a whole deploy, and no CronJob rules that out. */
   readonly canRevert?: boolean;
+  /** The limits that Homeostat has raised in the workload. */
   readonly raises?: readonly Raise[];
   readonly jobs?: readonly SeenJob[];
   /** The Job that the Incident has recorded as the migration of its deploy. */
@@ -53,6 +54,7 @@ export interface Undo extends Templates {
   readonly peers: readonly PodFacts[];
   /** Whether a pod has the template of the deploy. */
   readonly isNew: (pod: PodFacts) => boolean;
+  /** What the analysis has found by comparing the new pods with the previous ones. */
   readonly release?: ReleaseEvidence | undefined;
   readonly deploy?: Pick<DeployFacts, 'jobs' | 'migration' | 'raises'> | undefined;
 }

@@ -26,11 +26,16 @@ import { jobAfterLastAttempt, slowStart } from './slow-start.ts';
 import { heldVolume, onlyOnNewNodes } from './surroundings.ts';
 import { whyMistimed } from './timing.ts';
 
+/** What the analysis has found by comparing the new pods with the previous ones. */
+type Comparison = Omit<ReleaseEvidence, 'template'>;
+
+/** What each check gets. */
 interface Input {
   readonly facts: VerdictFacts;
   /** `null`: there is no previous template, so the manifests cannot be compared. */
   readonly plan: RollbackPlan | null;
-  readonly release: Omit<ReleaseEvidence, 'template'>;
+  /** The comparison of this release's pods, or `NO_COMPARISON`. The one in `facts` may be about another release. */
+  readonly release: Comparison;
   /** What the pods of the release suggest, before any other explanation is considered. */
   readonly fromPods: ReleaseDecision;
   /** Names the release in a message. */
@@ -39,25 +44,32 @@ interface Input {
 
 type Verdict = CauseVerdict['verdict'];
 
-const NO_EVIDENCE: Input['release'] = { kind: 'None', text: '', alternatives: [] };
+/** Stands in when the pods of the current release have not been compared. It is recognized by its identity. */
+const NO_COMPARISON: Comparison = { kind: 'None', text: '', alternatives: [] };
 
 const MAX_CHANGES = 3;
 
-/** The analysis has already weighed the releases and settings of workloads that have pods. Other changes are only in the log. */
+/**
+ * Returns whether only the change log knows of a change. The analysis already lists the competing edits of templates,
+ * ConfigMaps and flags in its `alternatives`. It does not see other kinds, such as a Service, nor a removal.
+ */
 const isUnknownToAnalysis = (change: WorkloadChange): boolean =>
   isRemoval(change) || !['Template', 'ConfigMap', 'Flag'].includes(change.kind);
 
 /** Returns the kind of symptom that another change would have to explain. */
-const symptomOf = ({ release, evidence }: VerdictFacts) => {
+const symptomOf = ({ release: comparison, evidence }: VerdictFacts) => {
   if (evidence?.deadlock !== undefined) return 'deadlock';
-  if (release?.failsDuringStartup) return 'errors';
-  return release?.fault ?? 'errors';
+  // The crashes alone might be a slow start. What counts against the release is that requests fail meanwhile.
+  if (comparison?.failsDuringStartup) return 'errors';
+  return comparison?.fault ?? 'errors';
 };
 
 /** Returns a clause for each logged change that may also be the cause. */
 const otherChanges = (facts: VerdictFacts): readonly string[] => {
-  const { changes, release, sinceMs = Number.NaN } = facts;
+  const { changes, release: comparison, sinceMs = Number.NaN } = facts;
   const symptom = symptomOf(facts);
+  // A change of the workload's own template is the release itself, so it does not compete. For a deadlock the analysis
+  // lists no `alternatives`, so every other change of the workload is weighed here.
   const inWorkload = (changes?.own ?? [])
     .filter((change) => change.kind !== 'Template')
     .filter((change) => symptom === 'deadlock' || isUnknownToAnalysis(change))
@@ -65,8 +77,9 @@ const otherChanges = (facts: VerdictFacts): readonly string[] => {
   const inDependencies = (changes?.ofDependencies ?? [])
     .filter(isUnknownToAnalysis)
     .map((change) => ({ change, role: 'callee' as const }));
-  // If pods fail during startup, the failing requests are the reason to act. Those may begin long after the first exit.
-  const untilMs = release?.failsDuringStartup ? facts.nowMs : sinceMs + AFTER_MS.reported;
+  // A change after `untilMs` came too late to be the cause. That is usually just after the onset. But if pods fail
+  // during startup, the failing requests are the reason to act, and those may begin long after the first exit.
+  const untilMs = comparison?.failsDuringStartup ? facts.nowMs : sinceMs + AFTER_MS.reported;
   const weighed = verdictsOn([...inWorkload, ...inDependencies], {
     onsetMs: sinceMs,
     untilMs,
@@ -77,17 +90,20 @@ const otherChanges = (facts: VerdictFacts): readonly string[] => {
   return [...new Set(clauses)].slice(0, MAX_CHANGES);
 };
 
+/** Words the doubt that one of `others` may be the cause instead of the release; `null` if there are none. */
 const competingWith = ({ name, fromPods }: Input, others: readonly string[]): string | null => {
   if (others.length === 0) return null;
   return `${name} may be the cause (${fromPods.text}), but so may another change: ${others.join('; ')}`;
 };
 
-const notCompared = ({ release, name }: Input): string | null => {
-  if (release !== NO_EVIDENCE) return null;
+const notCompared = ({ release: comparison, name }: Input): string | null => {
+  if (comparison !== NO_COMPARISON) return null;
   return `the pods of ${name} have not been compared with the previous ones`;
 };
 
+/** Finds a release that was only a restart, so that a rollback would start the same containers once more. */
 const sameContainers = ({ plan, name }: Input): string | null => {
+  // Without a plan there is no template to compare with. An abort is no restart: it returns to the stable pods.
   if (plan === null || plan.isAbort) return null;
   if (couldBeCause(plan.from.template, plan.to.template)) return null;
   return `${name} only restarted the same containers, so ${afterRestart(plan.from.template)}`;
@@ -98,20 +114,25 @@ const mistimed = ({ plan, facts }: Input): string | null => {
   return reason === null ? null : `${facts.workload.ref.name} ${reason}`;
 };
 
-/** A symptom of the previous pods still fires for a while after they are gone, and gives the new pods no time to warm up. */
-const warmingUp = ({ release, plan, facts }: Input): string | null => {
+/**
+ * Waits for new pods that are only slow and still young. A symptom usually takes a while to fire, which gives them time
+ * to warm up. But one that began with the previous pods is firing already, and would blame the new pods at once.
+ */
+const warmingUp = ({ release: comparison, plan, facts }: Input): string | null => {
   const beganBeforeRelease = (facts.sinceMs ?? Infinity) < (plan?.from.createdAtMs ?? 0);
-  return release.isCold && beganBeforeRelease
-    ? `${release.text}, but they may be warming up`
+  return comparison.isCold && beganBeforeRelease
+    ? `${comparison.text}, but they may be warming up`
     : null;
 };
 
+/** Doubts the exits of new pods that have not tried to start again since a Job, such as a migration, succeeded. */
 const noAttemptSinceJob = ({ facts, name }: Input): string | null => {
   const job = jobAfterLastAttempt(facts);
   if (job === undefined) return null;
   return `the pods of ${name} are not Ready, but none has exited since Job ${job.name} ended`;
 };
 
+/** Doubts a release whose pods do not prove it bad, so that only the timing points to it. */
 const noContrast = ({ fromPods, name }: Input): string | null => {
   if (fromPods.kind !== 'ask') return null;
   return `the fault came with ${name}, but that does not show that it is the cause: ${fromPods.text}`;
@@ -124,8 +145,17 @@ interface CheckRow {
   readonly reasonOf: (input: Input) => string | null;
 }
 
-/** The first check that returns a reason decides. If none does, the release is the cause. */
+/**
+ * The first check that returns a reason decides. If none does, the release is the cause. So the order matters:
+ *
+ * 1. Faults that come from outside the release clear it, however bad its pods look.
+ * 2. Doubts that no further evidence would remove come before the waits, since waiting would not help.
+ * 3. The waits come before any blame, and before the search for other causes.
+ * 4. A container that cannot be created has run no code, so no other change is weighed against it.
+ * 5. Other causes compete with the release, and last come the doubts about the evidence itself.
+ */
 const CHECKS = [
+  // 1. Faults from outside the release.
   {
     check: 'LostLimit',
     verdict: 'Cleared',
@@ -133,6 +163,9 @@ const CHECKS = [
   },
   { check: 'VolumeInUse', verdict: 'Cleared', reasonOf: ({ facts }) => heldVolume(facts) },
   { check: 'NewNode', verdict: 'Cleared', reasonOf: ({ facts }) => onlyOnNewNodes(facts) },
+  // The next two rows find the same thing: new pods that wait for a node, a volume or a readiness gate, for a reason
+  // that their template does not explain. While `fromPods` still gives the pods time, the wait may simply end, and they
+  // may yet show a fault of their own, so the verdict stays open. Otherwise the second row clears the release.
   {
     check: 'Waiting',
     verdict: 'Pending',
@@ -144,14 +177,18 @@ const CHECKS = [
     verdict: 'Cleared',
     reasonOf: ({ plan, facts }) => plan && unrelatedWait(plan, facts),
   },
+  // All later rows assume that the new pods have been compared with the previous ones.
   { check: 'NotCompared', verdict: 'Suspect', reasonOf: notCompared },
+  // The comparison itself clears the release, for example because the previous pods have the fault too.
   {
     check: 'NotOfRelease',
     verdict: 'Cleared',
-    reasonOf: ({ release }) => (release.kind === 'Cleared' ? release.text : null),
+    reasonOf: ({ release: comparison }) => (comparison.kind === 'Cleared' ? comparison.text : null),
   },
+  // 2. Doubts that waiting would not remove.
   { check: 'SameContainers', verdict: 'Suspect', reasonOf: sameContainers },
   { check: 'Mistimed', verdict: 'Suspect', reasonOf: mistimed },
+  // 3. Reasons to wait.
   { check: 'SlowStart', verdict: 'Pending', reasonOf: ({ facts }) => slowStart(facts) },
   { check: 'WarmingUp', verdict: 'Pending', reasonOf: warmingUp },
   {
@@ -159,16 +196,21 @@ const CHECKS = [
     verdict: 'Pending',
     reasonOf: ({ fromPods }) => (fromPods.kind === 'wait' ? fromPods.text : null),
   },
+  // 4. The kubelet cannot create a container, because of something that the release changed, such as an image that
+  // does not exist. This is the only row that blames the release. It is here so that the rows below cannot doubt it.
   {
     check: 'CannotStart',
     verdict: 'Cause',
     reasonOf: ({ fromPods }) => (fromPods.isConclusive ? fromPods.text : null),
   },
+  // The image may exist, and the registry be at fault. Then the previous image could not be pulled either.
   {
     check: 'CannotPull',
     verdict: 'Suspect',
     reasonOf: ({ fromPods }) => (fromPods.blamesRegistry ? fromPods.text : null),
   },
+  // 5. A failure elsewhere or a rise in load cannot be a part of the deploy, so it weighs more than another change.
+  // It is among the `alternatives` that the next row reads too, so this row must come first.
   {
     check: 'OtherFault',
     verdict: 'Contested',
@@ -185,24 +227,28 @@ const CHECKS = [
   { check: 'NoContrast', verdict: 'Suspect', reasonOf: noContrast },
 ] as const satisfies readonly CheckRow[];
 
+/** `Contrast` has no row. It names the verdict `Cause` that remains when no check has objected. */
 type Check = (typeof CHECKS)[number]['check'] | 'Contrast';
 
 /** Returns the analysis's comparison of the new pods with the previous ones, unless it is about another release. */
-const evidenceOf = (
-  { release, evidence }: VerdictFacts,
+const comparisonOf = (
+  { release: comparison, evidence }: VerdictFacts,
   plan: RollbackPlan | null,
-): Input['release'] => {
-  // For a deadlock the contrast is assumed here. The check `Mistimed` tests it.
+): Comparison => {
+  // No pods are compared for a deadlock. This assumes that the previous release had none, and the check `Mistimed`
+  // later doubts the release if that was not observed for long enough.
   if (evidence?.deadlock !== undefined)
     return { kind: 'Contrast', text: 'the previous release had no deadlocks', alternatives: [] };
-  if (release === undefined) return NO_EVIDENCE;
-  const isAboutCurrentRelease = plan === null || release.template === plan.from.hash;
-  return isAboutCurrentRelease ? release : NO_EVIDENCE;
+  if (comparison === undefined) return NO_COMPARISON;
+  const isAboutCurrentRelease = plan === null || comparison.template === plan.from.hash;
+  return isAboutCurrentRelease ? comparison : NO_COMPARISON;
 };
 
-const decisionOn = ({ kind, text, followsGap }: Input['release']): ReleaseDecision => {
+/** Turns a comparison into a decision. Only a contrast between the new and the previous pods is enough to act on. */
+const decisionOn = ({ kind, text, followsGap }: Comparison): ReleaseDecision => {
   if (kind === 'Pending') return { kind: 'wait', text };
   if (kind !== 'Contrast') return { kind: 'ask', text };
+  // The rollout stopped all previous pods first, so the new ones may only suffer from the requests that piled up.
   if (followsGap) return { kind: 'ask', text: `${text}, but no previous pod ran beside them` };
   return { kind: 'act', text };
 };
@@ -215,15 +261,19 @@ export const hasNotRun = ({ check }: CauseVerdict<Check>): boolean =>
 export const isCompeting = (check: Check): boolean =>
   check === 'OtherFault' || check === 'OtherChange';
 
+/** Returns the verdict on the workload's current release, with the check that gave it and the reason. */
 export const verdictOn = (facts: VerdictFacts): CauseVerdict<Check> => {
   const planOrReason = planRollback(facts);
   const plan = typeof planOrReason === 'string' ? null : planOrReason;
-  const release = evidenceOf(facts, plan);
+  const comparison = comparisonOf(facts, plan);
+  // Pods that were never Ready have no requests to compare, so their state is compared with the manifests instead.
   const fromPods =
-    release.kind === 'NotReady' && plan !== null ? whyNotReady(plan, facts) : decisionOn(release);
+    comparison.kind === 'NotReady' && plan !== null
+      ? whyNotReady(plan, facts)
+      : decisionOn(comparison);
   const name = plan === null ? 'the last release' : `revision ${plan.from.number}`;
   for (const { check, verdict, reasonOf } of CHECKS) {
-    const text = reasonOf({ facts, plan, release, fromPods, name });
+    const text = reasonOf({ facts, plan, release: comparison, fromPods, name });
     if (typeof text === 'string') return { verdict, check, text };
   }
   return { verdict: 'Cause', check: 'Contrast', text: fromPods.text };
