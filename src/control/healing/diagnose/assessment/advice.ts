@@ -126,6 +126,7 @@ const crashedContainerOf = ({ facts }: ObservedPod) =>
     ({ restartCount, lastTermination }) => restartCount > 0 && lastTermination !== null,
   );
 
+/** Returns the step for the pod that `decisivePod` has picked: one with a `trouble`, or else one that has crashed. */
 const podStep = (observed: ObservedPod): Step => {
   const { facts, trouble } = observed;
   const pod = `pod/${facts.name}`;
@@ -138,7 +139,8 @@ const podStep = (observed: ObservedPod): Step => {
       check: `${state}; add capacity, or change what the pod requests`,
       command: `describe ${pod}`,
     };
-  // Only a container that has run has logs.
+  // A pod without a `trouble` was picked for a crash, and one that waits after a crash is in its back-off. In both
+  // cases the log of the previous run says why. Any other pod may never have run, so only its Events can.
   const crashed = crashedContainerOf(observed);
   if (trouble === undefined || (trouble.state === 'Waiting' && crashed !== undefined))
     return {
@@ -151,7 +153,10 @@ const podStep = (observed: ObservedPod): Step => {
 const isRunning = ({ facts, trouble }: ObservedPod): boolean =>
   trouble?.state !== 'NodeLost' && facts.containers.some(({ startedAtMs }) => startedAtMs !== null);
 
-/** Picks the pod whose state should be looked at before anything else. */
+/**
+ * Picks the pod whose state should be looked at before anything else. Returns `undefined` if the general step for the
+ * kind of fault is the better advice.
+ */
 const decisivePod = (
   { kind, podUid }: Suspect,
   pods: readonly ObservedPod[],
@@ -161,17 +166,22 @@ const decisivePod = (
     .filter(({ trouble }) => trouble !== undefined)
     .toSorted((a, b) => Number(b.facts.uid === podUid) - Number(a.facts.uid === podUid));
   const stuck = troubled.filter(({ trouble }) => trouble?.state !== 'Starting');
+  // While some pod runs, the fault may lie in that pod, so the state of the others matters only for some kinds.
   if (pods.some(isRunning)) {
     if (CAPACITY_FAULT_KINDS.includes(kind)) return stuck.find((pod) => !isRunning(pod));
     if (!POD_STATE_FAULT_KINDS.includes(kind)) return undefined;
   }
   if (stuck[0]) return stuck[0];
+  // Any troubled pod that is left is only starting, which matters only if no other pod serves.
   const hasReadyPod = pods.some(({ facts }) => facts.ready);
   if (!hasReadyPod && troubled[0]) return troubled[0];
   return kind === 'Crash' ? pods.find(crashedContainerOf) : undefined;
 };
 
-/** A statement is known to be among the evidence only if a `slowQuery` trigger has quoted it. */
+/**
+ * Returns a step that refers to "the statement". That is known to be in the evidence only if a `slowQuery` trigger has
+ * quoted it, so without such a symptom the result is `undefined`.
+ */
 const statementStep = (symptoms: readonly Evidence[]): Step | undefined => {
   const classes = symptoms.map(({ classification }) => classification);
   if (classes.includes('slow-query'))
@@ -210,6 +220,7 @@ const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
   const { workload } = party;
   if (workload === null) return step;
 
+  // `null` means that the pods are ignored or unknown, which is not the same as an empty list.
   const pods = CHANGE_FAULT_KINDS.includes(kind) ? null : podsOf(workload);
   if (pods?.length === 0)
     return withCommand(
@@ -220,6 +231,7 @@ const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
   const pod = pods && decisivePod(suspect, pods);
   if (pod) return podStep(pod);
 
+  // A full volume shows only as errors of the program, so it is worth a look while the cause is not confirmed.
   const volume = pods?.[0]?.facts.writableVolume;
   if (kind === 'Code' && volume !== undefined) {
     const check = `check that volume ${volume} is not full, and ${step.check}`;
@@ -230,6 +242,8 @@ const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
   if (kind === 'Silent' && symptoms.filter(isRefusedToCallers).some(isAboutSuspect))
     return withCommand(REFUSED_CALLS_STEP, verb, workload);
   if (kind !== 'Upstream') return withCommand(step, verb, workload);
+  // The fault is `Upstream`. A workload that counts the errors itself is running, and passes on those of a callee. If
+  // only its callers count them, it may not be reachable at all.
   const reportsErrorsItself = symptoms.some(
     (each) => each.detector === 'ErrorRate' && isAboutSuspect(each) && !isReportedByCallers(each),
   );
@@ -257,7 +271,7 @@ const loginHint = (first: Suspect, store: Suspect | undefined, facts: AdviceFact
 };
 
 /** True when the API server shows that a suspect cannot serve at all. */
-const isDown = ({ party }: Suspect, { podsOf }: AdviceFacts): boolean => {
+const hasNoReadyPod = ({ party }: Suspect, { podsOf }: AdviceFacts): boolean => {
   const pods = party.workload && podsOf(party.workload);
   return pods?.every(({ facts }) => !facts.ready) ?? false;
 };
@@ -277,8 +291,11 @@ export const adviceFor = (
   // A suspect without a Ready pod needs attention whether or not it is the root cause.
   const [first, second] = isConfirmed
     ? suspects
-    : suspects.toSorted((a, b) => Number(isDown(b, facts)) - Number(isDown(a, facts)));
+    : suspects.toSorted(
+        (a, b) => Number(hasNoReadyPod(b, facts)) - Number(hasNoReadyPod(a, facts)),
+      );
   if (first === undefined) {
+    // `firstCheck` is a sentence that precedes this text, so the text then continues it.
     const start = firstCheck ? 'go on' : 'No suspect is known. Start';
     return {
       ...firstCheck,
@@ -304,6 +321,7 @@ export const adviceFor = (
     : { ...step, text: `start with ${order}: ${flagHint}${check}${login}` };
 };
 
+/** Words the step for a cause that rests on a lead. The check says most, then the error class, then the kind. */
 const stepOnLead = ({ check, fault }: Decision): string => {
   const { errorClass, kind } = fault?.suspects[0] ?? {};
   if (check === 'Frozen')
@@ -326,6 +344,7 @@ export const adviceOnLead = (decision: Decision): Advice | undefined => {
   const { kind, name, namespace, apiVersion } = party.workload;
   const logs = (target: string) => `kubectl logs ${target} -n ${namespace}`;
   const command = apiVersion === 'apps/v1' ? logs(`${kind.toLowerCase()}/${name}`) : undefined;
+  // The lead has singled out one replica.
   if (pod !== undefined) {
     return {
       subject: name,
@@ -334,6 +353,7 @@ export const adviceOnLead = (decision: Decision): Advice | undefined => {
     };
   }
   if (restsOnLead(check)) return { subject: name, text: stepOnLead(decision), command };
+  // No lead names a cause. There is still advice if a probe that used to pass now fails in every replica.
   if (check !== 'NotKnown' || !failsSoundProbe(leads)) return undefined;
   const backend = leads.backends[0]?.server.name ?? 'a database or a shared volume';
   return { subject: name, text: `check what its probe depends on, such as ${backend}`, command };

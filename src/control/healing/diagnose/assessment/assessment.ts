@@ -71,19 +71,26 @@ export const findingsFromStatus = (status: IncidentStatus | undefined): Findings
 export const suspectRows = ({ leads }: Findings): readonly IncidentChange[] =>
   leads.flatMap(({ row }) => (row.suspect ? row : []));
 
+const isConfirmed = ({ doubt }: IncidentDiagnosis): boolean => doubt === undefined;
+
 const haveSameCause = (one: IncidentDiagnosis, other: IncidentDiagnosis | undefined): boolean =>
   one.cause?.name === other?.cause?.name && one.cause?.kind === other?.cause?.kind;
 
-/** Advice names pods, which change while the cause stays. So an older diagnosis gets the newest advice where that fits. */
+/**
+ * Returns whether the diagnosis that is shown, which may be an older one, can take the advice of this pass. That is
+ * worth doing because advice names pods, which change while the cause stays.
+ */
 const fitsNewestAdvice = (
   shown: IncidentDiagnosis,
   current: IncidentDiagnosis,
   { conclusion }: Weighing,
 ): boolean => {
   if (!haveSameCause(shown, current)) return false;
-  if ((current.doubt === undefined) !== (shown.doubt === undefined)) return false;
-  // The advice on a statement or an edit refers to the evidence that is shown.
+  // A confirmed cause gets a fix as its advice, and one in doubt gets a check, so both must agree in that.
+  if (isConfirmed(current) !== isConfirmed(shown)) return false;
+  // The advice on a slow statement refers to the evidence that is shown, so the two must stay together.
   if (shown.cause?.kind === 'SlowQuery') return false;
+  // The advice on an edit names that edit. If this pass no longer finds it, the new advice would say less.
   return !blamesEdit(shown) || conclusion.cause !== undefined;
 };
 
@@ -103,7 +110,8 @@ export const findingsOf = (
 ): Findings => {
   const { namespace } = update.incident.metadata;
   const last = previous.reportedCause;
-  // An action is recorded with the newest values.
+  // Usually the last diagnosis is repeated while only its measured values differ, which saves a write. But an action is
+  // recorded with the newest values, so then there is nothing to repeat.
   const repeatable = stage === 'acting' ? undefined : last;
   const shown = held
     ? withError(held, current)
@@ -114,11 +122,13 @@ export const findingsOf = (
     advice,
     ...(nextStep && { nextStep }),
   };
+  // These are change leads: the suspect changes and Secrets. They belong to a cause, and are kept only with it.
   const earlierLeads = haveSameCause(shown, last) ? previous.leads : [];
   const leads = held ? previous.leads : withUnlogged(weighing, earlierLeads);
   return { reportedCause, ...listingOf(reportedCause, leads, weighing, previous) };
 };
 
+/** Says what the doubt of a diagnosis is about. Returns `undefined` if there is no doubt. */
 const doubtOf = (
   diagnosis: IncidentDiagnosis | undefined,
   weighing: Weighing | undefined,
@@ -128,6 +138,7 @@ const doubtOf = (
   return diagnosis.release ? 'Release' : 'Place';
 };
 
+/** Returns the verdict on the last release, unless the changes have named a cause, which then takes its place. */
 const releaseVerdictOf = (
   diagnosis: IncidentDiagnosis | undefined,
   weighing: Weighing | undefined,
@@ -139,6 +150,7 @@ const releaseVerdictOf = (
 /** Returns whether the probe fails because of a backend, in which case relaxing the probe is no fix. */
 const isProbeSound = (decision: Decision | undefined, fault: Fault | null): boolean => {
   if (decision?.leads) return failsSoundProbe(decision.leads);
+  // No leads were followed. A backend is still at fault if the cause is a change to a workload that has no symptom.
   if (decision?.check !== 'Change' || fault === null) return false;
   const changedWorkload = decision.fault?.suspects[0].party.workload;
   if (!changedWorkload) return false;
@@ -160,6 +172,7 @@ export const assessmentOf = (
     suspects: verdicts.filter((each) => !isNewConfigMap(each)),
     releaseVerdict: releaseVerdictOf(reportedCause, weighing),
     weighing,
+    // Without the shortage `Probe`, the planner does not propose to relax the probe.
     shortages: isProbeSound(decision, reportedCase)
       ? { ...shortages, reached: shortages.reached.filter(({ type }) => type !== 'Probe') }
       : shortages,

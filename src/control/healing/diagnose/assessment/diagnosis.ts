@@ -112,11 +112,13 @@ const adviceOf = (
   { podsOf = () => null, weighing }: Context,
 ): Advice => {
   const { conclusion = {}, suspects: suspectChanges = [] } = weighing ?? {};
-  // A release may only have run into an outage that it did not cause. Then the advice is about that outage.
+  // A release may only have run into an outage that it did not cause, such as a full quota. The case then has no
+  // `outage`, because that is not its reported cause, so the outage is taken from the symptoms for its advice.
   const releaseMetOutage = suspectChanges.some(({ check }) => check === 'ReleaseMetReason');
   const outage = releaseMetOutage
     ? outagesIn(namespace, incidentCase)[0]?.outage
     : incidentCase.outage;
+  // The advice on a change goes before that on the suspects, because it names the very object to fix.
   const stopAdvice = outage?.reason === 'ResponsesStopped' ? adviceOnStop(weighing) : undefined;
   const changeAdvice = stopAdvice ?? adviceOnCause(conclusion);
   if (changeAdvice) return changeAdvice;

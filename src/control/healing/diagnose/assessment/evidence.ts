@@ -36,7 +36,7 @@ const isRepeated = (
   symptoms: readonly Evidence[],
   causeSigns: readonly Sign[],
 ): boolean => {
-  // The comparison of a release has the same share of errors.
+  // If the workload's release is reported for its errors, that symptom already has the error rate.
   if (symptom.detector === 'ErrorRate')
     return symptoms.some(
       (each) =>
@@ -51,6 +51,7 @@ const isRepeated = (
 };
 
 export const evidenceFor = (cause: Suspect | undefined, symptoms: readonly Evidence[]): Row[] => {
+  // One row is left free, so that a symptom is shown however many signs the cause has.
   const causeSigns = cause?.signs.slice(0, MAX.signs - 1) ?? [];
   // The advice refers to the slow statement, so the limit on rows must not drop it.
   const priorityOf = ({ detector }: Evidence): number =>
@@ -83,6 +84,7 @@ export const withError = (
   );
   const errorRow =
     rows.find(({ type }) => type === 'Error') ?? rows.find(({ type }) => type === 'Status');
+  // The held rows were searched first, so a row that the held diagnosis already has is not added again.
   if (errorRow === undefined || held.evidence.includes(errorRow)) return held;
   return { ...held, evidence: [...held.evidence.slice(0, MAX.signs - 1), errorRow] };
 };

@@ -2,7 +2,8 @@
 /**
  * The step of pass.ts that decides between the cause that an Incident already reports and the one that this pass has
  * decided. A fix destroys the evidence of its cause, and so does time. So a cause that was confirmed or acted on is
- * held until it expires, or until a pass finds something stronger. Its suspect changes are held with it.
+ * held until it expires, or until a pass finds something stronger. Its suspect changes, `heldLeads`, are held with it.
+ * Those are change leads, and not the leads from logs, probes or CPU time that `restsOnLead` tests for.
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
@@ -52,7 +53,10 @@ const provesCause: DiagnosisTest = (diagnosis) =>
 const hasExpired = ({ stage, held, heldLeads, weighing }: HoldFacts): boolean => {
   if (stage === 'refuted') return true;
   const verdicts = verdictsOnLeads(heldLeads, weighing.weighed);
+  // A suspect change was undone, and the fault has gone on since.
   if (verdicts.some(({ check }) => check === 'Outlasted')) return true;
+  // Any other verdict that clears a suspect counts only if it is about the same fault: confirmed, and with the same
+  // onset. Evidence that is fading could clear a change wrongly.
   if (!verdicts.some(isRefuted) || !weighing.fault.isConfirmed) return false;
   return hasSameOnset(weighing, held);
 };
@@ -91,8 +95,9 @@ const turnsOutToBeSymptom = (
 };
 
 /**
- * Returns whether a held cause stays although it says only where the fault is, and not why. It can give way to a
- * lead, which is a hint from logs, probes or CPU time.
+ * Returns whether a held cause stays although it says only where the fault is, and not why. It can give way to a lead,
+ * which is a hint from logs, probes or CPU time.
+ * @param applied the fixes that were applied for the held cause
  */
 const outweighsUnproven = (
   facts: HoldFacts,
@@ -101,27 +106,37 @@ const outweighsUnproven = (
 ): boolean => {
   const { held } = facts;
   const leadSaysWhy = restsOnLead(current.check) && !isCausedByChange(held.cause?.kind);
+  // A fix has changed the evidence, so only a proof replaces the cause. If the fix has failed, a lead is enough.
   if (applied.length > 0) {
     const fixHasFailed = applied.some(({ status }) => status?.reason === 'Ineffective');
     return !provesCause(current) && !(fixHasFailed && leadSaysWhy);
   }
-  if (held.doubt !== undefined) return false;
+  // A cause that was neither confirmed nor acted on is not held.
+  const wasConfirmed = held.doubt === undefined;
+  if (!wasConfirmed) return false;
+  // A confirmed cause stays until this pass confirms one too, or finds out more about why the workload fails.
   return !confirmsPlace(current) && !leadSaysWhy && !turnsOutToBeSymptom(facts, current);
 };
 
 /** Returns whether the held cause stays, given what this pass has decided. The first rule that applies decides. */
 const outweighs = (facts: HoldFacts, current: IncidentDiagnosis): boolean => {
   const { held, reportedCase, stage, actions } = facts;
+  // An action is being recorded, and must have the diagnosis that it was planned on.
   if (stage === 'acting') return false;
+  // The harm has stopped, so this pass has only the remains of the evidence.
   if (isFading(reportedCase.symptoms)) return true;
-  // The check of a restarted backend decides by itself how long that explains its client.
+  // While the harm goes on, `BackendRestarted` is not held. That check stops applying once the client has failed for
+  // longer than the restart explains, and holding its result would hide that.
   if (hasExpired(facts) || held.check === 'BackendRestarted') return false;
 
   const applied = stage === 'settled' ? actions.filter(isApplied) : [];
-  // The pods of a trial are no evidence, and a fix is verified against the cause that led to it.
+  // While a trial runs, its new pods distort the evidence. It must also be verified against the cause that led to it.
   if (applied.some((each) => isTrial(each) && isOpen(each))) return true;
+  // A proven cause that has led to an action stays, whatever this pass finds.
   if (stage === 'settled' && provesCause(held)) return true;
+  // This pass cannot see the suspect change, so its silence means nothing. Only a proven bad release counts.
   if (isSuspectOutOfReach(facts)) return !provesBadRelease(current);
+  // A proof gives way only to another proof. So does a release whose evidence disappears with its pods.
   if (provesCause(held) || isReleaseBeingReplaced(facts)) return !provesCause(current);
 
   return outweighsUnproven(facts, current, applied);

@@ -18,8 +18,10 @@ const MIN_RISE_FACTOR = 1.15;
 
 const MAX_SEVERITY = 1_000;
 
+/** Returns the share of failed requests or, for a symptom without one, the weighted share of slow requests. */
 const harmedShareOf = ({ measures, classification }: Evidence): number => {
   const { errorShare, slowShare = 1, latencyMs, meanMs, boundMs, waitMs } = measures;
+  // Detectors measure a delay in different ways, so the first measure that the symptom has is taken.
   const delayMs = classification === 'slow' ? (latencyMs ?? meanMs ?? boundMs) : waitMs;
   const delayWeight = Math.min(1, (delayMs ?? 0) / WORST_DELAY_MS);
   return errorShare ?? (slowShare * delayWeight) / 2;
@@ -53,7 +55,10 @@ const calledByHarmed = (
   return called;
 };
 
-/** Users see only what the outermost caller passes on, so a service counts only if none of its callers is harmed. */
+/**
+ * Picks the worst of the current impacts and the one that is already `reported`. Users see only what the outermost
+ * caller passes on, so a service with a harmed caller ranks behind all others, however severe its own symptom is.
+ */
 export const worstImpact = (
   symptoms: readonly Evidence[],
   chain: IncidentDiagnosis['chain'],

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Lists the changes before a fault, for `status.changes`, `status.deploy` and `status.unknownChanges`. The change log
- * drops old entries and starts empty after a restart, so what an earlier pass has listed stays listed.
+ * drops old entries and starts empty after a restart, so what an earlier pass has listed stays listed. The *leads* here
+ * are the change leads of changes/leads.ts: the suspect changes, and the Secrets to check.
  */
 
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
@@ -30,8 +31,10 @@ const deployFor = (leads: readonly ChangeLead[], { deployed }: Weighing, previou
 
 /** Returns the recent changes of this and earlier passes. Only the leads are suspects, so these rows lose that flag. */
 const otherRows = (diagnosis: IncidentDiagnosis, weighing: Weighing, previous: Findings) => {
+  // Once the onset has moved, the rows of this pass may have changes that came after the fault, such as its fix.
   const current = hasSameOnset(weighing, diagnosis) ? weighing.rows : [];
   const earlier = (previous.changes ?? []).filter((row) => !isListed(current, row));
+  // A row without a time is a Secret or an unlogged release. Those are listed only while they are leads.
   return [...current, ...earlier]
     .filter(({ time }) => time !== undefined)
     .map(({ suspect: _, undoCommand: __, ...row }) => row);

@@ -30,6 +30,7 @@ export class FindingsMemory {
     return entry ? { ...entry.tracked, incident } : trackedFromStatus(incident);
   };
 
+  /** Stores the result of this pass. Where the report has no problems or actions, those of `before` stay. */
   keep(before: Tracked, findings: Findings, report: IncidentReport, term: AbortSignal): void {
     // What was reported takes precedence: its advice also reflects refused fixes, and must stay once the fault ends.
     const { diagnosis = findings.reportedCause, deploy = findings.deploy } = report;
@@ -62,6 +63,7 @@ export class FindingsMemory {
   /** Forgets the resolved Incidents, and also those that were just reopened: each occurrence gets its own diagnosis. */
   retain(incidents: readonly Incident[]): void {
     if (this.#byUid.size === 0) return;
+    // Reopening clears the diagnosis. A new Incident has none either, but it has no status at all.
     const wasJustReopened = ({ status }: Incident) => status && !status.diagnosis;
     const keptUids = new Set(
       incidents

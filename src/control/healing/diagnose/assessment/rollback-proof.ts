@@ -15,6 +15,7 @@ export const confirmByRollback = (
   diagnosis: IncidentDiagnosis,
   actions: readonly HealingAction[],
 ): IncidentDiagnosis => {
+  // `rest` lacks the doubt, which is how the result confirms the cause.
   const { doubt, release, ...rest } = diagnosis;
   const hasHelped = actions.some(
     (each) => restoresTemplate(actionIdOf(each)) && phaseOf(each) === 'Succeeded',

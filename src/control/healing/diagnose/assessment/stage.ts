@@ -32,6 +32,7 @@ export const needlessRollback = (
     if (!restoresTemplate(actionIdOf(action))) return false;
     const { phase, reason, verification } = action.status ?? {};
     if (reason !== 'Ineffective' && phase !== 'Inconclusive') return false;
+    // The verification starts when the rollback has finished. Without that time this is NaN, and no symptom matches.
     const finishedMs = Date.parse(verification?.startedAt ?? '');
     return (incidentCase?.symptoms ?? []).some(
       (symptom) =>
@@ -44,7 +45,9 @@ const settlesDiagnosis = (
   action: HealingAction,
   diagnosis: IncidentDiagnosis | undefined,
 ): boolean => {
+  // Another controller has overwritten the fix, so the diagnosis was never put to the test.
   if (isOverwritten(action)) return false;
+  // A trial is only a guess, and commits to nothing until it has touched a pod.
   if (isTrial(action) && !isApplied(action)) return false;
   // While a fix for an unconfirmed cause awaits approval, the approver should still get a better diagnosis.
   const isUnconfirmed = diagnosis?.doubt !== undefined && diagnosis.release === undefined;
@@ -52,11 +55,14 @@ const settlesDiagnosis = (
   return isOpen(action) || phaseOf(action) === 'Simulated' || action.status?.actedAt !== undefined;
 };
 
+/** Returns the stage. The reasons to give up a diagnosis come first, because they apply even after an action. */
 export const stageOf = (
   { update, reportedCase, actions }: AssessmentInput,
   diagnosis: IncidentDiagnosis | undefined,
 ): Stage => {
   if (update.isCauseOutdated) return 'refuted';
+  // A rollback that did not help refutes a diagnosis that blames the release. Any other diagnosis is neither refuted
+  // nor settled by it.
   if (needlessRollback(actions, reportedCase) !== undefined)
     return diagnosis?.cause?.kind === 'Rollout' ? 'refuted' : 'open';
   const hasLedToAction = actions.some((action) => settlesDiagnosis(action, diagnosis));

@@ -77,6 +77,7 @@ const addToQuorumGroup = (
   for (const incidentCase of cases) {
     const ranked = incidentCase.disturbance;
     if (ranked === null) continue;
+    // The cause has no workload, because it is the group as a whole.
     const party = { name, workload: null };
     const cause: Suspect = { ...ranked.suspects[0], party, probability: 1, isFact: true, kind };
     const disturbance: RankedFault = { ...ranked, suspects: [cause], doubt: null };
@@ -91,6 +92,7 @@ export const addVictims = (
   cases: readonly IncidentCase[],
 ): VictimsPatch | undefined => {
   if (incident.status === undefined || !isUnresolved(incident)) return undefined;
+  // Of the Incidents that no trigger has opened, only that of a quorum group explains other faults.
   if (!isOpenedByTrigger(incident)) return addToQuorumGroup(incident, cases);
   return isLeak(incident) ? addToLeak(incident, cases) : undefined;
 };

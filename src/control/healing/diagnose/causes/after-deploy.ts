@@ -45,6 +45,7 @@ export const outlastsDeploy = (fault: Fault, around: Surroundings): boolean => {
   if (deployed === undefined || alsoDeployed) return false;
 
   const deployTimes = deployed.deploys.map(({ atMs }) => atMs);
+  // A pod that is not Ready counts as Infinity: the deploy is then not complete, and nothing has outlasted it.
   const readyTimes = livingPods(around, deployed.uid).map((pod) => pod.readySinceMs ?? Infinity);
   if (readyTimes.length === 0) return false;
   // The onset is the start of a scrape interval, so the fault may have begun as late as its end.

@@ -72,6 +72,7 @@ const wasJustChanged = (workload: WorkloadRef, fault: Fault, { state }: Surround
     );
 };
 
+/** Returns whether a failing backend can cause this symptom. It cannot cause a missing image or an OOM kill. */
 const mayComeFromBackend = ({ outage, detector }: Evidence): boolean => {
   if (!outage) return CLIENT_DETECTORS.includes(detector);
   return isProgramFailure(outage.reason) && outage.reason !== 'OOMKilled';
@@ -87,6 +88,7 @@ const hasProvenOwnCause = (
   const [{ release, flag, podUid }] = disturbance.suspects;
   if (release || flag) return true;
   if (!podUid) return false;
+  // A fault in one pod is the client's own only if another pod is Ready, since both use the same backends.
   return livingPods(around, client.uid).some(({ facts }) => facts.uid !== podUid && facts.ready);
 };
 
@@ -95,6 +97,8 @@ const unexplainedClient = (fault: Fault, around: Surroundings): WorkloadRef | un
   const client = clientOf(fault);
   if (client === undefined || isFinding(fault) || isLeaking(fault)) return undefined;
   const kind = fault.disturbance?.suspects[0].kind ?? 'Code';
+  // A kind such as `Memory` names a reason. One that blames a change is let through, because the analysis blames any
+  // recent deploy. Whether that change counts is decided below.
   if (!isWithoutReason(kind) && !isCausedByChange(kind)) return undefined;
   if (!fault.symptoms.every(mayComeFromBackend)) return undefined;
   if (hasProvenOwnCause(client, fault, around) || wasJustChanged(client, fault, around))
@@ -103,10 +107,11 @@ const unexplainedClient = (fault: Fault, around: Surroundings): WorkloadRef | un
 };
 
 /**
- * Returns the backends that the client is known to call, the deepest first. A shared Secret or release does not say
- * who calls whom, so such a link counts only for a store.
+ * Returns the backends that the client is known to call, the deepest first. A shared Secret or release does not say who
+ * calls whom, so such a link counts only for a store. Any other backend must be named in the client's settings, and
+ * must not be linked back to the client, which would leave the direction open.
  */
-const calledBy = (client: WorkloadRef, around: Surroundings): readonly Backend[] => {
+const calledBackendsOf = (client: WorkloadRef, around: Surroundings): readonly Backend[] => {
   const isCalled = ({ sources, server }: Backend): boolean => {
     if (isStore(around, server)) return true;
     if (!sources.some(({ type }) => type === 'Setting')) return false;
@@ -154,6 +159,7 @@ const downSinceMs = ({ server: { uid }, changes }: Backend, around: BackendFacts
   const isOldCrashLoop = pods.every(({ containers }) =>
     containers.some(({ restartCount }) => restartCount > MAX_NEW_RESTARTS),
   );
+  // The pods may have been crashing long before their last exit, so only a symptom can date the outage.
   if (isOldCrashLoop) return Math.min(...symptomTimes);
   const lastPodDownMs = Math.max(...pods.map((pod) => pod.notReadySinceMs ?? pod.createdAtMs));
   return Math.min(lastPodDownMs, ...symptomTimes);
@@ -165,7 +171,8 @@ const wentDownAtOnset = (backend: Backend, fault: Fault, around: BackendFacts): 
   const isBetweenCrashes = (pod: ObservedPod): boolean =>
     hasCrashed(pod, fault) && around.nowMs - (pod.readySinceMs ?? 0) < AFTERMATH_MS;
   if (!pods.every((pod) => !pod.facts.ready || isBetweenCrashes(pod))) return false;
-  // If a deploy has stopped the backend or is replacing it, the verdict on that change decides.
+  // The backend was scaled to zero, or (below) a deploy is replacing its pods. The cause is then that change, which the
+  // step `changes` weighs.
   if (backend.state === 'Stopped') return false;
   if (pods.every(({ isStarting }) => isStarting) && wasJustChanged(backend.server, fault, around))
     return false;
@@ -176,7 +183,9 @@ const wentDownAtOnset = (backend: Backend, fault: Fault, around: BackendFacts): 
 export const backendDown: Check = (fault, around) => {
   const client = unexplainedClient(fault, around);
   if (client === undefined) return undefined;
-  const backend = calledBy(client, around).find((each) => wentDownAtOnset(each, fault, around));
+  const backend = calledBackendsOf(client, around).find((each) =>
+    wentDownAtOnset(each, fault, around),
+  );
   if (backend === undefined) return undefined;
   const isCrashing = livingPods(around, backend.server.uid).some((pod) => hasCrashed(pod, fault));
   const cause = isCrashing
@@ -186,8 +195,8 @@ export const backendDown: Check = (fault, around) => {
 };
 
 /**
- * Returns the time until which a cause must have lasted to explain the client's latest failures. A container in its
- * back-off is known to fail only until its last exit.
+ * Returns the time until which a cause must have lasted to explain the client's latest failures. That is the time of
+ * the last known failure, less the time for which failures go on after their cause has ended.
  */
 export const mustLastUntilMs = (
   client: WorkloadRef,
@@ -195,6 +204,8 @@ export const mustLastUntilMs = (
   around: Surroundings,
 ): UnixMs => {
   const pods = livingPods(around, client.uid).map(({ facts }) => facts);
+  // A container that has run for a while and is still not Ready is failing now. One that is in its back-off, or has
+  // only just started, is known to have failed only until its last exit.
   const podFailureTimes = pods
     .filter(({ ready }) => !ready)
     .flatMap(({ containers }) => containers)
@@ -203,6 +214,7 @@ export const mustLastUntilMs = (
         ? around.nowMs
         : (end?.finishedAtMs ?? 0),
     );
+  // Without a Ready pod, requests fail whatever the backend does, so they count only while some pod is Ready.
   const requestFailureTimes = symptoms
     .filter((each) => detectsRequestFaults(each) && pods.some(({ ready }) => ready))
     .map(
@@ -233,7 +245,7 @@ export const backendRestarted: Check = (fault, around) => {
     );
     return pod.readySinceMs >= downUntilMs;
   };
-  const backend = calledBy(client, around).find(restartedAtOnset);
+  const backend = calledBackendsOf(client, around).find(restartedAtOnset);
   if (backend === undefined) return undefined;
   const cause = certainSuspect(
     backend,

@@ -53,7 +53,10 @@ import { clientOf, onsetOf, withFirst } from './surroundings.ts';
 const change = (fault: Disturbance | null, { weighing }: DecisionFacts): Disturbance | undefined =>
   weighing && blameChange(fault, weighing);
 
-/** A release is the confirmed cause if, and only if, its verdict says so. */
+/**
+ * Applies the verdict on a suspected release. `Cause` blames the release. A release that is ruled out gives way to the
+ * kind of fault that the workload shows by itself, if that is known. Otherwise the verdict becomes a doubt.
+ */
 const release = (
   fault: Disturbance | null,
   { verdict, weighing }: DecisionFacts,
@@ -62,7 +65,7 @@ const release = (
   const [{ kind, ownKind }] = fault.suspects;
   if (verdict.verdict === 'Cause') return withFirst(fault, { kind: 'Rollout' });
   if (kind !== 'Rollout') return undefined;
-  // A rollout that only restarted the pods explains no lack of memory.
+  // `SameContainers` means that the rollout only restarted the pods. That cannot be why all of them run out of memory.
   const ranOutOfMemory = verdict.check === 'SameContainers' && weighing?.fault.isOutOfMemory;
   const isRuledOut = verdict.verdict === 'Cleared' || ranOutOfMemory;
   if (isRuledOut && ownKind) return withFirst(fault, { kind: ownKind });
@@ -89,6 +92,9 @@ const CHECKS = {
   // These steps run for each Incident, and complete the reported cause.
   objects: { Outage: outageCause },
   changes: { Change: change, Release: release },
+  // The first check that applies wins, so the more specific evidence comes first. For example, a full volume also makes
+  // a backend log errors, and a frozen backend also makes its client's calls time out. `NotKnown` names no cause, and
+  // comes last.
   leads: {
     NoSpace: noSpace,
     Frozen: frozen,
@@ -122,6 +128,7 @@ const firstResult = <Facts extends unknown[]>(
 export const checkIdentity = (fault: RankedFault, facts: MeasuredInput): RankedFault =>
   firstResult(CHECKS.identity, fault, facts) ?? fault;
 
+/** `unread` is a step of its own, because its doubt also applies to the result of a check in `measured`. */
 export const checkMeasured = (fault: RankedFault, facts: MeasuredInput): RankedFault => {
   const measured = firstResult(CHECKS.measured, fault, facts) ?? fault;
   return firstResult(CHECKS.unread, measured, facts) ?? measured;
@@ -141,7 +148,7 @@ export const checkSlowness = (
 ): readonly RankedFault[] =>
   nameNewFaults('SharedSlowness', faults, CHECKS.places.SharedSlowness(faults, facts));
 
-/** The faults that share no place keep their order, and come first. */
+/** Merges the faults that share a node or a zone. The other faults keep their order in `ranked`, and come first. */
 export const checkPlaces = (
   ranked: readonly RankedFault[],
   byNamespace: readonly PlacedFaults[],
@@ -164,6 +171,7 @@ const isFaultOfBackend = ({ disturbance, symptoms }: Fault, backendUid: string):
   );
 };
 
+/** Adds a client's fault to that of its backend. The backend keeps its own suspects, if it has any. */
 const addClient = (backend: Fault, client: Fault, blame: RankedFault): Fault => ({
   disturbance: backend.disturbance
     ? { ...backend.disturbance, victims: [...backend.disturbance.victims, ...blame.victims] }
@@ -182,9 +190,11 @@ export const checkBackends = (faults: readonly Fault[], around: Surroundings): r
     if (blame) explained.push({ client: fault, blame });
     else joined.push(fault);
   }
+  // This needs a second loop, because the backend's own fault may come after that of its client.
   for (const { client, blame } of explained) {
     const backendUid = blame.suspects[0].party.workload?.uid ?? '';
     const index = joined.findIndex((each) => isFaultOfBackend(each, backendUid));
+    // `undefined` if the index is -1. The client's fault then becomes the backend's, which further clients can join.
     const backend = joined[index];
     if (backend) joined[index] = addClient(backend, client, blame);
     else joined.push({ ...client, disturbance: blame });
@@ -192,6 +202,7 @@ export const checkBackends = (faults: readonly Fault[], around: Surroundings): r
   return joined;
 };
 
+/** Makes an outage that Kubernetes reports the cause, unless a backend is already blamed for the fault. */
 export const checkObjects = (namespace: string, incidentCase: IncidentCase): IncidentCase => {
   // The outage of a client says less than that of its backend.
   if (blamesBackend(incidentCase.disturbance?.check)) return incidentCase;
@@ -219,6 +230,7 @@ export const awaitsCpu = (fault: Fault, around: Surroundings): boolean => {
   const leads = leadsOf(fault, client, around, false);
   const onsetMs = onsetOf(fault);
   if (!leads.awaitsCpu || around.nowMs >= onsetMs + MAX_CPU_WAIT_MS) return false;
+  // A deploy, a backend that is not healthy, or another lead already gives a cause to report, so each ends the wait.
   if (deploysBefore(fault, client, around).length > 0) return false;
   const looksHealthy = ({ state, changes }: Backend): boolean =>
     state === 'Ready' && changes.every(({ atMs }) => atMs < onsetMs - BEFORE_MS.exact);

@@ -10,8 +10,19 @@ import {
   type ErrorOrigin,
 } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 
+/**
+ * The errors of SQLite, which runs inside the process: its name, and its messages about a missing table or column, a
+ * lock, a read-only or corrupt file ("disk image is malformed"), and a full disk ("database or disk is full").
+ */
 const EMBEDDED_DATABASE_ERROR =
   /sqlite|no such (?:table|column)|has no column named|database (?:table )?is locked|readonly database|disk image|not a database|database or disk/i;
+/**
+ * Signs that a database server has sent the error. In the order of the alternatives:
+ * - the marks of drivers and servers, from `SQLSTATE` to `ReplyError`;
+ * - the error codes of MySQL (`ER_DUP_ENTRY`), Oracle (`ORA-00942`) and Redis (`NOPERM`);
+ * - missing privileges, such as "permission denied for table" or "row-level security";
+ * - other messages of servers: a file that cannot grow, a Redis key of the wrong type, a lock timeout, a deadlock.
+ */
 const DATABASE_DRIVER_ERROR =
   /SQL ?STATE|psycopg|asyncpg|\bpq:|PG::|PSQL|mysql|mariadb|redis|mongo|ReplyError|\bER_[A-Z]|ORA-\d|\b(?:NOPERM|WRONGTYPE|MISCONF|OOM command)|denied (?:for|to) |no permissions? to|must be owner|row-level|could not extend|wrong kind of value|lock (?:wait )?timeout|deadlock/i;
 
@@ -23,6 +34,7 @@ export const originOf = (error: ErrorClue): Exclude<ErrorOrigin, 'Either'> | und
   const { classes, server, source } = error;
   const logLine = textOfError(error);
   const origin = classes[0] && ERROR_TRAITS[classes[0]].origin;
+  // A server that announces its own state, such as a recovery, speaks of its own process.
   if (source === 'State' && origin !== 'Call') return 'Process';
   if (origin !== 'Either') return origin;
   if (EMBEDDED_DATABASE_ERROR.test(logLine)) return 'Process';
@@ -34,6 +46,13 @@ export const originOf = (error: ErrorClue): Exclude<ErrorOrigin, 'Either'> | und
   return isResponse ? 'Server' : 'Process';
 };
 
+/**
+ * How databases report a statement that they have ended. In the order of the alternatives:
+ * - PostgreSQL: "canceling statement due to user request" or "due to statement timeout";
+ * - MySQL: "Query execution was interrupted";
+ * - MySQL and MariaDB: "maximum statement execution time exceeded", "max_statement_time exceeded";
+ * - MongoDB: "operation exceeded time limit".
+ */
 const STATEMENT_TIMEOUT =
   /canceling statement due to (?:user|statement)|execution was interrupted|(?:statement|execution)[ _]time\b.{0,20} exceeded|exceeded time limit/i;
 
@@ -49,6 +68,7 @@ export const wasGivenUp = (error: ErrorClue): boolean =>
   /due to user request/.test(textOfError(error));
 
 const REPEATED_WORDS = 4;
+/** Returns the words of two letters or more. Numbers and punctuation are dropped, because drivers reformat them. */
 const wordsOf = (error: ErrorClue): readonly string[] =>
   textOfError(error)
     .toLowerCase()

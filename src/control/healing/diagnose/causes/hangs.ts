@@ -22,8 +22,8 @@ import {
 import { declaredBackendsOf, isStore, livingPods, onsetOf, suspectAt } from './surroundings.ts';
 
 /**
- * Returns whether the client waits for a call. If it fails with another error, that error may be why a backend is
- * idle.
+ * Returns whether the client waits for a call: it logs a call without a response or, if it logs no known error, it
+ * hangs. If it fails with another error, it may never get to its calls, and a backend may be idle just for that reason.
  */
 const waitsForCall = ({ own: clientError, hangs }: Leads): boolean => {
   const origin = clientError && originOf(clientError);
@@ -31,13 +31,16 @@ const waitsForCall = ({ own: clientError, hangs }: Leads): boolean => {
 };
 
 /**
- * Picks the frozen workload among those that use no CPU time. A probe wakes a program unless that is blocked in a call,
- * so among probed workloads the deepest in the chain of calls is frozen. A workload without a probe may only lack work,
- * so among those the nearest to the client is.
+ * Picks the frozen workload among those that use no CPU time. In a chain such as web -> api -> db, several may be idle:
+ * - A probe makes a program use CPU time, unless it is frozen or blocked in a call to one that is. So among the probed
+ *   workloads, the deepest in the chain is the frozen one.
+ * - A workload without a probe is also idle if no requests reach it, as behind a frozen one. So among those, the
+ *   nearest to the client is the frozen one.
  */
 const frozenWorkloadClue = (leads: Leads): CpuClue | undefined => {
   const { clues, client, backends, wasTried } = leads;
   const servers = backends.map(({ server }) => server);
+  // If a new pod of the client has failed too, the client's process is not what is frozen.
   const candidates = wasTried ? servers : [client, ...servers];
   const idle = candidates
     .flatMap((workload) => cluesAt(clues, 'Cpu', workload))
@@ -52,6 +55,7 @@ export const frozen: FollowLead = (leads) => {
   const clue = frozenWorkloadClue(leads);
   if (clue === undefined) return undefined;
   const { workload, stopped } = clue;
+  // A pod is named only if it is the one frozen replica among several.
   const pod = livingPods(leads.around, workload.uid).length > 1 ? soleItem(stopped) : undefined;
   const text = `${pod ? `its pod ${pod.name}` : 'it'} has used no CPU time since the failures began`;
   return blameSuspect(
@@ -103,6 +107,7 @@ export const statementsWait: FollowLead = (leads) => {
     );
     return blameSuspect(leads, suspect);
   }
+  // `isBusy` is `null` if the earlier CPU use is unknown, so only `false` shows that the database is not working.
   const waitsForLock = cpu?.isBusy === false && (hangs || wasGivenUp(error));
   if (waitsForLock) {
     const suspect = suspectAt(
@@ -117,6 +122,7 @@ export const statementsWait: FollowLead = (leads) => {
       'a slow disk would make its statements wait too',
     );
   }
+  // Nothing shows why the statements take so long, so only the timeout is reported.
   const suspect = suspectAt(store, 'Database', LEAD_PROBABILITY, text);
   return blameSuspect(leads, { ...suspect, errorClass: 'Timeout' });
 };
@@ -152,6 +158,7 @@ const wasKilledAgain = (leads: Leads): boolean =>
     .flatMap(({ facts }) => facts.containers)
     .some(({ lastTermination: end }) => {
       if (!end) return false;
+      // If it is not known how long the container ran, this is -Infinity, and the run does not count as a new one.
       const startedMs = end.finishedAtMs - (end.ranMs ?? Infinity);
       return startedMs > onsetOf(leads.fault);
     });
@@ -171,7 +178,10 @@ export const newProcessHangs: FollowLead = (leads) => {
   );
 };
 
-/** Blames the client only if it seems to call nothing. Otherwise its probe may just be waiting for a backend. */
+/**
+ * Blames a client whose only pod has served for a while, and is now not Ready because its probe times out. The client
+ * must seem to call nothing. Otherwise its probe may just be waiting for a backend.
+ */
 export const probeTimesOut: FollowLead = (leads) => {
   const { client, clues, around, own, fault } = leads;
   const mayCall =

@@ -76,12 +76,15 @@ export const cluesAt = <Type extends Clue['type']>(
   );
 
 /**
- * Healthy programs log errors too. So an error must repeat, and be frequent if its rate before the onset is unknown.
+ * Healthy programs log errors too. So an error must repeat, and be frequent if its rate before the onset is unknown. An
+ * error before a crash, or a state that a server announces, counts even if it is logged only once.
  */
 const isSignificant = ({ source, count, continues, perMinute, pods }: ErrorClue): boolean => {
   if (source !== 'Log') return true;
   if (count < (continues ? MIN_COUNT.continuing : MIN_COUNT.ended)) return false;
-  if (perMinute.before !== null) return true;
+  // An error that was just as frequent before the onset is no clue at all, so a known earlier rate means a rise.
+  const knowsEarlierRate = perMinute.before !== null;
+  if (knowsEarlierRate) return true;
   return (
     perMinute.after >= FREQUENT_PER_MINUTE.inOnePod &&
     perMinute.after * pods.length >= FREQUENT_PER_MINUTE.inAll
@@ -93,6 +96,7 @@ const isSignificant = ({ source, count, continues, perMinute, pods }: ErrorClue)
  * error merely because a call has returned nothing.
  */
 const rankOf = (error: ErrorClue): number => {
+  // An error without a class says as little as a bug, and ranks with it.
   const [errorClass = 'ProgramBug'] = error.classes;
   if (errorClass === 'ProgramBug') return Infinity;
   return rankOfClass(errorClass) + (originOf(error) === 'Call' ? CALL_RANK_OFFSET : 0);
@@ -109,11 +113,14 @@ export const mainErrorOf = (
   const workloadErrors = cluesAt(errors, 'Error', workload);
   const highestCount = Math.max(...workloadErrors.map(({ count }) => count));
   const frequent = workloadErrors.filter(({ count, source, perMinute }) => {
+    // An error is usual if it was also logged before the onset. A rate of 0 or `null` makes it new.
     const maxRarity = perMinute.before ? MAX_RARITY.usual : MAX_RARITY.new;
     return source !== 'Log' || maxRarity * count >= highestCount;
   });
+  // The clues are sorted with the most informative first. Bugs and errors without a class are only the fallback.
   const first = frequent.find((error) => rankOf(error) < Infinity);
   if (first === undefined) return frequent[0];
+  // What a container logged just before it exited is the reason, whatever else it has logged.
   if (first.source === 'Crash') return first;
   // Among the errors that may come from the same requests as the first, the most specific wins.
   return frequent
@@ -129,6 +136,7 @@ export const mainErrorOf = (
 const lastRequestsMs = (around: Surroundings, { uid }: WorkloadRef): UnixMs => {
   const pods = livingPods(around, uid).map(({ facts }) => facts);
   if (pods.length === 0 || pods.some(({ ready }) => ready)) return Infinity;
+  // A backend that has restarted may really have ended the error, so the silence of the log is then taken as it is.
   if (backendsOf(around, uid).some(({ restartedMs }) => restartedMs !== undefined)) return Infinity;
   const lastUnreadyMs = Math.max(...pods.map(({ notReadySinceMs }) => notReadySinceMs ?? Infinity));
   return lastUnreadyMs - AFTER_MS.steps;
@@ -142,6 +150,8 @@ export const leadsOf = (
 ): Leads => {
   const { clues } = around.investigationOf(client.uid);
   const onsetMs = onsetOf(fault);
+  // An error that has stopped explains the fault only if it lasted until the latest failures, or until the client got
+  // no more requests that could have produced it.
   const lastedUntilMs = Math.min(
     mustLastUntilMs(client, fault, around),
     lastRequestsMs(around, client),
@@ -203,6 +213,7 @@ export const failsSoundProbe = (leads: Leads): boolean => {
   const onsetMs = onsetOf(fault);
   const mayShareCause = pods.length > 1 || backends.length > 0;
   const hasLongPassed = pods.some(({ facts }) => facts.createdAtMs < onsetMs - PROBE_PROVEN_MS);
+  // A pod that became Ready after the onset must have lost its readiness, or been restarted, in between.
   const hasFailedInAll = pods.every(({ readySinceMs }) => (readySinceMs ?? Infinity) > onsetMs);
   return mayShareCause && hasLongPassed && hasFailedInAll;
 };
@@ -212,7 +223,7 @@ const isKilledBySoundProbe = (leads: Leads): boolean =>
 
 /**
  * Returns the fault with the suspect of a lead as its cause. The result has a doubt, unless the ranking had already
- * confirmed the same workload.
+ * confirmed the same workload. If the suspect is a backend, the client becomes its victim.
  */
 export const blameSuspect = (leads: Leads, suspect: Suspect, doubt = ONLY_LOGS): Disturbance => {
   const { fault, client } = leads;
@@ -224,11 +235,15 @@ export const blameSuspect = (leads: Leads, suspect: Suspect, doubt = ONLY_LOGS):
 
   const [ranked] = disturbance.suspects;
   const signs = [...suspect.signs, ...ranked.signs];
-  const crashIsOnlySymptom = suspect.podUid === null && isKilledBySoundProbe(leads);
+  // The ranking confirms a crash even if a probe kills all replicas for something that they depend on. That confirms no
+  // cause, so the lead replaces it.
+  const namesNoPod = suspect.podUid === null;
+  const crashIsOnlySymptom = namesNoPod && isKilledBySoundProbe(leads);
   if (!isSure(disturbance) || crashIsOnlySymptom)
     return { ...disturbance, doubt, suspects: [{ ...suspect, signs }] };
   // The ranking has confirmed the client, so the lead only adds its details.
   const { errorClass, podUid } = suspect;
+  // `Code` is the kind of a lead that knows no better, so it does not replace the kind from the ranking.
   const kind = suspect.kind === 'Code' ? ranked.kind : suspect.kind;
   return withFirst(disturbance, { errorClass, podUid, kind, signs });
 };
@@ -243,6 +258,7 @@ export const suspectFromError = (
   errorClass: error.classes[0],
 });
 
+/** Returns the workloads that one workload may call itself, as opposed to through another. */
 export const directBackendsOf = ({ clues }: Leads, { uid }: WorkloadRef): readonly WorkloadRef[] =>
   clues.flatMap((each) =>
     each.type === 'Dependency' && each.workload.uid === uid ? (each.server ?? []) : [],
@@ -252,11 +268,14 @@ export const directBackendsOf = ({ clues }: Leads, { uid }: WorkloadRef): readon
  * Finds the server that an error is about. If the error names no host, the server is known only if there is no choice.
  */
 export const serverOf = (leads: Leads, error: ErrorClue): WorkloadRef | undefined => {
+  // A host that leads to no workload gives `undefined`. The error is about that host, so no backend is guessed.
   if (error.server || error.host) return error.server;
   const linked = directBackendsOf(leads, error.workload);
   const secondHop = linked.flatMap((backend) => directBackendsOf(leads, backend));
+  // With a proxy in front of a database, the client may be linked to both. Only the proxy is taken to be called.
   const firstHop = linked.filter((backend) => secondHop.every(({ uid }) => uid !== backend.uid));
 
+  // An error that a server has sent is taken to come from a store, so the other backends are no alternative.
   const onlyStore = soleItem(firstHop.filter((backend) => isStore(leads.around, backend)));
   if (onlyStore && originOf(error) === 'Server') return onlyStore;
   const callsUnknownServer = cluesAt(leads.clues, 'Dependency', error.workload).some(
@@ -274,7 +293,10 @@ export const storeBehind = (leads: Leads, server: WorkloadRef): WorkloadRef => {
   return soleItem(stores) ?? server;
 };
 
-/** Says why what Kubernetes or a proxy reports is only a symptom. */
+/**
+ * Says why the crash or the silence that Kubernetes or a proxy reports for the client is only a symptom of something
+ * else. Returns `undefined` if it may well be the cause.
+ */
 const whyOnlySymptom = (leads: Leads): string | undefined => {
   const { fault, client, around, backends, clues, own } = leads;
   if (failsSoundProbe(leads) && (isKilledByProbe(leads) || backends.length > 0))
@@ -282,6 +304,7 @@ const whyOnlySymptom = (leads: Leads): string | undefined => {
   if (fault.disturbance?.suspects[0].kind !== 'Silent') return undefined;
   if (cluesAt(clues, 'Probe', client).some(({ result }) => result === 'Status'))
     return 'its pods respond to their probe with an error, which may be that of a dependency';
+  // The remaining reasons suppose a backend that the client waits for unseen. If its calls are traced, that would show.
   if (backends.length === 0 || around.calleesOf(client.uid).length > 0) return undefined;
   if (livingPods(around, client.uid).every(({ facts, probes }) => facts.ready && probes))
     return 'its pods respond to their probes, so its requests may be waiting for a backend';
@@ -290,7 +313,10 @@ const whyOnlySymptom = (leads: Leads): string | undefined => {
     : undefined;
 };
 
-/** The last check. It claims only where the fault shows, and lists the backends as the next suspects. */
+/**
+ * The last check. It claims only where the fault shows, and lists the backends as the next suspects. It does not apply
+ * if the ranking has confirmed a cause or names a specific kind of fault, unless that is only a symptom.
+ */
 export const notKnown: FollowLead = (leads) => {
   const { fault, client, backends, around } = leads;
   const { disturbance } = fault;

@@ -68,7 +68,9 @@ const MIN_COUNT_IF_UNDECLARED = 10;
  * Returns whether the client seems to call the backend with this error. Without other evidence, the timing must fit.
  */
 const isCalled = ({ around, client, fault, own }: Leads, error: ErrorClue): boolean => {
-  if (own !== undefined) return true;
+  // `fitOf` has already made sure that the client's error does not point elsewhere.
+  const clientLogsError = own !== undefined;
+  if (clientLogsError) return true;
   if (
     declaredBackendsOf(around, client.uid).some(({ server }) => server.uid === error.workload.uid)
   )
@@ -87,10 +89,12 @@ const FIT = { none: 0, plausible: 1, sameError: 2 } as const;
 const fitOf = (leads: Leads, error: ErrorClue): number => {
   const { own, clues } = leads;
   const origin = originOf(error);
+  // The backend's own call has failed, so the fault lies further on. `backendSilent` follows such errors.
   if (origin === 'Call') return FIT.none;
   const sharesClass = own?.classes.some((each) => error.classes.includes(each));
   if (own && (sharesClass || quotesServerError(own, error))) return FIT.sameError;
 
+  // If the client's error names a server, only that server and its own backends can be at fault.
   const isOnPath =
     !own?.server ||
     [own.server, ...directBackendsOf(leads, own.server)].some(
@@ -98,6 +102,7 @@ const fitOf = (leads: Leads, error: ErrorClue): number => {
     );
   const clientFailsByItself = own && originOf(own) === 'Process' && own.classes[0] !== 'ProgramBug';
   if (!isOnPath || clientFailsByItself) return FIT.none;
+  // An error without a class may be harmless, so it counts only if the backend also responds with server errors.
   const failsRequests =
     origin !== undefined || cluesAt(clues, 'Responses', error.workload).length > 0;
   const isKnownToBeNew = error.source !== 'Log' || error.perMinute.before !== null;
@@ -106,6 +111,8 @@ const fitOf = (leads: Leads, error: ErrorClue): number => {
 
 /** Picks the backend error that fits best. On a tie a store wins, and then the deepest backend. */
 export const errorOfBackend = (leads: Leads): ErrorClue | undefined => {
+  // The factor 2 makes the fit outweigh being a store. The backends are listed nearest first and the sort is stable, so
+  // among equal scores the last is the deepest.
   const scoreOf = (error: ErrorClue): number =>
     2 * fitOf(leads, error) + Number(isStore(leads.around, error.workload));
   return leads.backends
@@ -147,6 +154,7 @@ export const ownError: FollowLead = (leads) => {
   );
 };
 
+/** Returns whether a call got no response. With an exhausted pool, the call has never left the client. */
 const isCallError = (error: ErrorClue | undefined): error is ErrorClue =>
   error !== undefined && originOf(error) === 'Call' && error.classes[0] !== 'PoolExhausted';
 
@@ -175,6 +183,8 @@ export const backendSilent: FollowLead = (leads) => {
     mayHaveDroppedConnections && !error.survivesRestart && !leads.wasTried;
   const mayWaitForOwnServer =
     error.classes.includes('Timeout') && directBackendsOf(leads, server).length > 0;
+  // A backend with Ready pods is not blamed while there is a likelier explanation: the client still uses connections
+  // that the backend has dropped, or the backend is itself waiting for a server behind it.
   if (isUp && (clientMayKeepDeadConnections || mayWaitForOwnServer)) return undefined;
 
   const text = `its client ${error.workload.name} logs ${describeError(error)}`;
@@ -190,6 +200,7 @@ export const backendSilent: FollowLead = (leads) => {
  */
 export const backendNotReady: FollowLead = (leads) => {
   const backend = leads.backends.findLast(({ state, changes, unreadySinceMs }) => {
+    // A backend without pods has no `unreadySinceMs`. Its last change, which probably removed them, dates the outage.
     const downSinceMs = unreadySinceMs ?? changes.at(-1)?.atMs ?? 0;
     return state === 'Down' && isNearOnset(downSinceMs, leads.fault);
   });

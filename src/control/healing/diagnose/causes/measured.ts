@@ -44,6 +44,7 @@ export const proxyPassesOn: Check = (fault) => {
   const why = fault.passedOn.isTrusted
     ? 'no watched route says whose they are'
     : 'they count for its backends only if the chart value prometheus.trustedNamespaces has its namespace';
+  // The proxy itself does respond, so it is not `Silent`, and no single pod of it is at fault.
   const kind = fault.suspects[0].kind === 'Silent' ? 'Code' : 'Upstream';
   return {
     ...withFirst(fault, { kind, podUid: null }),
@@ -52,7 +53,9 @@ export const proxyPassesOn: Check = (fault) => {
 };
 
 /**
- * Some volumes are always full. So this confirms no cause, and a confirmed cause or a crash only gains the evidence.
+ * Adds a full volume of the first suspect to the fault. Some volumes are always full, so this confirms no cause. A
+ * confirmed cause or a crash keeps its kind, and gains the volume as its second sign. Any other fault gets the kind
+ * `Volume`, and keeps its doubt.
  */
 export const volumeFull: Check = (fault) => {
   const [{ party, kind, signs }] = fault.suspects;
@@ -61,11 +64,13 @@ export const volumeFull: Check = (fault) => {
   if (!workload || !full || !['Code', 'Crash', 'Database'].includes(kind)) return undefined;
   const text = `volume ${full.claim} has run out of ${full.what}`;
   const volumeSigns = suspectAt(workload, kind, 1, text).signs;
-  if (fault.doubt === null || kind === 'Crash')
+  const isConfirmed = fault.doubt === null;
+  if (isConfirmed || kind === 'Crash')
     return withFirst(fault, { signs: signs.toSpliced(1, 0, ...volumeSigns) });
   return withFirst(fault, { kind: 'Volume', signs: [...volumeSigns, ...signs] });
 };
 
+/** Confirms a rise of requests as the cause, if the analysis has found that the rise explains the fault. */
 export const overload: Check = (fault) => {
   const [{ party, signs }] = fault.suspects;
   if (fault.overload === undefined || party.workload === null) return undefined;
@@ -81,6 +86,7 @@ export const overload: Check = (fault) => {
   return { ...fault, doubt: null, suspects: [{ ...surge, signs: [...surge.signs, ...signs] }] };
 };
 
+/** Blames the CPU limit for a delay. To its callers, a throttled container can also look like a slow network. */
 export const cpuLimit: Check = (fault, { throttlingOf }) => {
   const [{ party, kind, signs }] = fault.suspects;
   if (party.workload === null || (kind !== 'Slow' && kind !== 'Network')) return undefined;

@@ -35,14 +35,20 @@ const noSuspectCameWithFault = ({ suspects, fault }: Weighing): boolean =>
 /** Returns whether the earlier steps have left open why the workload fails. The first rule that applies decides. */
 export const isReasonOpen = (fault: Fault, { weighing, verdict }: DecisionFacts): boolean => {
   const { disturbance, symptoms } = fault;
+  // The only symptom is that successful responses have stopped, and no change came before that.
   if (symptoms.every(({ outage }) => outage?.isUnexplained)) return true;
+  // Kubernetes gives the reason, such as a missing image.
   if (hasOwnReason(fault)) return false;
+  // The rollout that is blamed only restarted the pods, which does not say why they fail.
   const isOnlyRestarted = weighing?.isOnlyRestarted || verdict?.check === 'SameContainers';
   if (isOnlyRestarted && !weighing?.conclusion.cause) return true;
   if (disturbance === null) return true;
   const [{ kind, isSlightDelay }] = disturbance.suspects;
   if (isWithoutReason(kind)) return true;
+  // Any other kind that is no change names a reason, such as a lack of memory. The exception is a delay that is too
+  // slight to explain why requests fail.
   if (!isCausedByChange(kind)) return isSlightDelay === true && symptoms.some(detectsFailures);
+  // A change is blamed. That settles the reason if it is confirmed, or if it is a release, whose verdict decides.
   if (isSure(disturbance) || verdict !== undefined) return false;
   return weighing !== undefined && noSuspectCameWithFault(weighing);
 };
@@ -56,6 +62,7 @@ export const leadsToFollow = (
   const { around, actions = [] } = facts;
   const client = clientOf(fault);
   if (!around || client?.namespace !== namespace || !isReasonOpen(fault, facts)) return undefined;
+  // A new pod of the client was no better. A trial of a higher limit does not count, because it tested the limit.
   const wasTried = actions.some(
     ({ spec, status }) =>
       spec.workload.uid === client.uid &&

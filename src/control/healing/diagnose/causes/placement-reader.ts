@@ -81,7 +81,10 @@ export class PlacementReader {
     return placed;
   }
 
-  /** Without the permission to list nodes, no zone is known, and the nodes are named. */
+  /**
+   * Returns the zone of each node. Without the permission to list nodes the map is empty, and a fault is then blamed on
+   * the nodes instead of their zone.
+   */
   #readZones(): Promise<Zones> {
     return this.#zones.throttle('', ZONES_CACHE_MS, async () => {
       const nodes = await readNodes(this.#ports);

@@ -34,10 +34,14 @@ export class RankingReader {
     // Kubernetes reports the reason for an outage, so outages alone need no ranking.
     const ranking = symptoms.every(isOutage) ? [] : await query();
     const hasSentChanges = await this.#changes.sendToAnalysis(ranking);
+    // The first ranking was made without the edits that were just sent, so it is made again.
     return hasSentChanges ? await query() : ranking;
   }
 
-  /** Several workloads that do not respond may share one caller, which must be known before their Incidents open. */
+  /**
+   * Makes the change tracker learn which workloads call which, in each namespace where several workloads do not respond
+   * to their callers. They may share one caller, which must be known before their Incidents open.
+   */
   async #readCallees(symptoms: readonly Evidence[]): Promise<void> {
     const unresponsive = symptoms.filter(isReportedByCallers);
     const byNamespace = Map.groupBy(unresponsive, ({ subject }) => subject.pod.namespace);
@@ -45,6 +49,7 @@ export class RankingReader {
       if (new Set(reported.map(subjectKey)).size < 2) continue;
       const callers = this.#ports.state.workloads(namespace).slice(0, MAX_CALLERS);
       await this.#changes.refresh(
+        // The role `other` makes the tracker read each workload only once for this fault.
         callers.map(({ ref }) => ({ workload: ref, role: 'other' })),
         Math.min(...reported.map(beganAtMs)),
       );

@@ -32,6 +32,7 @@ export const causeIn = (namespace: string, unredacted: Disturbance): Cause => {
     onsetMs: fault.onsetMs,
     followsFlag: flag !== undefined,
     errors: {
+      // `own` leaves out the errors of the callers. For a suspected release, it has the errors of that release.
       own: release ? (release.errors ?? []) : unloggedErrorsIn({ ...fault, victims: [] }),
       withCallers: unloggedErrorsIn(fault),
     },
@@ -74,11 +75,13 @@ export const causeOutsideWorkload = (
   lastFaults: readonly Fault[],
   around: Surroundings,
 ): Cause | undefined => {
+  // A trial may restart a workload for the symptoms of its caller. The fault is then found under that caller.
   const uid = trial?.callerUid ?? workload.uid;
   const liesOutside = (fault: Disturbance): boolean => {
     const [{ kind, isFact }] = fault.suspects;
     // A node or a zone counts only against a trial or a plan from a rule.
     if (isShared(kind)) return Boolean(trial ?? rule);
+    // A backend counts only if Kubernetes shows its outage, and the fresh ranking does not suspect a release instead.
     if (!isFact || !isSure(fault) || rankedCause?.release) return false;
     return declaredBackendsOf(around, uid).some(({ server }) => isRootOf(fault, server.uid));
   };

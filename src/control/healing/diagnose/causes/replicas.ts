@@ -68,6 +68,9 @@ const onlyPodWith = (leads: Leads, clue: ErrorClue | ResponseClue) => {
   const workingReplicas = clue.cleanPods.filter(works).length;
   if (workingReplicas === 0) return undefined;
 
+  // If any replica could log the error, each occurrence after the first would hit the same pod with a chance of one in
+  // the number of replicas. With two replicas, it takes seven occurrences to pass `MIN_ODDS`. A crash or an announced
+  // state is not spread like requests, so it needs no such test.
   const countsRequests = clue.type === 'Responses' || clue.source === 'Log';
   const oddsAgainstChance = (workingReplicas + 1) ** (clue.count - 1);
   return countsRequests && oddsAgainstChance < MIN_ODDS ? undefined : { pod, workingReplicas };
@@ -89,6 +92,10 @@ const outlierByResponses = (leads: Leads): Outlier | undefined => {
   return { ...outlier, behavior, errorClass: classOfStatus(clue.status) };
 };
 
+/**
+ * Finds the one pod whose probe fails while all others have stayed Ready since before the onset. No other pod may have
+ * a failed probe, or log the client's main error.
+ */
 const outlierByProbe = (leads: Leads): Outlier | undefined => {
   const { clues, client, around, fault, own: error } = leads;
   const probes = cluesAt(clues, 'Probe', client);
@@ -117,6 +124,8 @@ const outlierByProbe = (leads: Leads): Outlier | undefined => {
 
 export const oneReplica: FollowLead = (leads) => {
   const { client, fault } = leads;
+  // If nearly all requests of the workload fail, more than one replica is at fault. With `FAILS_ALONE`, the share is
+  // that of a single pod, and says nothing of the kind.
   const failsAll = fault.symptoms.some(
     ({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL && !(FAILS_ALONE in measures),
   );

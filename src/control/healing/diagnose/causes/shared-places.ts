@@ -28,7 +28,7 @@ const MAX_NAMED = 3;
  * The score that a place needs to be blamed. Each workload that fails there counts 1, or 2 if it also has Ready pods
  * elsewhere.
  */
-const MIN_EVIDENCE = { likely: 3, confirmed: 4 } as const;
+const MIN_SCORE = { likely: 3, confirmed: 4 } as const;
 
 /** A workload with its pods. */
 export interface PlacedWorkload {
@@ -75,13 +75,13 @@ const namesOf = (victims: Place['victims']): string =>
 const groupSimultaneous = <T extends { readonly onsetMs: UnixMs }>(
   all: readonly T[],
 ): readonly (readonly [T, ...T[]])[] => {
-  const runs: [T, ...T[]][] = [];
+  const groups: [T, ...T[]][] = [];
   for (const each of all.toSorted((a, b) => a.onsetMs - b.onsetMs)) {
-    const run = runs.at(-1);
-    if (run !== undefined && each.onsetMs - run[0].onsetMs <= TOGETHER_MS) run.push(each);
-    else runs.push([each]);
+    const group = groups.at(-1);
+    if (group !== undefined && each.onsetMs - group[0].onsetMs <= TOGETHER_MS) group.push(each);
+    else groups.push([each]);
   }
-  return runs;
+  return groups;
 };
 
 const servingNodes = (pods: readonly ObservedPod[]): readonly string[] =>
@@ -152,15 +152,19 @@ const confinedFaults = (
     const { uids, isOwn, sinceMs } = suspect.pods;
     const nodeByPod = new Map(pods.map(({ facts }) => [facts.uid, facts.nodeName ?? '']));
     const observedNodes = uids.flatMap((uid) => nodeByPod.get(uid) || []);
+    // The place that has nearly all observations. `place` is `undefined` if there is none, or if its zone is unknown.
     const mainPlace = [...Map.groupBy(observedNodes, placeOf)].find(
       ([, { length }]) => length >= MIN_SHARE_IN_PLACE * uids.length,
     );
     const [place, nodes = []] = mainPlace ?? [];
     if (place === undefined) return [];
     const servesElsewhere = servingNodes(pods).some((node) => placeOf(node) !== place);
+    // Without Ready pods elsewhere to compare with, the fault must be known to be the workload's own. If only metrics
+    // show it, it may come from a callee that runs anywhere.
     if (!servesElsewhere && !isOwn) return [];
 
     const [sign] = suspect.signs;
+    // A sign from another namespace must not be quoted in this one.
     const isVisible = sign?.namespace === workload.namespace;
     return {
       workload,
@@ -190,17 +194,17 @@ const faultyPlaces = (
   );
   return [...byPlace.values()].flatMap(groupSimultaneous).flatMap((victims): readonly Place[] => {
     const [{ place: name, onsetMs }] = victims;
-    const evidence =
-      victims.length + victims.filter(({ servesElsewhere }) => servesElsewhere).length;
-    if (victims.length < 2 || evidence < MIN_EVIDENCE.likely) return [];
+    const score = victims.length + victims.filter(({ servesElsewhere }) => servesElsewhere).length;
+    if (victims.length < 2 || score < MIN_SCORE.likely) return [];
     const usesOtherPlaces = placements.workloads.some(({ pods }) =>
       servingNodes(pods).some((node) => placeOf(node) !== name),
     );
+    // Faults on a single node point to that node, and not to its zone.
     const spansNodes = new Set(victims.flatMap(({ nodes }) => nodes)).size > 1;
     if (!usesOtherPlaces || (kind === 'Zone' && !spansNodes)) return [];
     const text = `${namesOf(victims)} began to have faults at the same time, and only in their pods there`;
     const doubt =
-      evidence >= MIN_EVIDENCE.confirmed
+      score >= MIN_SCORE.confirmed
         ? null
         : `the faulty pods may share the ${kind.toLowerCase()} by chance`;
     return [{ kind, name, onsetMs, text, doubt, victims }];
@@ -209,6 +213,7 @@ const faultyPlaces = (
 
 /**
  * A fault belongs to a place if its cause runs there. If its cause is in doubt, any suspect or victim there is enough.
+ * A fault that a change has caused, or that began at another time, never belongs to it.
  */
 const belongsToPlace = (fault: Disturbance, place: Place): boolean => {
   const isThere = ({ party }: { readonly party: Party }): boolean =>
@@ -282,6 +287,8 @@ export const withSharedPlaces = (
   placements: Placements,
 ): readonly Disturbance[] => {
   const lost = lostPlaces(placements);
+  // A fault goes to the first place that it belongs to. A loss is a fact, so it comes first. A zone goes before the
+  // nodes, because it explains the faults on several of them at once.
   const places = [
     ...lost,
     ...faultyPlaces('Zone', disturbances, placements),
@@ -298,6 +305,7 @@ export const withSharedPlaces = (
     // The newest first: a node that was lost long ago must not take the symptoms of a newer loss.
     .toSorted((a, b) => b.onsetMs - a.onsetMs)
     .map((place) => faultAtPlace(place, byPlace.get(place) ?? [], placements.namespace));
+  // The faults that belong to no place are grouped under `undefined`.
   const otherFaults = byPlace.get(undefined) ?? [];
   return [...otherFaults, ...placeFaults];
 };

@@ -55,10 +55,15 @@ const nodesBehindDelay = (
     .map(({ facts }) => facts)
     .filter(serves);
   const slowPods = pods.filter(({ uid }) => uid === first.podUid || first.pods?.uids.includes(uid));
+  // If the analysis knows which pods are slow, only their nodes count.
   const suspectPods = isSlowItself && slowPods.length > 0 ? slowPods : pods;
   return suspectPods.flatMap(({ nodeName }) => nodeName ?? []);
 };
 
+/**
+ * Returns `undefined` unless the fault is a delay that a node could cause. That is not so if a comparison of old and
+ * new pods (`Contrast`) has traced it to a release.
+ */
 const delayOf = (fault: Disturbance, facts: SlownessFacts): Delay | undefined => {
   const [first] = fault.suspects;
   if (!DELAY_FAULT_KINDS.includes(first.kind) || first.release?.kind === 'Contrast')
@@ -81,6 +86,7 @@ const delayOf = (fault: Disturbance, facts: SlownessFacts): Delay | undefined =>
   };
 };
 
+/** Returns the nodes on which a namespace serves. DaemonSets are left out, because they run on every node. */
 const nodesUsedBy = (namespace: string, state: SlownessFacts['state']): readonly string[] => {
   const nodes = state
     .pods(namespace)
@@ -112,6 +118,7 @@ const slowNodes = (
   for (const [node, nodeReports] of Map.groupBy(reports, (report) => report.node)) {
     const namespacesOnNode = usesByNode.get(node)?.length ?? 0;
     const needed = Math.max(MIN_SLOW.namespaces, MIN_SLOW.share * namespacesOnNode);
+    // The earliest report after which enough namespaces became slow within `TOGETHER_MS`.
     const first = nodeReports.find(({ onsetMs }, index) => {
       const together = nodeReports
         .slice(index)
@@ -133,6 +140,7 @@ export const withSharedSlowness = (
 ): readonly Disturbance[] => {
   const delays = all.flatMap((each) => delayOf(each, facts) ?? []);
   const slowSince = slowNodes(delays, facts);
+  // A delay that began long before its node became slow has another cause.
   const slowNodesOf = ({ nodes, fault }: Delay) =>
     [...nodes].filter((node) => fault.onsetMs >= (slowSince.get(node) ?? Infinity) - TOGETHER_MS);
   const delaysOnSlowNodes = new Map(

@@ -79,10 +79,11 @@ const backendsOfDeletedServices = ({ state, investigationOf }: Surroundings, uid
     );
 };
 
-/** Returns whether one workload depends on the other, or both on a third. */
+/** Returns whether one workload depends on the other, or both on a third, directly or through others. */
 export const areLinked = (around: Surroundings, one: string, other: string): boolean => {
   const reachOf = (uid: string): ReadonlySet<string> => {
     const reached = new Set([uid]);
+    // The loop also visits the uids that it adds. A callee that is no workload is added by its name.
     for (const each of reached) {
       for (const { server } of declaredBackendsOf(around, each)) reached.add(server.uid);
       for (const { ref } of backendsOfDeletedServices(around, each)) reached.add(ref.uid);
@@ -97,6 +98,9 @@ export const areLinked = (around: Surroundings, one: string, other: string): boo
 export const livingPods = ({ state }: Surroundings, uid: string): readonly ObservedPod[] =>
   state.podsOf(uid).filter(({ facts }) => !facts.deleting);
 
+/**
+ * Matches a name that is one of these words, or ends with one after a hyphen: `redis`, `orders-db`, but not `db-proxy`.
+ */
 const STORE_NAME =
   /(?:^|-)(?:db|database|cache|postgres(?:ql)?|mysql|mariadb|redis|valkey|memcached|mongo(?:db)?)$/;
 

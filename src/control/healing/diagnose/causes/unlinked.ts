@@ -23,8 +23,8 @@ const symptomsOf = (firing: readonly Evidence[], member: Suspect | Victim): read
   firing.filter((each) => subjectKey(each) === uidOf(member));
 
 /**
- * Drops the other suspects that only the time links to the first. The first gains the probability of those without a
- * symptom.
+ * Drops the other suspects that only the time links to the first. A dropped suspect without a symptom gives up its
+ * share of the probability, which raises that of the first. One with a symptom still fails, and keeps its share.
  */
 const dropUnlinkedSuspects = (
   fault: RankedFault,
@@ -66,6 +66,7 @@ const ownFaultOf = (
   };
 };
 
+/** Returns the fault without its unlinked victims, followed by a fault of its own for each of those that has one. */
 export const separateUnlinked = (
   fault: RankedFault,
   firing: readonly Evidence[],
@@ -75,7 +76,8 @@ export const separateUnlinked = (
   const isSeparate = (victim: Victim): boolean => {
     if (!victim.isUnlinked) return false;
     if (!areLinked(around, uidOf(root), uidOf(victim))) return true;
-    // A rise in a workload without a symptom explains no failed request.
+    // The two are linked. But if the first suspect has no symptom, all that it shows is a rise too small to fire a
+    // trigger, which does not explain why the victim's requests fail.
     return (
       symptomsOf(firing, root).length === 0 && symptomsOf(firing, victim).some(detectsFailures)
     );

@@ -23,6 +23,7 @@ export interface Needs {
   readonly hosts: ReadonlySet<string>;
 }
 
+/** Reads the ConfigMaps and the possible host names from the manifests that a workload had before `beforeMs`. */
 export const needsOf = (versions: Versions, workload: ObjectName, beforeMs: UnixMs): Needs => {
   const manifestOf = (object: ObjectName): unknown =>
     JSON.parse(versions.before(object, beforeMs)?.manifest ?? '{}');
@@ -34,6 +35,8 @@ export const needsOf = (versions: Versions, workload: ObjectName, beforeMs: Unix
       Object.values(textsAt(manifestOf({ ...workload, kind: 'ConfigMap', name }), 'data')),
     ),
   ];
+  // Splits at every character that a Service's name cannot have: `postgres://db:5432` gives `postgres`, `db` and
+  // `5432`.
   return { configMaps, hosts: new Set(settings.join(' ').split(/[^\w-]+/)) };
 };
 
@@ -46,7 +49,8 @@ export const addressedBy = (
   const services = state
     .services()
     .filter((service) => service.namespace === namespace && hosts.has(service.name));
-  // These are matched by the labels of their template. A workload that was just scaled up again has no pod yet.
+  // A Service selects pods, but a workload that is scaled to zero, or was just scaled up again, has none. Such a
+  // workload is matched by the labels of its pod template instead.
   const withoutPods = state
     .workloads(namespace)
     .filter(

@@ -44,6 +44,7 @@ const withKubectl = (subject: string, text: string, command: string | undefined)
 const manualUndoOf = ({ change, workload }: WeighedChange): ManualUndo => {
   const { kind, object, operation, fields, lagMs, loadedMs } = change;
   const label = `${object.kind} ${object.name}`;
+  // The namespace of a Node is empty, and so is the flag.
   const namespaceFlag = object.namespace && ` -n ${object.namespace}`;
   const target = `${object.kind.toLowerCase()}/${shellQuoted(object.name)}${namespaceFlag}`;
   if (operation === 'Deleted')
@@ -51,6 +52,7 @@ const manualUndoOf = ({ change, workload }: WeighedChange): ManualUndo => {
   if (kind === 'Template')
     return {
       text: `return ${label} to its last revision from before the fault`,
+      // Both commands only show the revisions. The user has to pick the one to return to.
       command: `${isUndoneByAbort(object.kind) ? 'describe' : 'rollout history'} ${target}`,
     };
   if (kind === 'Replicas')
@@ -59,6 +61,8 @@ const manualUndoOf = ({ change, workload }: WeighedChange): ManualUndo => {
       command: `scale ${target} --replicas=${Number(fields[0]?.from)}`,
     };
   if (kind === 'ConfigMap') {
+    // Only a mounted ConfigMap has a `lagMs`. Any other is read when a container starts, so its revert needs a restart.
+    // So may a mounted one that a container has started with (`loadedMs`), because many programs read a file only once.
     const needsRestart = lagMs === undefined || loadedMs !== undefined;
     return {
       text: `revert the change to ${label}${needsRestart ? `, then restart ${workload.name}` : ''}`,
@@ -84,6 +88,7 @@ export const adviceOnCause = (conclusion: Conclusion): Advice | undefined => {
   const { cause, suspect, secrets, doubt, migration } = conclusion;
   if (cause === undefined) return undefined;
   const { name, namespace } = cause.workload;
+  // This goes before the advice to undo the suspect, because after a migration that undo may not be safe.
   if (migration !== undefined) {
     const { purpose, command } = afterMigration(`Job ${migration}`, undefined, namespace);
     return { subject: name, text: purpose, command };
@@ -92,6 +97,7 @@ export const adviceOnCause = (conclusion: Conclusion): Advice | undefined => {
     const { text, command } = manualUndoOf(suspect);
     return withKubectl(name, doubt === undefined ? text : IF_CONFIRMED + text, command);
   }
+  // After a restart for no known reason, a changed Secret is only a guess. `firstCheck` mentions it instead.
   if (secrets === undefined || secrets.reason === 'Restarted') return undefined;
   const check =
     secrets.reason === 'LoginRefused'
@@ -105,8 +111,9 @@ export const adviceOnCause = (conclusion: Conclusion): Advice | undefined => {
 };
 
 /**
- * The advice for a workload whose successful responses have stopped. That may be on purpose, so it prefers the command
- * of the tool that made the change.
+ * Returns the advice for a workload whose successful responses have stopped, or `undefined` if no change is a suspect.
+ * The stop may be on purpose, so the advice is conditional. It prefers to undo the whole deploy, then to use the tool
+ * that manages the object, and only then an edit by hand.
  */
 export const adviceOnStop = (weighing: Weighing | undefined): Advice | undefined => {
   const suspect = weighing?.suspects[0];
@@ -121,7 +128,8 @@ export const adviceOnStop = (weighing: Weighing | undefined): Advice | undefined
     return { subject, text: condition + deployUndo.purpose, command: deployUndo.command };
 
   const { text, command } = manualUndoOf(suspect);
-  // Kubernetes does not record who deletes an object or a field, so a deploy is only a guess.
+  // No deploy is known, but a tool manages the object. Kubernetes does not record who deletes an object or a field, so
+  // it is only a guess that this tool made the change.
   const toolUndo = undoStep(change, workload.namespace);
   if (toolUndo)
     return {
@@ -130,12 +138,13 @@ export const adviceOnStop = (weighing: Weighing | undefined): Advice | undefined
       command: toolUndo.command,
     };
   if (command) return withKubectl(subject, condition + text, command);
+  // Only a deletion has no command of its own. The object has to be created again.
   return withKubectl(subject, text, `apply -n ${workload.namespace} -f MANIFEST`);
 };
 
 /**
- * Returns whether a deploy should be undone as a whole, with its own tool. For a single template, the usual advice
- * says more.
+ * Returns whether a deploy should be undone as a whole, with its own tool. If it changed only one pod template, the
+ * usual advice on that template is more specific.
  */
 const needsOwnTool = ({ objects, migration, origin }: IncidentDeploy): boolean => {
   if (objects.length > 1 || migration !== undefined) return true;
@@ -157,12 +166,14 @@ export const withDependents = (
   const { diagnosis, deploy, state } = report;
   const undoneKeys = deploy?.undo ? deploy.objects.map(keyOf) : [];
   const lastDeploy = { origin: deploy?.origin, toMs: Date.parse(deploy?.lastTime ?? '') };
+  // A workload that the undo of the deploy also rolls back, or deletes, is not broken by that undo.
   const dependents = allDependents.filter(
     (each) => !undoneKeys.includes(keyOf(each.workload)) && !isCreatedBy(each, lastDeploy),
   );
   const forward = forwardStep(dependents);
   if (!diagnosis || !forward || state === 'Resolved') return report;
 
+  /** Puts a warning before the step that undoes the deploy. Any other step stays as it is. */
   const withWarning = (step: ManualStep): ManualStep => {
     if (step.command !== deploy?.undo?.command) return step;
     const purpose = `first check that this breaks no other workload: ${dependentsText(dependents)}. Then ${step.purpose}`;
@@ -178,6 +189,7 @@ export const withDependents = (
     diagnosis: { ...diagnosis, ...advice },
     ...(report.manualStep && { manualStep: withWarning(report.manualStep) }),
   };
+  // `hasDependents` means that an earlier pass has added the warning, which must not be added twice.
   if (!deploy?.undo || deploy.hasDependents) return corrected;
   return {
     ...corrected,
@@ -186,12 +198,13 @@ export const withDependents = (
 };
 
 /**
- * Replaces the advice on one object where that would undo only half of a deploy, or is the very fix that was refused.
+ * Replaces the advice to undo one object in two cases. If Homeostat has refused that very undo, the advice becomes the
+ * manual step of the refusal. If it would undo only half of a deploy, it becomes the undo of the whole deploy.
  */
 export const withWholeAdvice = (report: IncidentReport): IncidentReport => {
   const { diagnosis, deploy, manualStep, reason, state } = report;
   if (!diagnosis || state === 'Resolved') return report;
-  const advising = ({ purpose, command }: ManualStep, prefix = ''): IncidentReport => {
+  const withAdviceFrom = ({ purpose, command }: ManualStep, prefix = ''): IncidentReport => {
     const advice = adviceFields({
       subject: diagnosis.cause?.name,
       text: prefix + purpose,
@@ -199,9 +212,9 @@ export const withWholeAdvice = (report: IncidentReport): IncidentReport => {
     });
     return { ...report, diagnosis: { ...diagnosis, ...advice } };
   };
-  if (manualStep && REFUSAL_REASONS.includes(reason ?? '')) return advising(manualStep);
+  if (manualStep && REFUSAL_REASONS.includes(reason ?? '')) return withAdviceFrom(manualStep);
   if (!deploy?.undo || !needsOwnTool(deploy)) return report;
-  return advising(deploy.undo, diagnosis.doubt === undefined ? '' : IF_CONFIRMED);
+  return withAdviceFrom(deploy.undo, diagnosis.doubt === undefined ? '' : IF_CONFIRMED);
 };
 
 /** Returns the sentence that precedes the advice on another cause. */

@@ -54,6 +54,7 @@ interface Context extends Involved {
   readonly hasBackend: boolean;
 }
 
+/** Returns the pods that were created with a new template, or after an edit of a ConfigMap that they use. */
 const podsStartedWith = (
   { kind, atMs, object }: WorkloadChange,
   { pods }: Context,
@@ -66,12 +67,13 @@ const podsStartedWith = (
       );
 
 /**
- * Returns whether a healthy pod has the change. Ready pods are known to be healthy only if the fault is confined to
- * one other pod, or is that other pods are not Ready.
+ * Returns whether a healthy pod has the change, which speaks against the change as the cause. A Ready pod can still
+ * fail requests. So it counts as healthy only if the fault is confined to one other pod, or if the only symptom is that
+ * other pods are not Ready.
  */
 const isInHealthyPod = (change: WorkloadChange, context: Context): boolean => {
   const { fault, cause } = context;
-  // Memory fills up in one pod after the other.
+  // Memory fills up in one pod after the other, so a pod that is still healthy may just be the next to fail.
   if (fault.outage?.reason === 'OOMKilled' || (cause?.ownKind ?? fault.kind) === 'Memory')
     return false;
   const harmsRequests = fault.detectors?.some((each) => each === 'ErrorRate' || each === 'Latency');
@@ -111,7 +113,8 @@ const hasServedInAll = (change: WorkloadChange, context: Context): boolean => {
   const hasServed = (pod: ObservedPod): boolean => {
     const readyMs = pod.readySinceMs ?? 0;
     const isOldEnough = pod.facts.createdAtMs <= fault.onsetMs - SERVED_MS.created;
-    // A pod that became Ready after the fault began had lost its readiness in between.
+    // Kubernetes keeps only the time at which a pod last became Ready. If that is after the fault began, the pod has
+    // lost its readiness in between, and the time says nothing against it having served before.
     const wasReadyEarly = readyMs <= fault.onsetMs - SERVED_MS.ready || readyMs > fault.untilMs;
     return podsWithChange.includes(pod) && isOldEnough && wasReadyEarly;
   };
@@ -126,16 +129,19 @@ const podFactsOf = (
   change: WorkloadChange,
   context: Context,
 ): Pick<Candidate, 'pods' | 'servingMs'> => {
+  // Other changes, such as one to a Service, reach all pods at once, so there are no pods to compare.
   if (change.kind !== 'Template' && change.kind !== 'ConfigMap') return {};
   const { fault, cause, role, workload } = context;
+  // Infinity if no pod with the change is Ready.
   const servingMs = Math.min(
     ...podsStartedWith(change, context).flatMap((pod) => pod.readySinceMs ?? []),
   );
   if (hasServedInAll(change, context)) return { servingMs, pods: 'ServedWell' };
-  // The analysis compares the pods of a release.
+  // The tests below are for ConfigMaps. The old and new pods of a release are compared by the analysis instead.
   if (change.kind === 'Template') return { servingMs };
   if (role === 'cause' && isInHealthyPod(change, context))
     return { servingMs, pods: 'HealthyHaveIt' };
+  // The pods worked at first with the edited ConfigMap, and the fault began only later.
   const hasStartedWell =
     fault.kind !== 'Configuration' &&
     fault.onsetMs - servingMs > AT_ONCE_MS &&
@@ -151,7 +157,9 @@ const podFactsOf = (
  */
 const undoes = (later: WorkloadChange, change: WorkloadChange): boolean => {
   if (isHomeostatChange(later)) return true;
+  // A deletion is undone by creating the object again without any difference.
   if (change.operation === 'Deleted') return later.operation !== 'Deleted' && !isEdit(later);
+  // Without the changed fields, nothing can show that they were set back.
   if (change.fields.length === 0) return false;
   return change.fields.every((field) => isInverse({ ...change, fields: [field] }, later));
 };
@@ -175,15 +183,18 @@ const undoneAtMs = (
   { changes, pods, fault }: Context,
 ): number | undefined => {
   const { kind, object, atMs } = change;
+  // Only the object's last change can be the undo: after any other, the object has changed again.
   const undo = changes.findLast(
     (each) => each.kind === kind && each.object.name === object.name && !isRestartOnly(each),
   );
   if (undo === undefined || undo.atMs <= atMs || !undoes(undo, change)) return undefined;
-  // The pods that came back have a fault of their own.
+  // The workload was scaled up again and still has an outage. Its new pods then have a fault of their own, so the undo
+  // counts as complete without waiting for them to become Ready.
   if (kind === 'Replicas' && fault.outage !== undefined) return undo.atMs;
   if (pods.length === 0 || pods.some((pod) => stillRunsWith(change, undo.atMs, pod)))
     return undefined;
-  // The pods of a later release say nothing about when the undo was complete.
+  // The undo is complete when all pods are Ready. If a later release has replaced the pods, their times say nothing
+  // about the undo, so the time of that release is the upper limit.
   const nextRelease = changes.find(
     (each) => each.kind === 'Template' && each.atMs > undo.atMs + BEFORE_MS.usual,
   );
@@ -209,6 +220,7 @@ const withOwnManager = (change: WorkloadChange, state: LoggedState): WorkloadCha
   return isOwn ? { ...change, manager: FIELD_MANAGER } : change;
 };
 
+/** Returns one candidate for each change and each involved workload that the change reaches. */
 export const candidatesOf = (
   state: LoggedState,
   involved: readonly Involved[],
@@ -219,6 +231,7 @@ export const candidatesOf = (
     const { workload, role } = each;
     const { createdAtMs = 0 } =
       state.workloads(workload.namespace).find(({ ref }) => ref.uid === workload.uid) ?? {};
+    // A new quota is kept even then, because it can keep the pods of the new workload from being created.
     const isPartOfInstallation = ({ kind, operation, atMs }: WorkloadChange): boolean =>
       operation === 'Created' && kind !== 'Quota' && Math.abs(atMs - createdAtMs) <= INSTALLED_MS;
     const lookbackMs = role === 'cause' ? CAUSE_LOOKBACK_MS : BEFORE_MS.listed;

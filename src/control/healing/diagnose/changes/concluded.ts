@@ -43,6 +43,7 @@ const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string
     'its requests only take other steps than before, as they also do once a cache is warm',
 };
 
+/** Says when a change came. An old change that has a `loadedMs` became a suspect when a container started with it. */
 const timingText = ({ atMs, loadedMs }: WeighedChange['change'], onsetMs: number): string => {
   const seconds = Math.round((onsetMs - atMs) / 1_000);
   if (seconds > MAX_RECENT_SECONDS)
@@ -77,17 +78,20 @@ const signsOf = (
   return suspect ? [signOf(suspect, fault), ...kept] : kept;
 };
 
+/** Builds the suspect for the cause that a conclusion names. `ranked` is the first suspect of the analysis. */
 const causeOf = (
   { workload, kind }: NonNullable<Conclusion['cause']>,
   weighing: Weighing,
   ranked: Suspect | undefined,
 ): Suspect => {
   const { suspect, doubt } = weighing.conclusion;
+  // A cause in doubt keeps the probability that the ranking gave it, if it was ranked first there.
   const probabilityInDoubt =
     ranked && ranked.party.workload?.uid === workload.uid
       ? ranked.probability
       : UNRANKED_PROBABILITY;
   return {
+    // A deleted workload has no uid, so only its name is kept.
     party: { name: workload.name, workload: workload.uid === undefined ? null : workload },
     podUid: null,
     kind,
@@ -97,21 +101,29 @@ const causeOf = (
   };
 };
 
-/** Keeps the victims of the ranking, and links those of its first suspect to the new cause. */
+/** Keeps the victims of the ranking, and links those of its first suspect to the new cause, `causeName`. */
 const victimsOf = (
   ranked: Disturbance | null,
-  name: string,
+  causeName: string,
   { doubt }: Conclusion,
 ): Disturbance['victims'] => {
   if (ranked === null) return [];
   const [{ party }] = ranked.suspects;
-  const victims = ranked.victims.filter((each) => each.party.name !== name);
+  const victims = ranked.victims.filter((each) => each.party.name !== causeName);
+  // The blame moves from the workload that fails to a callee that was changed, so the former becomes the first victim.
   if (doubt === 'CalleeChanged')
     return [
-      { party, through: name, text: 'the errors begin here', namespace: party.workload?.namespace },
+      {
+        party,
+        through: causeName,
+        text: 'the errors begin here',
+        namespace: party.workload?.namespace,
+      },
       ...victims,
     ];
-  return victims.map((each) => (each.through === party.name ? { ...each, through: name } : each));
+  return victims.map((each) =>
+    each.through === party.name ? { ...each, through: causeName } : each,
+  );
 };
 
 const doubtText = ({ conclusion, place }: Weighing): string | undefined =>
@@ -128,9 +140,11 @@ export const blameChange = (
   const [first, ...others] = ranked?.suspects ?? [];
   const cause = causeOf(conclusion.cause, weighing, first);
   const { name } = cause.party;
+  // A suspect change ends the doubt of the ranking. Without one, the cause is no better known than before.
   const rankedDoubt = conclusion.suspect ? null : (ranked?.doubt ?? null);
   const doubt = doubtText(weighing) ?? rankedDoubt;
-  const otherSuspects = doubt === null ? [] : others.filter(({ party }) => party.name !== name);
+  const isConfirmed = doubt === null;
+  const otherSuspects = isConfirmed ? [] : others.filter(({ party }) => party.name !== name);
   return {
     onsetMs: fault.onsetMs,
     suspects: [cause, ...otherSuspects],
@@ -148,7 +162,11 @@ export const doubtByChanges = (
   return { ...ranked, doubt: doubtText(weighing) ?? ranked.doubt };
 };
 
-/** A conclusion reaches the actionable cause only if it shows that the ranked suspect is no reason to act. */
+/**
+ * Applies a conclusion to the ranking from which the actionable cause comes. Most conclusions change only the reported
+ * cause, and leave this ranking as it is. The exception is one with `overrules`, which shows that restarting or rolling
+ * back the ranked suspect would be wrong.
+ */
 export const overruleRanking = (
   ranked: Disturbance | null,
   weighing: Weighing | undefined,

@@ -66,11 +66,14 @@ const doubtOf = (
   fault: FaultFacts,
 ): Doubt | undefined => {
   if (verdict === 'Certain') return undefined;
+  // Each of these two checks has a doubt of the same name.
   if (check === 'CalleeChanged' || check === 'OneOfReleases') return check;
   if (!fault.isConfirmed || role !== 'cause') return 'OnlyTime';
   // Memory also fills up with more data or more requests.
   if (fault.isOutOfMemory && change.kind === 'ConfigMap') return 'OnlyTime';
-  // Nothing shows when a mounted file is read, so there are no pods to compare.
+  // No container has started with the edit, so it can have taken effect only through a mounted file. Nothing shows when
+  // such a file is read, so pods with and without the edit cannot be compared. A lost node or an unreachable callee may
+  // then be the cause just as well.
   const isUncompared = change.kind === 'ConfigMap' && change.loadedMs === undefined;
   if (isUncompared && fault.hasLostPod) return 'OnlyTime';
   return isUncompared && hasError(fault, 'Unreachable') ? 'CalleeMayHaveFailed' : undefined;
@@ -85,6 +88,7 @@ const blameSuspectChange = (suspect: WeighedChange, fault: FaultFacts): Conclusi
   return { cause, suspect, doubt: doubtOf(suspect, fault) };
 };
 
+/** Decides whether the first suspect change is the cause, or only the first thing to check. */
 const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   const [first] = suspects;
   const blamesRelease = fault.kind === 'Rollout' || fault.release !== undefined;
@@ -96,10 +100,13 @@ const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   const blamed = blameSuspectChange(first, fault);
   const mayHaveMigrated = ['SinceMigration', 'BadStatements'].includes(first.check);
   const job = mayHaveMigrated ? migrationOf(first, fault) : undefined;
+  // The previous version may not work with migrated data, so the release must not simply be rolled back.
   if (job) return { ...blamed, migration: job.name, doubt: 'ReleaseMigrated', overrules: true };
+  // These checks blame a change that the analysis has not, so acting on its first suspect would miss the cause.
   if (['CalleeChanged', 'OneOfReleases', 'BadStatements'].includes(first.check))
     return { ...blamed, overrules: true };
 
+  // Any other change becomes the cause only if it is at least `Likely`, and all suspects are edits of one workload.
   const areEditsOfOneWorkload = suspects.every(
     (each) => each.workload.name === first.workload.name && !isTemplate(each),
   );
@@ -107,7 +114,8 @@ const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   const outageSaysMore = !blamesRelease && hasExactReason(fault);
   if (first.verdict !== 'Possible' && areEditsOfOneWorkload && !outageSaysMore) return blamed;
 
-  // If the change is on the caller's side, the callee that the analysis blames may be fine.
+  // The change is not named as the cause, but is the first thing to check. If it is on the caller's side, the callee
+  // that the analysis blames may be fine, so that cause gets a doubt.
   const isOnCallerSide = first.role === 'caller' || fault.kind === 'Dns';
   const competes = isOnCallerSide && fault.isConfirmed && !fault.outage;
   return { suspect: first, doubt: competes ? 'ChangeCompetes' : undefined };
@@ -115,12 +123,14 @@ const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
 
 const concludeFromSecrets = (secrets: SecretsToCheck): Conclusion => {
   const { reason, workload } = secrets;
+  // Nothing says that a Secret has changed, so the Secrets are only listed, and the cause stays.
   if (reason === 'Restarted') return { secrets };
   return {
     secrets,
     cause: { workload, kind: 'Configuration' },
     doubt: reason,
-    // A rollback would load the new values again, but an abort keeps the pods that have the previous values.
+    // A rollback starts new pods, which would load the new values of the Secret again, so it is ruled out. Aborting a
+    // rollout can still help, because that keeps the old pods, which have the previous values.
     overrules: reason === 'Reloaded' && !isUndoneByAbort(workload.kind),
   };
 };
@@ -140,12 +150,14 @@ const withdrawRefutedEdit = ({
   const edit = weighed
     .filter((each) => each.role === 'cause' && (isRefuted(each) || isUndone(each)))
     .find(({ change }) => signs.some(({ configMap }) => configMap === change.object.name));
+  // The workload stays the cause, with the kind of fault that it would have without the edit.
   return edit && ownKind && { cause: { workload: edit.workload, kind: ownKind } };
 };
 
 /**
- * Returns whether a workload that looks silent may be working. Its pods are Ready, and it has one caller at most,
- * whose lookups or packets may be lost.
+ * Returns whether a workload that looks silent may be working. Its pods are Ready, and it has one caller at most, whose
+ * lookups or packets may be lost. Ready says little about a pod without an HTTP probe, so such a pod counts only if the
+ * calls time out, as lost packets would make them.
  */
 const mayBeUp = ({ observed: { pods, disturbance }, fault }: Input): boolean =>
   fault.kind === 'Silent' &&
@@ -160,11 +172,13 @@ const mayBeUp = ({ observed: { pods, disturbance }, fault }: Input): boolean =>
 const isOnlyDifferent = ({ observed, fault }: Input): boolean =>
   fault.kind === 'Code' && observed.disturbance?.suspects[0].isOnlyDifferent === true;
 
+/** A suspect change goes before a Secret, because changes are observed, while a changed Secret is only inferred. */
 export const conclusionOf = (input: Input): Conclusion => {
   const { fault, weighed, suspects, secrets } = input;
   const conclusion =
     secrets && suspects.length === 0 ? concludeFromSecrets(secrets) : concludeFromSuspects(input);
-  // A rollout that only loads an edit is no bad release.
+  // A rollout that only restarts the pods to load an edit is no bad release, and rolling it back would not undo the
+  // edit. So it always overrules the analysis. The cause is the one found above, or else the configuration.
   const restart = weighed.find(({ check }) => check === 'RestartForEdit');
   if (restart !== undefined) {
     if (conclusion.cause) return { ...conclusion, overrules: true };

@@ -38,7 +38,10 @@ const CRASHED_MS = 30_000;
 const FAILED_BEFORE_MS = 30_000;
 /** Objects have their times in whole seconds. */
 const ROUNDING_MS = 1_000;
-/** Changing these fields of a template does not change which settings its program needs. */
+/**
+ * Changing these fields of a template does not change which settings its program needs. The three alternatives match
+ * the pod's labels and annotations, a container's resources, and the fields for scheduling and termination.
+ */
 const INCIDENTAL_FIELDS =
   /\.template\.metadata\.|\]\.resources\.|\.spec\.(affinity|nodeSelector|tolerations|topologySpreadConstraints|priorityClassName|terminationGracePeriodSeconds)$/;
 
@@ -92,7 +95,8 @@ const currentReleaseOf = ({ templates }: Consumer): ObservedChange | undefined =
   for (const each of templates) {
     const fields = each.fields.filter(({ path }) => !INCIDENTAL_FIELDS.test(path));
     if (fields.length === 0 || isRestartOnly({ ...each, fields })) continue;
-    // Undoing an undo brings the release back.
+    // `kept` is a stack of releases, from which a rollback removes the top one. A user's undo that finds it empty has
+    // taken back a rollback, or a release that is not in the log, so it counts as a release itself.
     if (isHomeostatChange(each) || (each.isUndo && kept.length > 0)) kept.pop();
     else kept.push(each);
   }
@@ -122,6 +126,8 @@ const wasFixedBy = ({ atMs }: SharedEdit, consumer: Consumer, context: Dependent
   const wasReadyBefore = pods.some(({ readySinceMs }) => (readySinceMs ?? 0) < atMs - ROUNDING_MS);
   if (pods.length === 0 || wasReadyBefore) return false;
 
+  // One way to show that it did not work: a recent release had replaced a known version, and had not served until the
+  // edit came.
   const release = currentReleaseOf(consumer);
   const hasRecentRelease = release !== undefined && release.atMs > atMs - CORRECTED_MS;
   if (hasRecentRelease && versions?.before(workload.ref, release.atMs) !== undefined) {
@@ -145,6 +151,7 @@ const reasonOf = (
   const { object, ports, atMs } = edit;
   const { workload, addresses } = consumer;
   const versionMs = versionMsOf(consumer);
+  // Only the pods of the current version show whether it works with the edit.
   const pods = consumer.pods.filter(({ facts }) => facts.createdAtMs > versionMs - 2 * ROUNDING_MS);
   // A workload that fails with the edit loses nothing by an undo.
   if (pods.length > 0 && pods.every((pod) => isFailing(pod, context.nowMs))) return undefined;
@@ -157,7 +164,8 @@ const reasonOf = (
 
   // The object is a Service.
   if (ports.some((port) => addresses.includes(addressDigest(object.name, port)))) return 'Calls';
-  // A newer version that names the Service may use a new port without naming that.
+  // No setting has a new port. A version that was deployed after the edit and names the Service may still use one, for
+  // example as a default in its code. `Infinity` selects its newest manifests.
   if (ports.length === 0 || !isNewerThanEdit || context.versions === undefined) return undefined;
   return needsOf(context.versions, workload.ref, Infinity).hosts.has(object.name)
     ? 'Calls'
@@ -211,7 +219,7 @@ export const dependentsOf = (
   const [first] = edits;
   if (first === undefined) return [];
   const consumers = context.changes.consumers(first.object.namespace);
-  // A Job, such as a hook of the deploy, does not start again.
+  // A Job, such as a hook of the deploy, does not start again, so an undo cannot break it.
   return consumers
     .filter(({ workload: { ref } }) => ref.kind !== JOBS.kind && !except.includes(keyOf(ref)))
     .flatMap((consumer) => dependencyOf(consumer, edits, context) ?? []);

@@ -22,7 +22,11 @@ export interface Deployed {
   readonly jobs: readonly SeenJob[];
 }
 
-/** `kubectl scale` and controllers that write one object have a field manager too, but are no deploy to a user. */
+/**
+ * Returns whether a user would call these changes a deploy. `kubectl scale` and controllers that write one object have
+ * a field manager too, but are none. Without a known origin, such as a Helm release, it takes several changes or
+ * `kubectl apply`, whose manager is `kubectl` (server-side) or `kubectl-client-side-apply`.
+ */
 const isWorthNaming = ({ origin, manager, changes }: Deploy): boolean => {
   if (origin !== undefined) return true;
   if (changes.every(({ kind }) => kind === 'Replicas')) return false;
@@ -52,6 +56,7 @@ export const deployOf = (
   const bySameDeployer = suspected.filter((each) => isSameDeployer(each, first));
   const { origin, toMs } = bySameDeployer.at(-1) ?? first;
   const changes = bySameDeployer.flatMap((each) => each.changes);
+  // The suspects go first, so that they are not among the objects that the limit cuts off.
   const objects = objectsIn([...changes.filter(isSuspect), ...changes]);
   // After several deploys in a row, the previous revision is not known to be good.
   const isRepeated = deploys.some(

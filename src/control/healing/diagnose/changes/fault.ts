@@ -53,17 +53,21 @@ const quotesIn = (disturbance: Disturbance | null): readonly Quote[] => [
   ...callersIn(disturbance),
 ];
 
+/** Returns the classes of the errors that the cause and its callers show, in spans or in logs. */
 export const errorsIn = (disturbance: Disturbance | null) =>
   quotesIn(disturbance).flatMap(({ errors = [] }) => errors);
 
 /**
- * Returns the errors that do not come from logs. Clients can write into logs, so only these may speak against an undo.
+ * Returns the errors that do not come from pod logs. Clients can write into logs, so only these may speak against an
+ * undo.
  */
 export const unloggedErrorsIn = (disturbance: Disturbance | null) =>
   quotesIn(disturbance).flatMap((each) => ('isLogged' in each ? [] : (each.errors ?? [])));
 
 /** Returns the name of the Service in a host such as `db:5432` or `db.shop.svc`, if that is in the namespace. */
 const serviceIn = (namespace: string, host: string): string | undefined => {
+  // A host without a dot has no second label, and is in the caller's own namespace. A colon that is left after the port
+  // is removed belongs to an IPv6 address.
   const [name = '', hostNamespace = namespace] = host.replace(/:\d+$/, '').split('.');
   return hostNamespace === namespace && !name.includes(':') ? name : undefined;
 };
@@ -72,11 +76,15 @@ const serviceIn = (namespace: string, host: string): string | undefined => {
 export const calledServices = (namespace: string, disturbance: Disturbance | null): string[] => {
   const party = disturbance?.suspects[0].party;
   const hosts = quotesIn(disturbance).flatMap((each) => each.hosts ?? []);
+  // A suspect that is no workload is named after the host that is called.
   if (party?.workload === null) hosts.push(party.name);
   return hosts.flatMap((host) => serviceIn(namespace, host) ?? []);
 };
 
-/** Returns whether the fault is in one pod while a comparable pod exists. The pod of a stuck release has none. */
+/**
+ * Returns whether the fault is in one pod, and another pod exists to compare it with: one that is Ready, or has the
+ * same template. The only new pod of a stuck release does not count if the old pods are down too.
+ */
 const affectsOnePod = (pods: readonly PodFacts[], cause: Suspect | undefined): boolean => {
   const faulty = pods.find(({ uid }) => uid === cause?.podUid);
   if (faulty === undefined) return false;
@@ -88,6 +96,9 @@ const affectsOnePod = (pods: readonly PodFacts[], cause: Suspect | undefined): b
 const wasOomKilled = ({ containers }: PodFacts): boolean =>
   containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled');
 
+/**
+ * Returns whether a symptom says only that pods are not Ready. An outage that names a Service is about that Service.
+ */
 const isReadinessSymptom = ({ outage, classification }: Evidence): boolean =>
   outage ? outage.service === undefined : classification === 'never-ready';
 

@@ -48,7 +48,12 @@ export class IncidentChanges {
     this.#tracker = tracker;
   }
 
-  /** Returns `undefined` if there is nothing to diagnose. */
+  /**
+   * Gives the recent changes their verdicts, and updates the change log and the cache on the way. Returns `undefined`
+   * if the symptoms have ended, or for a concurrency finding, which names its own cause.
+   * @param verdict the verdict on the last release, if that is a suspect
+   * @param backendUids the workloads that the failing one may call without a trace
+   */
   async weigh(
     incident: Incident,
     incidentCase: IncidentCase | null,
@@ -126,7 +131,9 @@ export class IncidentChanges {
       namespace,
       disturbance,
       symptoms: incidentCase.symptoms,
+      // The verdict counts only while the analysis suspects the release.
       release: cause?.release && verdict?.verdict,
+      // An Incident without a status is being opened in this pass.
       detectedMs: incident.status ? occurredAtMs(incident) : clock.wallMs(),
       history: this.#versions,
       jobs: state.changes.jobs.in(namespace),

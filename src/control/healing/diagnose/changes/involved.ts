@@ -49,7 +49,8 @@ const unrelatedTo = (
     uid === undefined || (!called.has(uid) && calledBy(uid).length === 0);
   // An affected workload that is in no trace may call any other.
   if (affected.some(isUntraced)) return new Set();
-  // `undefined` stands for the callees that are no workload. The loop also visits the uids that it adds.
+  // `undefined` is the uid of every callee that is no workload. Counting it as reached keeps it out of the result. The
+  // loop also visits the uids that it adds, so it follows the calls to any depth.
   const reached = new Set([undefined, ...affected]);
   for (const uid of reached) for (const callee of calledBy(uid)) reached.add(callee);
   return new Set([...called].filter((uid) => !reached.has(uid)));
@@ -60,10 +61,13 @@ const uidsByRole = (
   disturbance: Disturbance | null,
   calleesOf: CalleesOf,
 ): Readonly<Record<Role, readonly Uid[]>> => {
+  // Without a ranking, the Incident's own workload is taken as the cause.
   const causeUid = disturbance === null ? subjectUid : disturbance.suspects[0].party.workload?.uid;
   const callerUids = callersIn(disturbance).map(uidOf);
-  // A cause that is no workload, such as a failed lookup or an unknown host, is one of the things that its callers call.
-  const callingUids = causeUid === undefined ? [...callerUids, subjectUid] : [causeUid];
+  // A cause that is no workload, such as a failed lookup or an unknown host, calls nothing. The real cause may be
+  // anything that its callers call, so their callees get the role instead.
+  const causeIsNoWorkload = causeUid === undefined;
+  const callingUids = causeIsNoWorkload ? [...callerUids, subjectUid] : [causeUid];
   return {
     cause: [causeUid],
     caller: callerUids.length === 0 ? [subjectUid] : callerUids,
@@ -106,10 +110,12 @@ export const involvedIn = (
     isUnrelated: unrelated.has(workload.uid),
   }));
 
-  // A large namespace is cut off. So within a role, those go first whose name resembles that of a changed object.
+  // Only `MAX_WORKLOADS` are kept. So within a role, those go first that seem to have a change: an object with their
+  // name has changed, or with their name and one suffix, such as `web-config` for `web`.
   const changedNames = new Set(
     changes.flatMap(({ object: { name } }) => [name, name.replace(/-[^-]*$/, '')]),
   );
+  // The factor 2 makes the role outweigh the name.
   const rankOf = ({ role, workload }: Involved): number =>
     2 * ROLES.indexOf(role) - Number(changedNames.has(workload.name));
   return involved.sort((a, b) => rankOf(a) - rankOf(b)).slice(0, MAX_WORKLOADS);

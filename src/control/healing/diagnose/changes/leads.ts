@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Matches the changes that an Incident lists first, its *change leads*, with the change log. The log is in memory, so
- * a lead can be *unlogged*: an earlier leader wrote it into the status, and this process has not seen the change.
+ * Matches the changes that an Incident lists first, its *change leads*, with the change log. A change lead is a suspect
+ * change or a Secret to check. It has nothing to do with the leads of causes/leads.ts, which come from pod logs, probes
+ * and CPU time. In this file, "lead" always means a change lead, and "the log" is the change log.
+ *
+ * The log is in memory, so it is empty after the operator restarts. A lead can therefore be *unlogged*: an earlier
+ * operator process wrote it into the Incident's status, and this process has not seen the change.
  */
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
@@ -30,6 +34,7 @@ export interface ChangeLead {
   readonly row: IncidentChange;
 }
 
+/** Returns whether two records describe the same write to an object, although their times may differ a little. */
 export const isSameWrite = (a: ChangeId, b: ChangeId): boolean =>
   a.kind === b.kind &&
   a.object.kind === b.object.kind &&
@@ -37,6 +42,7 @@ export const isSameWrite = (a: ChangeId, b: ChangeId): boolean =>
   a.operation === b.operation &&
   Math.abs(a.atMs - b.atMs) <= SAME_MS;
 
+/** Reads the identity of a change from its row in the status. A row without a time, as for a Secret, gets time 0. */
 export const idOf = ({ type, kind, name, operation, time = '' }: IncidentChange): ChangeId => ({
   kind: type,
   object: { kind, name },
@@ -47,7 +53,7 @@ export const idOf = ({ type, kind, name, operation, time = '' }: IncidentChange)
 /** Builds a lead from a row alone, for a change that the log of this process may not have. */
 export const unloggedLead = (row: IncidentChange): ChangeLead => ({ change: idOf(row), row });
 
-/** Returns the newest verdict on each lead that is in the log. A lead matches all writes within {@link SAME_MS}. */
+/** Looks each lead up in the log, and returns its change with the verdict of this pass. Unlogged leads are left out. */
 export const verdictsOnLeads = (
   leads: readonly ChangeLead[],
   weighed: readonly WeighedChange[],
@@ -56,10 +62,18 @@ export const verdictsOnLeads = (
     const matching = weighed.filter(
       (each) => each.workload.name === row.workload && isSameWrite(each.change, change),
     );
-    return matching.findLast((each) => !isRestartOnly(each.change)) ?? matching[0] ?? [];
+    // A lead matches every write within `SAME_MS`, such as a new image and a `kubectl rollout restart` right after it.
+    // The last write that is more than a restart then stands for the lead.
+    const lastRealChange = matching.findLast((each) => !isRestartOnly(each.change));
+    // If all matches are restarts, the lead is itself a restart, and the first is taken. Without any match, `flatMap`
+    // drops the lead for the empty list.
+    return lastRealChange ?? matching[0] ?? [];
   });
 
-/** A restarted operator sees only an object's last write, as an update without fields. */
+/**
+ * Returns whether it is known what a change did. That is not so for a change from before the operator started: it sees
+ * only that the object was written, and records an update without fields.
+ */
 const hasDetails = ({ fields, operation }: IncidentChange | WeighedChange['change']): boolean =>
   fields.length > 0 || operation !== 'Updated';
 
@@ -68,19 +82,27 @@ interface WeighedLeads {
   readonly weighed: readonly WeighedChange[];
 }
 
+/** Returns whether a lead is a suspect change of which both the time and the details are known. */
 const isDetailedSuspect = ({ row }: ChangeLead): boolean =>
   row.suspect === true && row.time !== undefined && hasDetails(row);
 
-/** Returns the current leads, or the earlier ones if those have a suspect that only an earlier leader has seen. */
+/**
+ * Chooses between the leads of this pass and the `earlier` ones, which the Incident already lists. Usually those of
+ * this pass win. But after a restart of the operator the log lacks the suspect change, and the Incident would lose it.
+ * In that case the earlier leads stay.
+ */
 export const withUnlogged = (
   { leads, weighed }: WeighedLeads,
   earlier: readonly ChangeLead[],
 ): readonly ChangeLead[] => {
+  // This process has seen a suspect change itself, so it needs nothing from the status.
   if (leads.some(isDetailedSuspect)) return leads;
+  // New evidence has cleared one of the earlier leads, so that list is outdated.
   if (verdictsOnLeads(earlier, weighed).some(isRefuted)) return leads;
+  // An entry without details does not count as logged, because it says less than the earlier lead does.
   const isLogged = (lead: ChangeLead): boolean =>
     verdictsOnLeads([lead], weighed).some(({ change }) => hasDetails(change));
   const hasUnloggedSuspect = earlier.some((lead) => isDetailedSuspect(lead) && !isLogged(lead));
-  // All earlier leads stay, because the guard against undoing half of a deploy reads them.
+  // All earlier leads stay, not just the unlogged ones, because the guard against undoing half of a deploy reads them.
   return hasUnloggedSuspect ? earlier : leads;
 };

@@ -18,6 +18,7 @@ const step = (purpose: string, command: string): ManualStep => ({
 
 const kubectlStep = (manager: string, namespace: string): ManualStep | undefined => {
   if (!manager.startsWith('kubectl') || !isDeployTool(manager)) return undefined;
+  // Server-side apply has the field manager `kubectl`. Client-side apply has `kubectl-client-side-apply`.
   const serverSide = manager === 'kubectl' ? ' --server-side' : '';
   return step(
     'apply all manifests of the previous version, with `-k` for Kustomize',
@@ -50,6 +51,7 @@ export const undoStep = (
       `argocd app sync ${application}`,
     );
   }
+  // The remaining kinds, HelmRelease and Kustomization, belong to Flux.
   return step(
     'revert the whole commit in Git, then have Flux apply that',
     `flux reconcile ${kind.toLowerCase()} ${name} -n ${namespace} --with-source`,

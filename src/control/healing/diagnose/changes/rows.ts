@@ -17,6 +17,7 @@ const rowOf = (
   untilMs = Infinity,
 ): IncidentChange => {
   const { kind, object, operation, fields, manager, atMs, loadedMs = Infinity } = change;
+  // The start of a container with the change is preferred. `Infinity` stands for a missing time, and is never picked.
   const effectiveMs = [loadedMs, change.effectiveMs ?? Infinity].find((ms) => ms < untilMs);
   return {
     type: kind,
@@ -31,6 +32,7 @@ const rowOf = (
   };
 };
 
+/** Builds the row of a suspect. An undo command that is too long is left out, because a part of it would be wrong. */
 export const suspectRowOf: typeof rowOf = (suspect, untilMs) => {
   const undoCommand = undoCommandOf(suspect.change);
   const showsCommand = undoCommand !== undefined && undoCommand.length <= MAX.command;
@@ -61,7 +63,10 @@ export const secretRows = ({ workload, names }: SecretsToCheck): readonly Incide
     workload: workload.name,
   }));
 
-/** The rows of the recent changes to the workloads that take part in a fault. */
+/**
+ * Returns the rows of the changes that took effect within `BEFORE_MS.listed` before a fault. A workload with the role
+ * `other` is left out, unless something suggests that the cause calls it.
+ */
 export const recentRows = (
   candidates: readonly (Candidate & Involved)[],
   fault: FaultFacts,

@@ -31,8 +31,9 @@ const secretsOf = (pods: readonly ObservedPod[]): readonly string[] => [
 ];
 
 /**
- * Returns the Secrets whose change has restarted the pods. Reloader names its variable after the Secret. A chart's
- * checksum annotation covers all its Secrets.
+ * Returns the Secrets whose change has restarted the pods, as far as the changed fields of the template show. Reloader
+ * sets a variable that is named after the Secret: `STAKATER_DB_LOGIN_SECRET` for `db-login`. A chart's annotation, such
+ * as `checksum/secret`, names none, so it counts for all Secrets of the pods.
  */
 export const reloadedSecrets = (
   change: ObservedChange,
@@ -82,6 +83,7 @@ export const secretsToCheck = (
 
   const reloaded = wasRestarted ? reloadedSecrets(template.change, podsOf(template)) : [];
   const newPodsFail = fault.kind === 'Rollout' || fault.outage;
+  // The pods fail since they were restarted for certain Secrets, so exactly those are named.
   if (template && reloaded.length > 0 && !isLoginRefused && newPodsFail)
     return {
       reason: 'Reloaded',
@@ -89,6 +91,8 @@ export const secretsToCheck = (
       names: reloaded.slice(0, MAX_SECRETS),
     };
 
+  // Otherwise the Secrets of the client are ranked. If the cause is a server that refuses the calls, the client is its
+  // caller. If not, the cause itself is the client.
   const clientRole = isKnownOnlyByCalls(fault) ? 'caller' : 'cause';
   const client = involved.find(
     (each) => each.role === clientRole && secretsOf(podsOf(each)).length > 0,

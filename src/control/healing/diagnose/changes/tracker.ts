@@ -43,7 +43,10 @@ export class ChangeTracker {
     await Promise.allSettled(workloads.map(({ ref }) => this.#exchange(ref, sinceMs)));
   }
 
-  /** Sends the edits of all suspects to the analysis. Returns true if an edit was new, so that the ranking is outdated. */
+  /**
+   * Sends the edits of all suspects to the analysis, the likeliest suspects first. Returns true if an edit was new, so
+   * that the ranking is outdated.
+   */
   async sendToAnalysis(disturbances: readonly Disturbance[]): Promise<boolean> {
     const ranked = disturbances
       .flatMap(({ suspects, onsetMs }) =>
@@ -58,6 +61,7 @@ export class ChangeTracker {
     return (await Promise.all(sent)).includes(true);
   }
 
+  /** Returns whether the last exchange failed to read the workload's ConfigMaps. It is false before the first one. */
   hasUnreadSettings(workloadUid: string): boolean {
     return this.#exchanged.get(workloadUid)?.isRead === false;
   }
@@ -69,13 +73,15 @@ export class ChangeTracker {
     suspects: readonly Involved[] = [],
   ): Promise<void> {
     const ageMs = this.#ports.clock.wallMs() - onsetMs;
-    // A workload with a suspect change is no bystander: its fix is a change too, and decides the outcome.
+    // A *bystander* has no known connection to the fault. A workload with a suspect change is none, whatever its role:
+    // the fix of that change is a change too, which has to be seen to decide the outcome.
     const isSuspect = ({ uid }: WorkloadRef) =>
       suspects.some(({ workload }) => workload.uid === uid);
     const exchanges = involved.flatMap(({ workload, role }) => {
       // A deleted workload has only a name.
       if (!('apiVersion' in workload)) return [];
       const isBystander = role === 'other' && !isSuspect(workload);
+      // For a bystander, an exchange stays valid for as long as the fault is old, so any one since the onset will do.
       return this.#exchange(workload, onsetMs, isBystander ? ageMs : 0);
     });
     // Failures are ignored, because an outage must be reported even if the analysis does not respond.
@@ -94,6 +100,7 @@ export class ChangeTracker {
     const lastMs = this.#exchanged.get(uid)?.atMs ?? -Infinity;
     if (atMs - lastMs < Math.max(MIN_INTERVAL_MS, validMs)) return false;
     const isRead = await this.configMaps.refresh(workload, onsetMs);
+    // An edit whose `effectiveMs` is `null` has not been read by any container yet, so it cannot have caused anything.
     const edits = state.changes
       .of(workload, 0)
       .filter((each) => each.kind === 'ConfigMap' && isEdit(each) && each.effectiveMs !== null)

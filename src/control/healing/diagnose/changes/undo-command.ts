@@ -16,6 +16,7 @@ const fieldsBelow = (prefix: string, fields: readonly ChangedField[]): readonly 
 
 const isAdded = ({ how }: ChangedField): boolean => how === 'added';
 
+/** Returns the arguments that remove new taints or a cordon, or none if the change was anything else. */
 const nodeArguments = ({
   object: { name },
   fields,
@@ -23,11 +24,16 @@ const nodeArguments = ({
 }: ObservedChange): readonly string[] => {
   // Workloads are kept off a control plane on purpose.
   if (isControlPlane || !fields.every(isAdded)) return [];
+  // `kubectl taint` removes a taint that is followed by a minus sign.
   const taints = fieldsBelow('spec.taints.', fields).map(({ path }) => `${path}-`);
   if (taints.length > 0) return ['taint', 'nodes', name, ...taints];
   return fieldsBelow('spec.unschedulable', fields).length > 0 ? ['uncordon', name] : [];
 };
 
+/**
+ * Returns the arguments that delete a new object, restore the limits of a quota, or else restore the whole `spec`.
+ * Returns none if the previous state is not known.
+ */
 const namespacedArguments = (change: ObservedChange): readonly string[] => {
   const { kind, object, operation, fields, previousSpec } = change;
   const target = [`${object.kind.toLowerCase()}/${object.name}`, '-n', object.namespace];
@@ -37,7 +43,7 @@ const namespacedArguments = (change: ObservedChange): readonly string[] => {
   const knowsPreviousLimits =
     limits.length > 0 && limits.every((each) => isAdded(each) || each.from);
   if (knowsPreviousLimits) {
-    // In a merge patch, `null` removes a limit that was added.
+    // A limit that was added has no `from`, so it gets the default `null`. In a merge patch, `null` removes the field.
     const hard = Object.fromEntries(limits.map(({ path, from = null }) => [path, from]));
     return ['patch', ...target, '--type=merge', '-p', JSON.stringify({ spec: { hard } })];
   }
@@ -51,7 +57,8 @@ const namespacedArguments = (change: ObservedChange): readonly string[] => {
 export const undoCommandOf = (change: ObservedChange): string | undefined => {
   if (!['NetworkPolicy', 'Quota', 'Route', 'Node'].includes(change.kind)) return undefined;
   const { kind, object, operation, previousSpec } = change;
-  // A route can have a credential in a header. The command would be shown redacted, and would then write that.
+  // A route can have a credential in a header. The status would show the command with that credential redacted, and
+  // running it would write the placeholder into the route.
   if (kind === 'Route' && hasCredential(previousSpec ?? '')) return undefined;
   // Only a NetworkPolicy can be created again. A route also needs its annotations, which are not kept.
   if (kind === 'NetworkPolicy' && operation === 'Deleted' && previousSpec !== undefined) {

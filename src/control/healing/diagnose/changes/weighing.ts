@@ -81,12 +81,14 @@ const weighCandidates = (
   const suspectsAtOnset = suspectsAmong(weighed, fault).filter((each) =>
     cameWith(each.change, fault),
   );
+  // True for an earlier suspect that served well until the same deployer made a change with which the fault came.
   const hasServed = ({ change, verdict }: WeighedChange): boolean =>
     (verdict === 'Likely' || verdict === 'Possible') &&
     suspectsAtOnset.some(
       (each) => isSameDeployer(each.change, change) && history?.hasServed(change, each.change.atMs),
     );
   if (!weighed.some(hasServed)) return weighed;
+  // The verdicts depend on each other, so all changes are weighed again with this new fact.
   return verdictsOn(
     weighed.map(
       (each): WeighedChange => (hasServed(each) ? { ...each, pods: 'ServedWell' } : each),
@@ -128,6 +130,9 @@ const changeLeadsOf = (
   return leads;
 };
 
+/**
+ * Weighs the changes against one description of the fault, and builds the conclusion and the rows from the verdicts.
+ */
 const weighOnce = (
   state: LoggedState,
   observed: Observed,
@@ -144,7 +149,8 @@ const weighOnce = (
     ({ role, change }) =>
       role === 'cause' && change.kind === 'Template' && !isAfterOnset(change, fault),
   );
-  // The analysis sees a release in the pods, also one from before this process started.
+  // The analysis sees a release in the pods, even one from before this process started. The change log then has no
+  // template for it, so it gets a row of its own, and no conclusion is drawn that could take the blame off it.
   const unloggedRelease =
     fault.kind === 'Rollout' && template === undefined
       ? involved.find(({ role }) => role === 'cause')
@@ -175,6 +181,7 @@ const weighOnce = (
       deploys: deploysIn(state.changes.in(namespace, 0), history),
       jobs: state.changes.jobs.in(namespace),
     },
+    // `mergeRows` drops duplicates and limits the rows. A lead whose row was dropped goes too.
     leads: leads.filter(({ row }) => rows.includes(row)),
     rows,
     unknown: [...new Set(unknown)].sort(),
@@ -201,6 +208,7 @@ export const weighingOf = (
     .filter(({ change }) => !isAfterOnset(change, fault))
     .filter(({ change, pods }) => isJustBefore(change, fault) || pods === 'ServedWell');
   const [firstBlamed] = blamed;
+  // If one of them is a real change that the pods have not cleared, the blame of the analysis stands.
   if (!firstBlamed || blamed.some(competes)) return asRanked;
 
   const wasRestarted = blamed.some(
@@ -218,10 +226,13 @@ export const weighingOf = (
 
   // Choose between the two results. A change of another workload that explains the fault wins.
   const { cause, suspect } = withoutBlame.conclusion;
-  if (cause && suspect?.role === 'other') return withoutBlame;
+  const blamesOtherWorkload = cause && suspect?.role === 'other';
+  if (blamesOtherWorkload) return withoutBlame;
   // A restart may also have brought a Secret or an image tag that had changed.
   if (wasRestarted) return { ...asRanked, isOnlyRestarted: true };
+  // The second weighing still points to a change or a Secret, so it is no reason to withdraw the blame.
   if (cause || suspect) return asRanked;
+  // No change explains the fault. The workload stays the cause, with the kind of fault that it shows by itself.
   return { ...withoutBlame, conclusion: { cause: { workload: firstBlamed.workload, kind } } };
 };
 
@@ -233,6 +244,7 @@ export const changesBefore = (
   state: LoggedState,
   { metadata, spec, status }: Incident,
 ): Pick<IncidentStatus, 'changes'> => {
+  // An Incident with a status has had its first report.
   if (status !== undefined) return {};
   const onsetMs = Date.parse(spec.since ?? metadata.creationTimestamp);
   const times = { onsetMs, untilMs: onsetMs };
@@ -245,8 +257,9 @@ export const changesBefore = (
 };
 
 /**
- * Returns whether a weighing still has the onset of a diagnosis. The onset moves forward as evidence fades, and would
- * then make the fix a suspect.
+ * Returns whether a weighing still has the onset of a diagnosis. The analysis looks at a sliding window, so its onset
+ * moves forward as the first evidence drops out. A fix that came after the real onset would then seem to precede the
+ * fault, and become a suspect.
  */
 export const hasSameOnset = ({ fault }: Weighing, { since }: { readonly since: string }): boolean =>
   fault.onsetMs <= Date.parse(since) + AFTER_MS.reported;

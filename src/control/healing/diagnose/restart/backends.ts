@@ -38,13 +38,17 @@ const MAX_CANDIDATES = { withoutData: 2, stores: 1 } as const;
 /** A liveness probe takes its time to kill a container again, so a trial watches for this long. */
 const MIN_SURVIVAL_SECONDS = 60;
 
+/** Returns whether a workload is a store. Its name counts as a sign only if leads were followed; its pods always do. */
 export const holdsData = ({ decision }: RestartFacts, { workload, pods }: TrialSubject): boolean =>
   decision?.leads ? isStore(decision.leads.around, workload.ref) : pods.some(whyStateful);
 
 const subjectsOf = (input: RestartFacts, refs: readonly WorkloadRef[]): readonly TrialSubject[] =>
   refs.flatMap(({ uid }) => input.subjectOf(uid) ?? []);
 
-/** The class of the error that the diagnosis rests on, or else of the client's. */
+/**
+ * Returns the class of the error that the diagnosis rests on. If a lead has decided without one, there is none.
+ * Otherwise it falls back to the error that the client logs, and then to one in the traces.
+ */
 const errorClassOf = (input: RestartFacts, client: TrialSubject): ErrorClass | undefined => {
   const { check, fault } = input.decision ?? {};
   const decidedClass = fault?.suspects[0].errorClass;
@@ -80,6 +84,8 @@ const namedBackend = (input: RestartFacts, client: TrialSubject): TrialSubject |
   if (!isStore(leads.around, cause)) return input.subjectOf(cause.uid);
 
   const errorClass = errorClassOf(input, client);
+  // The cause is a store. A proxy that logs the same error may only be keeping a dead connection or an old password,
+  // and is cheaper to restart.
   const staleProxies = leads.errors
     .filter(({ classes: [first] }) => first === errorClass && first !== 'PoolExhausted')
     .filter(({ classes }) => classes.some((each) => errorHas(each, 'mayComeFromClientState')))
@@ -102,7 +108,10 @@ const likeliest = (backends: readonly Backend[], max: number): readonly Workload
   return addressed.toSorted((a, b) => a.hop - b.hop).map(({ server }) => server);
 };
 
-/** Returns the workloads that the failing calls go to, according to traces. */
+/**
+ * Returns the workloads that the failing calls go to, according to traces: the first suspect if that is not the client,
+ * or else those behind the Services that the calls name.
+ */
 const tracedServers = (input: RestartFacts, { workload: { ref: client } }: TrialSubject) => {
   const { disturbance, state } = input;
   const cause = disturbance?.suspects[0].party.workload;
@@ -121,10 +130,13 @@ const tracedServers = (input: RestartFacts, { workload: { ref: client } }: Trial
 /** Returns the backends that may be at fault, in the order in which they are tried. */
 const possibleBackends = (input: RestartFacts, client: TrialSubject): readonly TrialSubject[] => {
   const traced = tracedServers(input, client);
+  // Traces go before logs. If they point to several servers, a restart would be a guess.
   if (traced.length > 0) return traced.length === 1 ? subjectsOf(input, traced) : [];
   const leads = input.decision?.leads;
   if (!leads) return [];
   const error = loggedErrorOf(input, client);
+  // The error arises in the client itself, or (below) is about a host that is no known workload. No backend is at
+  // fault.
   if (error && originOf(error) === 'Process') return [];
   const namesOutsideHost = error?.host && !error.server;
   if (namesOutsideHost) return [];
@@ -143,7 +155,10 @@ const possibleBackends = (input: RestartFacts, client: TrialSubject): readonly T
   ]);
 };
 
-/** Picks the client's symptom that measures the trial. A client without a Ready pod may report no requests any more. */
+/**
+ * Picks the client's symptom that measures the trial. The error rate is best while a pod is Ready. A client without a
+ * Ready pod may report no requests any more, so its outage goes first.
+ */
 const symptomToMeasure = ({ workload, pods, symptoms }: TrialSubject): Evidence | undefined => {
   const ownSymptoms = symptoms.filter((each) => subjectKey(each) === workload.ref.uid);
   const outage = ownSymptoms.find((each) =>
@@ -172,10 +187,12 @@ const mayHelp = (
   server: TrialSubject,
   isNamed: boolean,
 ): boolean => {
+  // A process that uses no CPU time is stuck, whatever errors its clients show.
   if (isNamed && input.decision?.check === 'Frozen') return true;
   // A statement that keeps its server busy would be sent again.
   if (isNamed && input.decision?.fault?.suspects[0].kind === 'SlowQuery') return false;
   const errorClass = errorClassOf(input, client);
+  // A bug or a wrong statement is in the code, and would fail against a new pod too.
   if (errorClass === 'ProgramBug' || hasError(input, 'BadStatement', 'ProgramBug')) return false;
   // Pods that respond to the kubelet can be reached, so the address or the network is wrong.
   const callsGoAstray =
@@ -184,8 +201,9 @@ const mayHelp = (
     input.state.podsOf(server.workload.ref.uid).every(({ probes }) => probes);
   if (callsGoAstray) return false;
 
-  // A backend without data is cheap to restart. Otherwise the error must be one that a restart ends, and without a
-  // known error the client must be failing completely or hanging.
+  // A backend without data is cheap to restart, so it is enough that the diagnosis names it, or that no error speaks
+  // against it. In all other cases a known error must be one that a restart ends. Without a known error, the client
+  // must be failing completely or hanging.
   if (!holdsData(input, server) && (isNamed || !errorClass)) return true;
   if (errorClass) return errorHas(errorClass, 'endsWithStoreProcess');
   return failsAll(client) || hangs(input, client);
@@ -217,7 +235,7 @@ const turnOf = (
   // A backend that is not Ready has a symptom, and with it a trial, of its own.
   if (pods.some(({ ready }) => !ready)) return undefined;
   const hasStoppedResponding = evidence.outage?.reason === RESPONSES_STOPPED;
-  // Responses may have been stopped on purpose.
+  // The responses may have been stopped on purpose, so no backend is restarted on a mere guess.
   if (hasStoppedResponding && !isNamed) return undefined;
 
   const isClientDown = evidence.outage !== undefined && !hasStoppedResponding;
@@ -270,14 +288,17 @@ const backendsInTurn = (
   named: TrialSubject | undefined,
   isClientSuspect: boolean,
 ): readonly TrialSubject[] => {
+  // A lead has decided the cause, and names no backend that could be restarted.
   if (!named && restsOnLead(input.decision?.check)) return [];
   const possible = possibleBackends(input, client);
+  // The client has had its turn: a new process of it fails too.
   if (hadUselessTrial(input, client.workload.ref.uid) || hasNewProcessFailed(input, client))
     return named ? [named, ...possible] : possible;
   // Traces show calls that do not arrive, so the client may be keeping an old address.
   const mayKeepOldAddress =
     !restsOnLead(input.decision?.check) && hasError(input, 'Unreachable', 'StoppedListening');
   if (isClientSuspect || mayKeepOldAddress) return [];
+  // The client has not been tried, so only a backend with evidence against it goes first.
   return named ? [named] : possible.filter((each) => goesBeforeClient(input, client, each));
 };
 
@@ -307,6 +328,7 @@ export const backendTurn = (
   if (server === undefined) return undefined;
 
   const isNamed = server.workload.ref.uid === named?.workload.ref.uid;
+  // The tests below are for a first trial. After one, the backend's pods are new and would fail them.
   if (hadTrial(server)) return turnOf(input, client, server, isNamed);
   // If the backend started near the onset, that start is the likelier cause, and a restart would repeat it.
   const ranBeforeOnset = oldestStartMs(server) <= onsetMs - SETTLE_MS;

@@ -80,9 +80,14 @@ const isSilent = ({ disturbance }: RestartFacts): boolean =>
 const isSeenOnlyByCallers = ({ symptoms, workload }: RestartFacts): boolean =>
   symptoms.every((each) => subjectKey(each) !== workload.ref.uid);
 
+/**
+ * Returns whether the workload is silent to its callers although each of its pods has an HTTP probe. As long as they
+ * are Ready, they then respond to the kubelet.
+ */
 const respondsOnlyToProbes = (input: RestartFacts): boolean =>
   isSilent(input) && input.state.podsOf(input.workload.ref.uid).every(({ probes }) => probes);
 
+/** A symptom without a share of errors, such as an outage, counts as failing all requests. */
 const failsLessThan = (share: number, { proposal }: RestartCandidate): boolean =>
   (proposal.evidence.measures['errorShare'] ?? 1) < share;
 
@@ -110,6 +115,7 @@ export const isExplainedByLimit = ({
       Object.values(RESOURCES).some(({ type }) => type === trial?.suspicion),
   );
 
+/** Returns since when the subject has failed. A crash loop (`Survival`) is dated by the onset of the whole fault. */
 const downSinceMs = (input: RestartFacts, { measure, evidence }: TrialProposal): UnixMs =>
   measure === 'Survival' ? input.onsetMs : beganAtMs(evidence);
 
@@ -123,7 +129,10 @@ const suspectsUnreachedServer: Test = (_, { unreached }) => unreached !== undefi
 const suspectsOwnProcess: Test = (_, { proposal }) =>
   ['Failing', 'OwnError'].includes(proposal.suspicion ?? '');
 
+/** Only the trial of a backend has a `client`, by whose recovery it is measured. */
 const restartsBackend: Test = (_, { proposal }) => proposal.client !== undefined;
+/** The trial restarts a backend that is only next in line. For any trial of a client, `isNamed` is missing. */
+const isGuessedBackend = ({ isNamed }: RestartCandidate): boolean => isNamed === false;
 
 /**
  * The error is one that no new pod ends. One log is not enough for that: the server must confirm it, or a new process
@@ -136,15 +145,17 @@ const isOutsideOfPods: Test = (input) => {
   const causeUid = party?.workload?.uid;
   const survivesRestart = decision?.leads?.own?.survivesRestart === true;
 
-  // The cause is in the client. Its new pod gets new local files, so only a full volume stays.
-  if (causeUid === decision?.leads?.client.uid)
-    return decision?.check === 'NoSpace' && survivesRestart;
+  // A new pod of the client gets new local files, so of the client's own errors only a full volume stays.
+  const isCauseInClient = causeUid === decision?.leads?.client.uid;
+  if (isCauseInClient) return decision?.check === 'NoSpace' && survivesRestart;
 
   // The cause is in a backend. One without data, such as a proxy, loses its run-time settings in a restart.
   const backend = input.subjectOf(causeUid);
   if (backend && !holdsData(input, backend) && errorClass !== 'NoSpace') return false;
   if (survivesRestart) return true;
-  // `BackendRejects` rests on the client's log alone. If the backend has several pods, a new client may reach a good one.
+  // No new process has been tried, so the server must confirm the error. With `BackendRejects` it has not, because that
+  // check rests on the client's log alone. The server must also have only one pod, since a new client may otherwise
+  // reach a good one.
   const isOnlyMember = state.podsOf(causeUid ?? '').length === 1;
   return decision?.check !== 'BackendRejects' && isOnlyMember;
 };
@@ -155,6 +166,7 @@ const isOutsideOfPods: Test = (input) => {
  * the fix.
  */
 const isStarting: Test = (_, { subject, proposal: { evidence } }) => {
+  // Without the time of the last failed request, there is nothing to compare the starts with.
   if (!evidence.symptom?.failingMs) return false;
   const creationTimes = subject.pods.map(({ createdAtMs }) => createdAtMs);
   const restartTimes = subject.pods
@@ -167,6 +179,7 @@ const isStarting: Test = (_, { subject, proposal: { evidence } }) => {
 /** Returns whether another Incident has a cause that would also make the callers of its workload fail. */
 const mayFailCallers = ({ status }: Incident): boolean => {
   const { check, doubt, cause } = status?.diagnosis ?? {};
+  // An unconfirmed cause that rests on a lead is too weak to hold back the restart of another workload.
   if (cause === undefined || (restsOnLead(check) && doubt)) return false;
   const { kind } = cause;
   return (
@@ -175,7 +188,8 @@ const mayFailCallers = ({ status }: Incident): boolean => {
 };
 
 const hasFailingCallee: Test = (input) => {
-  // Only a workload's own spans can show that it does not just pass on the fault of another.
+  // A confirmed cause rests on the workload's own spans, which show that it does not just pass on the fault of another.
+  // A silent workload sends none, so it may be waiting for a callee even if it is confirmed.
   if (isConfirmed(input) && !isSilent(input)) return false;
   return simultaneousIncidents(input).some(mayFailCallers);
 };
@@ -193,6 +207,7 @@ const hasLeadToProcess: Test = ({ decision }, { subject }) => {
 const lacksLead: Test = (input, candidate) => {
   if (hasLeadToProcess(input, candidate)) return false;
   const { disturbance, symptoms, pods } = input;
+  // Without a ranking there is no probability. The default keeps that from counting as a low one.
   const { probability = 1, kind, podUid } = disturbance?.suspects[0] ?? {};
   const mayNotBeReached = disturbance === null && symptoms.every(isRefusedToCallers);
   if (mayNotBeReached || probability < MIN_LIKELY_PROBABILITY) return true;
@@ -202,7 +217,8 @@ const lacksLead: Test = (input, candidate) => {
   const volumeMayBeFull =
     kind === 'Code' && pods.some(({ writableVolume }) => writableVolume !== undefined);
   if (volumeMayBeFull) return true;
-  // Replicas that all still serve most requests fail only for some input or callee.
+  // If several replicas all still serve most requests, they probably fail only for some input or callee, as a new pod
+  // would too. That does not apply if the workload is silent, or if the fault is in one pod.
   const singlesOutPod = Boolean(podUid) || FAILS_ALONE in candidate.proposal.evidence.measures;
   if (isSilent(input) || singlesOutPod) return false;
   return pods.length > 1 && failsLessThan(MOST_REQUESTS, candidate);
@@ -253,6 +269,7 @@ const mayStopWorkingPod: Test = (input, candidate) => {
   const { subject, proposal } = candidate;
   const { evidence, pod } = proposal;
   const { rollout } = subject.workload;
+  // With a surge, the new pod starts before the old one stops. The pattern matches a `maxSurge` of `0` or `0%`.
   const canSurge =
     rollout !== null && rollout.strategy !== 'Recreate' && !/^0+%?$/.test(rollout.maxSurge);
   if (canSurge || subject.pods.length <= 1) return false;
@@ -277,7 +294,10 @@ interface Check {
   readonly holds: Test;
 }
 
-/** The first check that objects is reported. */
+/**
+ * A trial is allowed only if no check objects, so the order decides only which objection is reported: the first.
+ * `TooEarly` says the least, and comes last. A check with `maxWaitMs: Infinity` objects for as long as it holds.
+ */
 const CHECKS = {
   Investigating: { maxWaitMs: Infinity, appliesTo: everyTrial, holds: isInvestigating },
   OutsideOfPods: { maxWaitMs: Infinity, appliesTo: everyTrial, holds: isOutsideOfPods },
@@ -344,7 +364,7 @@ const CHECKS = {
   RecentEdit: {
     maxWaitMs: REPAIR_MS,
     appliesTo: (input, candidate) =>
-      suspectsOwnProcess(input, candidate) || candidate.isNamed === false,
+      suspectsOwnProcess(input, candidate) || isGuessedBackend(candidate),
     holds: (input) =>
       !isConfirmed(input) && input.followsEdit && !restsOnLead(input.decision?.check),
   },

@@ -66,8 +66,9 @@ const neighborsOf = (input: RestartFacts, { workload: { ref }, symptoms }: Trial
 };
 
 /**
- * Returns whether a neighbor went down near the onset, and not just as a victim of the subject's failures since
- * `sinceMs`.
+ * Returns whether a neighbor lost its last Ready pod near the onset, and so may be the cause. A neighbor does not count
+ * if its pods kept running, and only stopped being Ready after the subject began to fail at `sinceMs`: it may be a
+ * client whose probe checks the subject.
  */
 export const followsOutage = (
   input: RestartFacts,
@@ -77,6 +78,7 @@ export const followsOutage = (
   neighborsOf(input, subject).some(({ ref }) => {
     const pods = podsOf(input, ref.uid);
     if (pods.some(({ ready }) => ready)) return false;
+    // When its last pod went down. Without pods this is 0, which is never near the onset.
     const downMs = pods.reduce(
       (ms, pod) => Math.max(ms, pod.notReadySinceMs ?? pod.createdAtMs),
       0,
@@ -85,7 +87,10 @@ export const followsOutage = (
     return isNearOnset(downMs, input) && !mayBeVictim;
   });
 
-/** An Incident stays open while its fix is verified, but does not explain requests that still fail well after that fix. */
+/**
+ * Returns whether another Incident was fixed too early to explain the present failures. It stays open while its fix is
+ * verified, but does not explain requests that still fail well after that fix.
+ */
 const wasFixedBefore = (
   { spec, status }: Incident,
   { state, workload, symptoms, onsetMs }: RestartFacts,
@@ -125,8 +130,10 @@ export const mayBeRecovering = (
   subject: TrialSubject,
   { symptom }: Evidence,
 ): boolean => {
+  // The lower limit ends the wait if no failure is dated: a workload counts as just back only for about `SETTLE_MS`.
   const lastFailureMs = Math.max(symptom?.failingMs ?? 0, input.nowMs - SETTLE_MS);
   const neighbors = neighborsOf(input, subject);
+  // The subject itself counts only if the time of the last failed request is known.
   const workloads = symptom?.failingMs ? [subject.workload, ...neighbors] : neighbors;
   return workloads.some(({ ref }) => {
     const readyTimes = input.state
@@ -191,7 +198,9 @@ export const serverStateOf = (input: RestartFacts, client: TrialSubject): Server
   const { uid, namespace } = client.workload.ref;
   const party = input.disturbance?.suspects[0].party;
   const server = party?.workload;
+  // A suspect that is no workload is named after the host that is called.
   if (party?.workload === null && isOutsideCluster(party.name, namespace)) return 'Outside';
+  // The first suspect is no workload, or is the client itself, so the server is not known.
   if (!server || server.uid === uid) return hasServerMoved(input, client) ? 'Moved' : 'Unknown';
   if (server.namespace !== namespace) return 'Unclear';
   const pods = podsOf(input, server.uid);

@@ -26,8 +26,8 @@ export const loggedErrorOf = (
   decision?.leads?.client.uid === workload.ref.uid ? decision.leads.own : undefined;
 
 /**
- * Returns whether requests or probes get no response in time. Callers also miss a pod that is not Ready, so probes
- * count first.
+ * Returns whether requests or probes get no response in time. Probes count first: a pod that responds to its probe with
+ * an error does not hang, but it is not Ready, so its callers get no response either.
  */
 export const hangs = (
   { decision }: RestartFacts,
@@ -40,8 +40,9 @@ export const hangs = (
 };
 
 /**
- * A restarted container finds the files of its last run in an emptyDir. They may be the cause, unless the fault points
- * to a server.
+ * Returns whether files in an emptyDir may be the cause. They survive the restart of a container, but not the
+ * replacement of its pod. They are not suspected if the fault points to a server: the logged error comes from one or
+ * from a call, or there is no known error and the pod hangs.
  */
 export const mayKeepBadFiles = (
   input: RestartFacts,
@@ -58,6 +59,7 @@ export const mayKeepBadFiles = (
 export const startedMsOf = ({ containers }: PodFacts): UnixMs =>
   Math.min(...containers.map(({ startedAtMs }) => startedAtMs ?? Infinity));
 
+/** Returns whether the workload has had a trial since the onset that did not end the fault. */
 export const hadUselessTrial = ({ history, onsetMs }: RestartFacts, workloadUid: string): boolean =>
   history.some(
     (each) =>
@@ -83,6 +85,7 @@ export const hasNewProcessFailed = (input: RestartFacts, subject: TrialSubject):
   const failsRequests = (pod: PodFacts): boolean =>
     servedDuringFailures(pod) && failuresReachNewPods;
 
+  // The last run both started after the onset and has ended. A run of unknown length does not count.
   const exitedAgain = ({ containers }: PodFacts): boolean =>
     containers.some(
       ({ lastTermination: end }) => end && end.finishedAtMs - (end.ranMs ?? Infinity) > onsetMs,
@@ -93,6 +96,7 @@ export const hasNewProcessFailed = (input: RestartFacts, subject: TrialSubject):
     return isNotReadyYet(pod) && isNew(pod) && nowMs > dueMs;
   };
 
+  // A new container in an old pod proves nothing if it may have found bad files there. A new pod could still help.
   return pods
     .filter((pod) => pod.createdAtMs > onsetMs || !mayKeepBadFiles(input, subject, pod))
     .some(

@@ -22,7 +22,10 @@ export const hasStoppedServing = (pod: PodFacts): boolean =>
   !isNotReadyYet(pod) &&
   pod.containers.every(({ startedAtMs }) => startedAtMs !== null);
 
-/** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
+/**
+ * Returns whether a container is in a crash loop, other than for a lack of memory. Without a readiness probe, such a
+ * pod is Ready for a moment after each start, so a Ready pod counts too until it has run for `STABLE_MS`.
+ */
 export const isCrashing = ({ ready, containers }: PodFacts, nowMs: UnixMs): boolean =>
   containers.some(
     ({ restartCount, startedAtMs, lastTermination: end }) =>
@@ -42,6 +45,7 @@ export const stuckPods = (
   pods: readonly PodFacts[],
   revision: string,
 ): readonly PodFacts[] => {
+  // The ordinals of a StatefulSet need not start at 0, and the partition counts from the first.
   const firstOrdinal = pods.reduce((least, pod) => Math.min(least, ordinalOf(pod)), Infinity);
   return pods
     .filter(({ ready, deleting, templateHash }) => !ready && !deleting && templateHash !== revision)
@@ -60,7 +64,10 @@ export const blockingPods = (
     : [];
 };
 
-/** Sorts pods by ordinal, because a StatefulSet creates a pod only while those before it are Ready. */
+/**
+ * Sorts pods by ordinal, because a StatefulSet creates a pod only while those before it are Ready. Shorter names go
+ * first, so that `db-9` precedes `db-10`.
+ */
 export const inOrder = (a: PodFacts, b: PodFacts): number =>
   a.name.length - b.name.length || a.name.localeCompare(b.name);
 

@@ -114,6 +114,8 @@ const forUnready = (input: RestartFacts, subject: TrialSubject): Proposals => {
   const unready = pods.filter(({ ready }) => !ready).sort(inOrder);
   const pod = namedOrFirst(input, subject, unready);
   if (!evidence || !pod) return [];
+  // A pod that has not been Ready since its start shows that a new process does not help. The only unready pod among
+  // Ready replicas needs no trial: they show that a new pod would work, so it is left to a `restart` step.
   if (!unready.every(hasStoppedServing) || isOnlyUnready(pod, pods)) return [];
   return [{ workload, evidence, pod, measure: 'Readiness', suspicion: 'NotReady' }];
 };
@@ -131,6 +133,7 @@ const forCrashes = (input: RestartFacts): Proposals => {
   );
   const crashing = pods.filter((each) => isCrashing(each, nowMs)).sort(inOrder);
   const pod = namedOrFirst(input, input, crashing);
+  // A pod that has crashed from its creation on began with empty volumes, so leftover files are not its problem.
   const ranBeforeOnset = crashing.every(({ createdAtMs }) => createdAtMs < onsetMs - SETTLE_MS);
   if (!evidence || !pod?.hasEmptyDir || !ranBeforeOnset || whyStateful(pod)) return [];
   const suspicion = evidence.outage?.reason === 'Crashing' ? 'LeftoverFiles' : 'FailsProbe';
@@ -173,6 +176,7 @@ const podToRestart = (
     return 4 * Number(isRankedFirst) + 2 * Number(logsError) + Number(hasSymptom);
   };
   const beganMs = beganAtMs(evidence);
+  // A restart of its containers counts as a try, unless the pod may keep bad files, which only a new pod loses.
   const isUntried = (pod: PodFacts): boolean =>
     mayKeepBadFiles(input, subject, pod)
       ? pod.createdAtMs < beganMs
@@ -190,8 +194,10 @@ const proposeTrial = (
   suspicion: RestartSuspicion,
 ): Proposals => {
   const { workload, pods, symptoms } = subject;
+  // With a pod that is not Ready, the trial is measured by readiness, and the suspicion becomes `NotReady`.
   if (pods.some(({ ready }) => !ready)) return forUnready(input, subject);
   const errorSymptom = symptoms.find(({ detector }) => detector === 'ErrorRate');
+  // Errors are preferred. A delay can be measured only if its symptom says from when on a request is slow (`boundMs`).
   const evidence =
     errorSymptom ??
     symptoms.find(({ detector, measures }) => detector === 'Latency' && 'boundMs' in measures);
@@ -208,8 +214,9 @@ const proposeTrial = (
   const pod = podToRestart(input, subject, evidence, onlyPodUid);
   if (pod === undefined) return [];
 
-  // A specific suspicion from traces, such as a refused login, does not become `OneReplica`, because the other pods
-  // may fail in the same way later.
+  // The suspicion `OneReplica` makes the trial stop after the pod that the cause names. With `failsAlone` it stops
+  // there anyway. A specific suspicion from traces, such as a refused login, is kept, because the other pods may fail
+  // in the same way later.
   const mayBeConfinedToPod = suspicion === 'Failing' || restsOnLead(input.decision?.check);
   const isOneReplica = onlyPodUid && !failsAlone && mayBeConfinedToPod;
   return [
@@ -232,7 +239,8 @@ const withObjections = (
 ): Proposals => {
   const error = loggedErrorOf(input, candidate.subject);
   const [errorClass] = error?.classes ?? [];
-  // An error that points away from the pod rests on one log. It does not stop the restart, but the approver sees it.
+  // An error that points away from the pod, such as a full volume or a server's refusal, rests on one log. That is too
+  // little to stop the restart, so the proposal only carries its class, which the approver then sees.
   const isDoubtful =
     input.decision?.check === 'NoSpace' ||
     (error && originOf(error) === 'Server' && !errorHas(errorClass, 'mayComeFromClientState'));
@@ -258,7 +266,8 @@ const clientsOf = ({ disturbance, affected }: RestartFacts): readonly TrialSubje
 /** Proposes to delete the broken pod that keeps a StatefulSet from rolling out its corrected template. */
 const forStuckUpdate = ({ workload, pods, symptoms, history }: RestartFacts): Proposals => {
   const pod = podBeforeCorrection(workload, pods);
-  // If the template changed because a raised limit was undone, it is no correction: pods were killed at that limit.
+  // The newest template may come from Homeostat's undo of a raised limit. That is no correction: it restores the limit
+  // at which pods were killed. So a pod from before the undo is left alone as long as it runs.
   const wasLimitSetBack = history.some(
     ({ workloadUid, phase, trial, finishedAtMs }) =>
       workloadUid === workload.ref.uid &&
@@ -269,6 +278,7 @@ const forStuckUpdate = ({ workload, pods, symptoms, history }: RestartFacts): Pr
   );
   if (wasLimitSetBack && pod?.phase === 'Running') return [];
   const evidence: Evidence | undefined = symptoms.find(({ outage }) => outage) ?? symptoms[0];
+  // A pod on a lost node is not Ready because of the node, and not because of its template.
   if (!pod || !evidence || evidence.outage?.reason === 'NodeLost') return [];
   return [{ evidence, pod, measure: 'Readiness', suspicion: 'StuckUpdate', followsFix: true }];
 };
@@ -291,6 +301,7 @@ const forStaleClients = (input: RestartFacts): Proposals =>
     const server = serverStateOf(input, subject);
     const trial = (suspicion: RestartSuspicion) =>
       withObjections(input, { subject }, proposeTrial(input, subject, suspicion));
+    // While the server is down, a new client would fail too.
     if (server === 'Down') return [];
     if (hasError(input, 'LoginRefused')) return trial('LoginRefused');
     if (hasError(input, 'CertificateExpired')) return trial('CertificateExpired');
@@ -316,6 +327,7 @@ const forOwnFault = (input: RestartFacts): Proposals => {
 
   if (!PROCESS_FAULT_KINDS.includes(kind)) return [];
   const isConfirmed = disturbance !== null && isSure(disturbance);
+  // An unconfirmed delay may as well be that of a callee.
   if (kind === 'Slow' && !isConfirmed) return [];
   // A confirmed fault of one replica is left to a `restart` step, which may need no approval.
   if (isConfirmed && podUid && pods.length > 1) return [];
@@ -340,12 +352,14 @@ const forFailedConnections = (input: RestartFacts): Proposals => {
   const mayLeakConnections = kind === 'Database' && !hasError(input, 'Unreachable', 'ServerState');
   return clientsOf(input).flatMap((subject) => {
     const server = serverStateOf(input, subject);
+    // The server is down or may be, which would explain the failed connections.
     if (server === 'Down' || server === 'Unclear') return [];
     if (mayLeakConnections && hasExhaustedPool(subject))
       return withObjections(input, { subject }, proposeTrial(input, subject, 'PoolExhausted'));
-    // A readiness probe may check a server that is not observed.
-    const mayBeClient = server === 'Ready' || subject.pods.every(({ ready }) => ready);
-    if (!isUnreached || !mayBeClient || !mayBeCutOff(input, subject)) return [];
+    // A client that is not Ready may have a probe that checks its server. So it is suspected only if that server is
+    // known to be Ready.
+    const mayBeClientFault = server === 'Ready' || subject.pods.every(({ ready }) => ready);
+    if (!isUnreached || !mayBeClientFault || !mayBeCutOff(input, subject)) return [];
     const proposals = proposeTrial(input, subject, 'StaleConnection');
     return withObjections(input, { subject, unreached: server }, proposals);
   });
@@ -363,6 +377,7 @@ const forBackends = (input: RestartFacts): Proposals => {
   const investigated = input.affected.filter(
     ({ workload }) => workload.ref.uid === investigatedUid,
   );
+  // The client whose logs were read goes first, because most is known about its backends.
   for (const client of [...investigated, ...clientsOf(input)]) {
     const turn = backendTurn(input, client, hasStaleClient || hasKeptState(input, client));
     if (turn) return withObjections(input, turn, [turn.proposal]);
@@ -400,6 +415,7 @@ const proposalsBySource = (input: RestartFacts): readonly Proposals[] => {
 
 /** Gives the verdict. It uses the first source of proposals that has one to which no check objects. */
 const restartFor = (input: RestartFacts): Restart => {
+  // No new pod ends a fault of a node, a zone or the DNS, or a surge of requests.
   if (isCausedByEnvironment(input.disturbance?.suspects[0].kind))
     return verdictAgainst('NoSuspicion');
   const bySource = proposalsBySource(input);
@@ -407,7 +423,8 @@ const restartFor = (input: RestartFacts): Restart => {
   const untried = proposals.find(
     ({ workload = input.workload }) => !hadUselessTrial(input, workload.ref.uid),
   );
-  // The proposals are passed on, because the planner takes them once the undo of the change has failed.
+  // A suspect change should be undone first, unless the restart itself completes the fix of a bad deploy. The proposals
+  // are still passed on, because the planner takes them once the undo has failed.
   if (input.isExplainedByChange && !untried?.followsFix)
     return verdictAgainst('SuspectChange', proposals);
   if (untried) return { verdict: 'MayHelp', check: untried.suspicion, proposals };

@@ -84,11 +84,15 @@ const isUnclearedEdit = ({ verdict, change, isUnrelated }: WeighedChange): boole
 const isUnrelatedNeighbor = ({ role, isAddressed, verdict, change }: WeighedChange): boolean =>
   role === 'other' && !isAddressed && verdict === 'Unproven' && change.kind !== 'NetworkPolicy';
 
+/**
+ * Returns whether an edit may explain the fault: the Incident lists a suspect change, or an edit is not yet cleared.
+ */
 const followsEdit = ({ assessment }: AssessedCase, { symptoms }: TrialSubject): boolean => {
   if (suspectRows(assessment).length > 0) return true;
   const failsAll = symptoms.some(({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL);
   const onsetMs = Math.min(...symptoms.map(beganAtMs));
   return (assessment.weighing?.weighed ?? []).filter(isUnclearedEdit).some((edit) => {
+    // A restart after the onset is a user's response to the fault, and not its cause.
     const isRestartAfterOnset = isRestartOnly(edit.change) && edit.change.atMs > onsetMs;
     if (isRestartAfterOnset) return false;
     // While nearly every request fails, waiting for a coincidence to be ruled out costs more than a trial.
@@ -138,6 +142,7 @@ const leadBlamesBackend = (decision: Decision | undefined, { workload }: TrialSu
   );
 };
 
+/** Returns whether a release, a setting or a flag probably explains the fault, so that a restart should wait. */
 const isExplainedByChange = (
   state: ClusterState,
   { assessment: { suspects, releaseVerdict, shortages, decision } }: AssessedCase,
@@ -146,12 +151,16 @@ const isExplainedByChange = (
 ): boolean => {
   if (cause?.flag !== undefined) return true;
   const strongSuspects = suspects.filter(isStrongSuspect);
-  // A mere restart explains neither a lack of memory nor the error of a backend.
+  // The next two cases are rollouts that only restarted the pods. They look like a release, so the tests for a release
+  // at the end must not be reached. First: a mere restart explains neither a lack of memory nor the error of a backend,
+  // so only another change counts.
   const hasOtherReason =
     shortages.shortage?.resource === 'memory' || leadBlamesBackend(decision, subject);
   if (hasOtherReason && wasOnlyRestarted(state, subject))
     return strongSuspects.some(({ change }) => !isRestartOnly(change));
+  // Second: the restart came after the fault had begun.
   if (wasRestartedAfterOnset(state, subject, symptoms)) return strongSuspects.length > 0;
+  // A release whose verdict is still pending counts too, because a rollback may follow.
   if (strongSuspects.length > 0 || releaseVerdict === 'Pending' || releaseVerdict === 'Cause')
     return true;
   const looksLikeRelease =
@@ -241,8 +250,10 @@ export const TOGETHER_MS = 120_000;
 export const wasInVain = ({ finishedAtMs, reason, trial }: ActionSummary): boolean => {
   if (finishedAtMs === null || trial === undefined) return false;
   if (trial.verdict === 'NotBetter' || trial.verdict === 'Unclear') return true;
+  // A trial that replaces its pods first and compares afterwards shows its failure in the reason of the action.
   const hasFailed = reason === 'ReplacementNotReady' || reason === 'Ineffective';
   if (comparesAfterwards(trial) && hasFailed) return true;
-  // A pod without requests proves nothing, but an expired certificate may as well be the server's.
+  // A new pod that got no requests proves nothing, so usually another trial may follow. Not so for an expired
+  // certificate: that may as well be the server's, which no restart of the client renews.
   return trial.verdict === 'NoTraffic' && trial.suspicion === 'CertificateExpired';
 };
