@@ -55,7 +55,7 @@ const TOKEN = new RegExp(
     ip: String.raw`(?:(?:::ffff:)?\d{1,3}(?:\.\d{1,3}){3}|(?<![\w:])(?=[\da-f:]{0,38}\d)(?:[\da-f]{0,4}:){2,7}[\da-f]{1,4})${NO_WORD_AFTER}`,
     // The groups of a card or a phone number are short, and each alone would stay.
     digits: String.raw`(?<!:)\+?\d{1,6}(?:(?:[ -]|\) ?| \()\d{2,8}){2,8}${NO_WORD_AFTER}`,
-    word: String.raw`(?:${WORD_CHAR}|\\(?![\\"])|['’](?=\p{L}))+`,
+    word: String.raw`(?:${WORD_CHAR}|\\(?![\\"])|['\u2019](?=\p{L}))+`,
   })
     .map(([name, pattern]) => `(?<${name}>${pattern})`)
     .join('|'),
@@ -169,7 +169,7 @@ const quotedContent = (content: string, context: Context, depth: number): string
 const quotedWithoutData = (token: string, context: Context, depth: number): string => {
   const opening = /^(?:\\+"|[a-zA-Z]?.)/u.exec(token)?.[0] ?? '';
   const rest = token.slice(opening.length);
-  const closing = /\\{0,7}["'`”’»“]$/.exec(rest)?.[0] ?? '';
+  const closing = /\\{0,7}["'`\u201d\u2019»\u201c]$/.exec(rest)?.[0] ?? '';
   const content = rest.slice(0, rest.length - closing.length);
   return opening + quotedContent(content, context, depth) + closing;
 };
