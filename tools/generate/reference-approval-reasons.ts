@@ -42,7 +42,7 @@ const RUNS_ALONE: Readonly<Record<ActionId | OtherAction, string>> = {
   steer:
     'The member cannot serve, others remain, and no data is at stake. An etcd member is [evicted](etcd.md#evicting-an-isolated-member) only if its pod starts etcd itself.',
   fence:
-    'A majority has replaced the primary, and its successor serves. Its Sentinel is told so only if [no sidecar can act on that](replication.md#clients-that-keep-their-connections).',
+    'A majority has replaced the primary, and its successor serves. Its Sentinel gets a message about that only if [no sidecar can act on it](replication.md#clients-that-keep-their-connections).',
   reload: 'A stuck Patroni replica [reaches its store](replication.md#reload).',
   replaceMember: 'Never.',
   recoverQuorum: 'Never.',
