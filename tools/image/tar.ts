@@ -170,8 +170,10 @@ export async function* tarChunks(entries: readonly TarEntry[]): AsyncGenerator<U
 }
 
 /** Compresses chunks with gzip; an error of the source ends the result with that error. */
-export const gzipped = (chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> =>
-  Readable.from(chunks).compose(createGzip());
+export async function* gzipped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  // The stream starts only when it is read: an error before that would have no listener.
+  yield* Readable.from(chunks).compose(createGzip());
+}
 
 /** Writes the chunks to a file, waiting for each, and calls `onChunk` with each before that. */
 export const writeChunks = async (

@@ -7,6 +7,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   completeTree,
+  gzipped,
   normalizePath,
   type TarEntry,
   tarChunks,
@@ -146,5 +147,19 @@ describe('writeChunks', () => {
     await writeChunks(join(folder, 'out'), chunks, (chunk) => seen.push(chunk.toString()));
     expect(seen).toEqual(['one ', 'two']);
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe('one two');
+  });
+});
+
+describe('gzipped', () => {
+  it('gives an error of its source to a reader that comes late', async () => {
+    let isStarted = false;
+    async function* source(): AsyncGenerator<Uint8Array> {
+      isStarted = true;
+      yield await Promise.reject(new RangeError('unreadable'));
+    }
+    const compressed = gzipped(source());
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(isStarted).toBe(false);
+    await expect(writeChunks(join(folder, 'a.gz'), compressed)).rejects.toThrow(RangeError);
   });
 });
