@@ -24,7 +24,7 @@ spec:
         notices: { existingSecret: homeostat-notices }
         # Every fix waits for approval.
         offerFixes: true
-        recommendedPolicy: { version: 3, git: Both }
+        recommendedPolicy: { version: 4, git: Both }
         gitops:
           existingSecret: homeostat-git
           argocd: { suspendable: [argocd/shop] }

@@ -40,6 +40,6 @@ spec:
     notices: { existingSecret: homeostat-notices }
     # Every fix waits for approval.
     offerFixes: true
-    recommendedPolicy: { version: 3, git: Both }
+    recommendedPolicy: { version: 4, git: Both }
     gitops:
       existingSecret: homeostat-git

@@ -79,13 +79,13 @@ const crdFindings = async () => {
   return kinds(patient).finally(() => connected.transport.close());
 };
 
-it('gets all fields of version 3 in the upgrade that also brings their CRDs', async () => {
+it('gets all fields of version 4 in the upgrade that also brings their CRDs', async () => {
   const released = releasedChart('81d9290');
   await install('offerFixes=true', released);
   await helm('upgrade', released, '--reuse-values');
   // That release lacks the kind TrackRecord, and fields of the others.
   expect(await crdFindings()).toMatchObject([{ state: 'problem' }, { state: 'problem' }]);
-  await upgrade('recommendedPolicy.version=3');
+  await upgrade('recommendedPolicy.version=4');
   expect(await crdFindings()).toMatchObject([{ state: 'fine' }]);
   const { actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
   expect(await policies()).toMatchObject([{ spec: { mode: 'Approve', actions } }]);

@@ -74,6 +74,7 @@ describe('the chart', () => {
   it.each([
     [2, []],
     [3, ['--set-string=recommendedPolicy.version=3']],
+    [4, ['--set-string=recommendedPolicy.version=4']],
   ])('renders `offerFixes` as version %i and its permissions', async (version, more) => {
     expect(await objects(['--set=offerFixes=true', ...more])).toEqual(
       await objects([
@@ -165,6 +166,7 @@ describe('the chart', () => {
   it.each([
     [2, 'recommended.yaml'],
     [3, 'recommended-v3.yaml'],
+    [4, 'recommended-v4.yaml'],
   ])('has version %i of the policy, as a plain object, only when asked', async (version, file) => {
     const example = join(CHART, '../../examples/policies', file);
     const { spec } = parse(await readFile(example, 'utf8'));

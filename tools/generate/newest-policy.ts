@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { join } from 'node:path';
 
-const version = 3;
+const version = 4;
 const source = `examples/policies/recommended-v${version}.yaml`;
 
 /** The version of the recommended policy that gets new fields. A released one never changes. */

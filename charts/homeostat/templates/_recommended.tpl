@@ -39,7 +39,7 @@
 {{- end -}}
 {{- end -}}
 {{- if not $isUsed -}}
-{{- fail (printf "recommendedPolicy.waive names %s, but this version has no %s step: set recommendedPolicy.version=3" $reason (get $actions $reason)) -}}
+{{- fail (printf "recommendedPolicy.waive names %s, but this version has no %s step: set recommendedPolicy.version=4" $reason (get $actions $reason)) -}}
 {{- end -}}
 {{- end -}}
 {{- if .Values.watchNamespaces -}}

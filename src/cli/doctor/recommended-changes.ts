@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Generated from examples/policies/recommended-v3.yaml by `npm run gen`; do not edit.
+// Generated from examples/policies/recommended-v4.yaml by `npm run gen`; do not edit.
 
-export const RECOMMENDED_VERSION = 3;
-export const RECOMMENDED_EXAMPLE = 'examples/policies/recommended-v3.yaml';
+export const RECOMMENDED_VERSION = 4;
+export const RECOMMENDED_EXAMPLE = 'examples/policies/recommended-v4.yaml';
 
 /** The fields that it has beyond version 1, in YAML, each with its comment in the example. */
 export const RECOMMENDED_CHANGES = `

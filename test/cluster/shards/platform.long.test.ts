@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Faults of the platform on a real control plane, with the chart's roles and version 3 of its policy. The teams belong
+// Faults of the platform on a real control plane, with the chart's roles and version 4 of its policy. The teams belong
 // to the second shard, which watches neither the operator's namespace nor that of the webhook.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
@@ -64,7 +64,7 @@ beforeAll(async () => {
     ['good', 'bad'].map((pool) => cluster.addKwokNodes(1, { namePrefix: pool, labels: { pool } })),
   );
   const values =
-    'replicas=0,shards.names={a,b},lease.duration=30s,lease.renewDeadline=25s,recommendedPolicy.enabled=true,recommendedPolicy.version=3,recommendedPolicy.mode=Auto,rbac.rollback=true';
+    'replicas=0,shards.names={a,b},lease.duration=30s,lease.renewDeadline=25s,recommendedPolicy.enabled=true,recommendedPolicy.version=4,recommendedPolicy.mode=Auto,rbac.rollback=true';
   await mustHelm(
     ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace', '--set', values],
     cluster.kubeconfigPath,

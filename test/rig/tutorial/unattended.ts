@@ -58,7 +58,7 @@ const setUp = async (): Promise<void> => {
     'notices.existingSecret=homeostat-notices',
     'rbac.rollback=true',
     'recommendedPolicy.enabled=true',
-    'recommendedPolicy.version=3',
+    'recommendedPolicy.version=4',
     `recommendedPolicy.mode=${values.mode}`,
   ];
   say('installing Homeostat with the recommended policy, and the apps');

@@ -104,15 +104,15 @@ it.each([
   expect(all.filter(({ says }) => says.startsWith('reverts'))).toMatchObject([{ state }]);
 });
 
-it('names every field that version 3 of the recommended policy adds to a step', async () => {
-  const [found] = await findings('version 3', { metadata: OF_CHART, spec: specOf(1) });
+it('names every field that version 4 of the recommended policy adds to a step', async () => {
+  const [found] = await findings('version 4', { metadata: OF_CHART, spec: specOf(1) });
   expect(found).toMatchObject({
     state: 'warning',
-    mend: [expect.stringMatching(/ops .*-n infra .*version=3$/)],
+    mend: [expect.stringMatching(/ops .*-n infra .*version=4$/)],
   });
   const keysOf = (version: number) =>
     new Set(JSON.stringify(specOf(version).actions).match(/\w+(?=":)/g));
-  const added = [...keysOf(3)].filter((key) => !keysOf(1).has(key));
+  const added = [...keysOf(4)].filter((key) => !keysOf(1).has(key));
   expect(added).toContain('stateful');
   for (const key of added) expect(found?.says).toContain(key);
 });
@@ -120,18 +120,18 @@ it('names every field that version 3 of the recommended policy adds to a step', 
 it.each([
   [1, COPY, specOf(1)],
   [1, OF_CHART, specOf(2)],
-  [0, OF_CHART, specOf(3)],
+  [0, OF_CHART, specOf(4)],
   [0, { ...COPY, name: 'own' }, specOf(1)],
   [
     0,
     COPY,
     {
-      ...specOf(3),
+      ...specOf(4),
       actions: [
         {
           name: 'restart',
           restart: {
-            ...Object(specOf(3).actions[1]).restart,
+            ...Object(specOf(4).actions[1]).restart,
             stateful: 'Allow',
             argoRollouts: 'RequireApproval',
           },
@@ -139,8 +139,8 @@ it.each([
       ],
     },
   ],
-])('has %i findings about version 3 for %j', async (count, metadata, spec) => {
-  expect(await findings('version 3', { metadata, spec })).toHaveLength(count);
+])('has %i findings about version 4 for %j', async (count, metadata, spec) => {
+  expect(await findings('version 4', { metadata, spec })).toHaveLength(count);
 });
 
 it('names the stores that a policy restarts, with a patch for its step', async () => {
@@ -184,12 +184,12 @@ it('says which triggers and permissions a `raiseLimit` step lacks', async () => 
 });
 
 it.each([
-  ['DryRun', 1, OF_CHART, ['offerFixes=true,recommendedPolicy.version=3']],
-  ['Approve', 3, OF_CHART, ['revert.enabled=true,rbac.rollback=true']],
-  ['Auto', 3, OF_CHART, ['revert.enabled=true']],
+  ['DryRun', 1, OF_CHART, ['offerFixes=true,recommendedPolicy.version=4']],
+  ['Approve', 4, OF_CHART, ['revert.enabled=true,rbac.rollback=true']],
+  ['Auto', 4, OF_CHART, ['revert.enabled=true']],
   ['Auto', 1, OF_CHART, []],
-  ['Observe', 3, OF_CHART, []],
-  ['DryRun', 3, COPY, []],
+  ['Observe', 4, OF_CHART, []],
+  ['DryRun', 4, COPY, []],
 ])(
   'gives a next step that makes nothing automatic: %s, version %i (%#)',
   async (mode, version, metadata, values) => {
@@ -224,7 +224,7 @@ it('goes by the newest pod while an upgrade rolls out', async () => {
       object: { metadata: { ...OF_CHART, ...own }, spec: { containers: [{ args }] } },
     };
   });
-  const policy = { metadata: OF_CHART, spec: { ...specOf(3), mode: 'Approve' } };
+  const policy = { metadata: OF_CHART, spec: { ...specOf(4), mode: 'Approve' } };
   const asksForReverts = async (count: number) => {
     const cluster = new CannedTransport([
       { in: 'healingpolicies', object: policy },
@@ -281,7 +281,7 @@ it.each([
   'advises `rbac.rollback` only where `offerFixes` is not the next step (%#)',
   async (metadata, mode, message, advises) => {
     const status = { conditions: [{ type: 'PermittedToAct', status: 'False', message }] };
-    const found = await findings('may not', { metadata, spec: { ...specOf(3), mode }, status });
+    const found = await findings('may not', { metadata, spec: { ...specOf(4), mode }, status });
     expect(found.map(({ says }) => says.includes('rbac.rollback'))).toEqual(advises);
   },
 );

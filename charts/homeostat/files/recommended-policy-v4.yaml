@@ -1,0 +1,71 @@
+# Generated from examples/policies/recommended-v4.yaml by `npm run gen`; do not edit.
+mode: DryRun
+targets:
+  - name: deployments
+    kind: Deployment
+    selector: {}
+  - name: statefulsets
+    kind: StatefulSet
+    selector: {}
+  - name: daemonsets
+    kind: DaemonSet
+    selector: {}
+  - name: rollouts
+    apiVersion: argoproj.io/v1alpha1
+    kind: Rollout
+    selector: {}
+  - name: cronjobs
+    apiVersion: batch/v1
+    kind: CronJob
+    selector: {}
+  - name: jobs
+    apiVersion: batch/v1
+    kind: Job
+    selector: {}
+  - name: others
+    apiVersion: v1
+    kind: Pod
+    selector: {}
+triggers:
+  - name: errors
+    errorRate: {}
+  - name: slow
+    latency: {}
+  - name: queries
+    slowQuery: {}
+  - name: crashes
+    crashLoop: {}
+  - name: outage
+    unavailable:
+      afterChange: 10s
+      platform: true
+  - name: release
+    rolloutRegression: {}
+  - name: stuck
+    deadlock: {}
+  - name: loops
+    livelock: {}
+  - name: leak
+    memoryLeak: {}
+actions:
+  - name: back
+    rollback:
+      startupGrace: 5m
+      argoRollouts: Allow
+      afterMigration: Refuse
+      unreadConfigMaps: RequireApproval
+      criticalDaemonSets: RequireApproval
+  - name: restart
+    restart:
+      stateful: RequireApproval
+      argoRollouts: Allow
+      criticalDaemonSets: RequireApproval
+  - name: undo
+    revert:
+      fewReplicas: RequireApproval
+  - name: try-more
+    raiseLimit:
+      maxMemory: 4Gi
+      maxCpu: 4000m
+  - name: try-restart
+    restartWorkload: {}

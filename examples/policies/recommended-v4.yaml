@@ -1,0 +1,54 @@
+# The recommended policy, version 4: it watches every workload of one namespace for the usual faults.
+# It changes nothing until you raise its mode. Apply it with: kubectl apply -n NAMESPACE -f recommended-v4.yaml
+# The chart values recommendedPolicy.enabled=true,recommendedPolicy.version=4 install it for all namespaces.
+# Setup: docs/howto/heal-the-cause.md
+apiVersion: homeostat.dev/v1alpha1
+kind: HealingPolicy
+metadata:
+  name: recommended
+spec:
+  mode: DryRun # first see what it would have done; then Approve or Auto
+  targets:
+    - { name: deployments, kind: Deployment, selector: {} }
+    - { name: statefulsets, kind: StatefulSet, selector: {} }
+    - { name: daemonsets, kind: DaemonSet, selector: {} }
+    - { name: rollouts, apiVersion: argoproj.io/v1alpha1, kind: Rollout, selector: {} }
+    - { name: cronjobs, apiVersion: batch/v1, kind: CronJob, selector: {} }
+    - { name: jobs, apiVersion: batch/v1, kind: Job, selector: {} }
+    - { name: others, apiVersion: v1, kind: Pod, selector: {} } # pods of other controllers; only reported
+  triggers:
+    - { name: errors, errorRate: {} }
+    - { name: slow, latency: {} }
+    - { name: queries, slowQuery: {} }
+    - { name: crashes, crashLoop: {} }
+    - name: outage # needs no telemetry
+      unavailable:
+        afterChange: 10s # reports a total outage that follows a change within 30 s
+        platform: true # also reports faults of nodes, DNS, webhooks and other operators' objects
+    - { name: release, rolloutRegression: {} }
+    - { name: stuck, deadlock: {} }
+    - { name: loops, livelock: {} }
+    - { name: leak, memoryLeak: {} }
+    # Add this if your Collector sends volume metrics (examples/collector/volumes.yaml):
+    # - { name: volumes, volumeFilling: {} }
+    # race and staleRead only report: see data-consistency.yaml.
+    # requestRate and newLogPattern are left out: they also fire when no request is harmed.
+  actions:
+    # In Approve and Auto, rollback needs the chart value rbac.rollback=true. If you apply this file yourself, add rbac.configMaps=true.
+    - name: back
+      rollback:
+        startupGrace: 5m # lets new pods exit for that long while the previous ones serve
+        argoRollouts: Allow # rolls back a promoted Argo Rollout without approval
+        afterMigration: Refuse # does not bring back an image from before a migration
+        unreadConfigMaps: RequireApproval # asks if an edit of a ConfigMap could not be ruled out
+        criticalDaemonSets: RequireApproval # asks before it rolls back a DaemonSet with a host port or a critical priority
+    - name: restart
+      restart:
+        stateful: RequireApproval # asks before it restarts what may hold data
+        argoRollouts: Allow # restarts pods of an Argo Rollout without approval
+        criticalDaemonSets: RequireApproval # asks before it restarts a pod of a DaemonSet with a host port or a critical priority
+    - name: undo # asks to undo the change behind a failure, with the chart value revert.enabled=true
+      revert:
+        fewReplicas: RequireApproval # while requests fail, also asks if a workload with one or two replicas has to stop a pod first
+    - { name: try-more, raiseLimit: { maxMemory: 4Gi, maxCpu: 4000m } } # asks to try a higher limit after repeated OOM kills, or when CPU is throttled
+    - { name: try-restart, restartWorkload: {} } # asks to try a new pod when all pods fail, and replaces the others if that helps
