@@ -23,7 +23,13 @@ const suspect = z.object({
   name: name.describe('Name in the service graph.'),
   workloadUid: uidSchema.optional().describe('UID of its workload.'),
   kind: z.string().max(63).describe('Type of fault, such as Rollout or SlowQuery.'),
-  percent: z.int32().min(0).max(100).describe('Probability that this is the root cause.'),
+  percent: z
+    .int32()
+    .min(0)
+    .max(100)
+    .describe(
+      'Score that orders the suspects. It is a calibrated probability only if `check` is Telemetry and traces show the fault.',
+    ),
   fact: z
     .boolean()
     .optional()

@@ -125,7 +125,7 @@ export const quorumGroupStatusSchema = z.object({
     .int32()
     .min(0)
     .max(100)
-    .describe('Confidence in the verdict. An action requires 95.'),
+    .describe('Score of the verdict, not a probability. An action requires 95.'),
   leader: member.optional().describe('The leader that all serving members follow.'),
   members: atomicList(
     z.object({

@@ -5,7 +5,11 @@ import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import { humanDuration } from '../../base/domain/text/duration.ts';
 import { countedWithCommas } from '../../base/domain/text/format.ts';
 import { adviceText } from '../../control/incidents/text/advice.ts';
-import { suspectsOf, suspectText } from '../../control/incidents/text/diagnosis.ts';
+import {
+  calibratedPercent,
+  suspectsOf,
+  suspectText,
+} from '../../control/incidents/text/diagnosis.ts';
 import type { Difference, Report } from '../../offline/backtest/backtest.ts';
 import type { Blocked, Episode, Planned } from '../../offline/backtest/journal.ts';
 import { printFindings } from '../findings.ts';
@@ -42,7 +46,10 @@ const diagnosisDetails = (diagnosis: IncidentDiagnosis, said?: string): readonly
   // The line of a suspect quotes its strongest evidence.
   const quoted = isConfirmed || cause === undefined ? 0 : 1;
   return [
-    ['cause', isConfirmed ? suspectText(cause) : `not confirmed: ${doubt}`],
+    [
+      'cause',
+      isConfirmed ? suspectText(cause, calibratedPercent(diagnosis)) : `not confirmed: ${doubt}`,
+    ],
     ...listed('suspects', isConfirmed ? [] : suspectsOf(diagnosis)),
     ...listed(
       'evidence',

@@ -13,8 +13,9 @@ export interface Suspect {
   readonly name: string;
   /** Type of fault, such as `Rollout`. */
   readonly kind: string;
-  /** The fault in words; for the root cause, with its probability. */
+  /** The fault in words; for the root cause, with its probability if that is calibrated. */
   readonly label: string;
+  /** Orders the suspects. The page shows only what `label` has. */
   readonly percent: number;
   /** The percentage is not shown. */
   readonly fact?: boolean | undefined;

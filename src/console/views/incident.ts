@@ -18,7 +18,7 @@ import {
   shortCommit,
 } from '../../control/gitops/source-text.ts';
 import { endOfHarm } from '../../control/incidents/harm-end.ts';
-import { faultLabel, kindText, shownCause } from '../../control/incidents/text/diagnosis.ts';
+import { calibratedPercent, faultLabel, kindText } from '../../control/incidents/text/diagnosis.ts';
 import { factsOf, isOpenedByTrigger, placeOf } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence } from '../../control/incidents/text/further-evidence.ts';
 import { mainLogLine } from '../../control/incidents/text/investigation.ts';
@@ -92,14 +92,20 @@ const actionRow = (action: HealingAction): ActionRow => {
 const traceUrlOf = (template: string | null, id: string): string | null =>
   template !== null && /^[0-9a-f]{1,32}$/i.test(id) ? template.replaceAll('{traceId}', id) : null;
 
-const rootOf = (cause: ReturnType<typeof shownCause>) =>
-  cause === undefined ? null : { ...cause, label: faultLabel(cause) };
+const rootOf = (diagnosis: IncidentDiagnosis) => {
+  const [{ cause }, percent] = [diagnosis, calibratedPercent(diagnosis)];
+  if (cause === undefined) return null;
+  return {
+    ...cause,
+    ...(percent === undefined && { fact: true }),
+    label: faultLabel(cause, percent),
+  };
+};
 
 const diagnosisOf = (
-  { cause, doubt, chain, others, release }: IncidentDiagnosis,
+  { cause, doubt, chain, others }: IncidentDiagnosis,
   workloads: IncidentFacts['workloads'],
-): NonNullable<IncidentDetail['diagnosis']> => ({
-  root: rootOf(shownCause({ cause, doubt, release })),
+): Omit<NonNullable<IncidentDetail['diagnosis']>, 'root'> => ({
   doubt: doubt ?? null,
   others: others.map((each) => ({ ...each, label: kindText(each) })),
   chain: (cause === undefined ? [] : branchesOf(cause.name, chain)).map(
@@ -211,6 +217,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
     plots: plotsOf({ ...facts, incident: plotted }, settings),
     diagnosis: status?.diagnosis
       ? {
+          root: rootOf(status.diagnosis),
           ...diagnosisOf(status.diagnosis, facts.workloads),
           ...(afterTrial(textFacts) && { isBeforeTrial: true }),
         }

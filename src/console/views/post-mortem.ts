@@ -5,7 +5,6 @@ import type { StoredFinding } from '../../api/incident-concurrency.ts';
 import { humanDuration } from '../../base/domain/text/duration.ts';
 import { drawingsOf } from '../../control/incidents/concurrency-drawing.ts';
 import { findingHeadline } from '../../control/incidents/concurrency-text.ts';
-import { faultText } from '../../control/incidents/text/diagnosis.ts';
 import { labeledLines, type Summary } from '../../control/incidents/text/summary.ts';
 import type { IncidentDetail, Suspect } from '../model/incident.ts';
 
@@ -28,7 +27,7 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
     ? []
     : [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.map(plain).join(' | ')} |`);
 
-const suspectText = (suspect: Suspect): string => plain(faultText(suspect));
+const suspectText = ({ name, label }: Suspect): string => plain(`${name} (${label})`);
 
 const summaryLines = (detail: Detail, summary: Summary): readonly string[] => {
   const { standing, sinceMs, openedMs, closedMs, policy } = detail;

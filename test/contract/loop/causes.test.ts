@@ -68,8 +68,7 @@ describe('a cascade', () => {
 
       Impact    stock was affected for 1 minute (hh:mm to hh:mm): 40 % of requests fail. Also
                 affected: cart, web.
-      Cause     The release of stock (image shop:77aa01): its own errors began with a rollout. Confidence:
-                97 %.
+      Cause     The release of stock (image shop:77aa01): its own errors began with a rollout.
       Done      Homeostat rolled back Deployment stock at hh:mm, which helped. The Incident was closed at
                 hh:mm.
       To do     Correct the manifest of Deployment stock, or the next deploy may repeat the change.

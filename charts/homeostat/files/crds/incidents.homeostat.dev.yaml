@@ -1049,7 +1049,7 @@ spec:
                           format: int32
                           minimum: 0
                           maximum: 100
-                          description: Probability that this is the root cause.
+                          description: Score that orders the suspects. It is a calibrated probability only if `check` is Telemetry and traces show the fault.
                         fact:
                           type: boolean
                           description: Kubernetes reports this fault, so texts show no probability.
@@ -1177,7 +1177,7 @@ spec:
                             format: int32
                             minimum: 0
                             maximum: 100
-                            description: Probability that this is the root cause.
+                            description: Score that orders the suspects. It is a calibrated probability only if `check` is Telemetry and traces show the fault.
                           fact:
                             type: boolean
                             description: Kubernetes reports this fault, so texts show no probability.
@@ -2081,7 +2081,7 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 100
-                      description: Confidence in the verdict. An action requires 95.
+                      description: Score of the verdict, not a probability. An action requires 95.
                     leader:
                       type: string
                       maxLength: 253

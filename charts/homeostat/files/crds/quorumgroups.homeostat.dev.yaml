@@ -158,7 +158,7 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 100
-                  description: Confidence in the verdict. An action requires 95.
+                  description: Score of the verdict, not a probability. An action requires 95.
                 leader:
                   type: string
                   maxLength: 253

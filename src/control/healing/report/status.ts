@@ -29,7 +29,12 @@ import {
   MAX_MESSAGE,
   mergedInto,
 } from '../../incidents/status.ts';
-import { factAbout, faultText, kindText, placeText } from '../../incidents/text/diagnosis.ts';
+import {
+  calibratedPercent,
+  factAbout,
+  placeText,
+  suspectText,
+} from '../../incidents/text/diagnosis.ts';
 import { isDeployedByHelm } from '../../incidents/text/suspect.ts';
 import { withReplicas } from '../detect/availability/replica-history.ts';
 import { needlessRollback } from '../diagnose/assessment/stage.ts';
@@ -59,14 +64,15 @@ const causeOf = (diagnosis: IncidentDiagnosis) => {
   if (cause === undefined || (cause.percent === 0 && doubt !== undefined))
     return { type: 'Unknown', summary: `The cause is not known: ${evidence[0]?.text ?? ''}` };
   const { name, kind } = cause;
+  const suspect = suspectText(cause, calibratedPercent(diagnosis));
   const fact = factAbout(name, evidence[0]);
   if (doubt !== undefined) {
-    const summary = `The cause is not confirmed. The first suspect is ${name} (${kindText(cause)}): ${fact}`;
+    const summary = `The cause is not confirmed. The first suspect is ${suspect}: ${fact}`;
     return { type: 'Unknown', summary };
   }
   return {
     type: kind,
-    summary: placeText(diagnosis, fact) ?? `The cause is ${faultText(cause)}: ${fact}`,
+    summary: placeText(diagnosis, fact) ?? `The cause is ${suspect}: ${fact}`,
   };
 };
 

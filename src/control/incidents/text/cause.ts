@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The line "Cause" of an Incident, whole or brief. Evidence that an earlier release stored has no brief form. */
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
-import { type EvidenceRow, factAbout, hasProbability, isLeftOver, placeText } from './diagnosis.ts';
+import {
+  calibratedPercent,
+  type EvidenceRow,
+  factAbout,
+  isLeftOver,
+  placeText,
+} from './diagnosis.ts';
 import { causingOutage, type IncidentFacts, isCountedCrash, isOwnFault, placeOf } from './facts.ts';
 import { periodOf } from './harm.ts';
 import { exhaustionIn, isEstimateVoid } from './problem.ts';
@@ -113,9 +119,10 @@ const diagnosedCause = (
   if (isBrief) return line;
   if (doubt !== undefined)
     return withEffect({ ...line, text: `${line.text} Not confirmed, because ${doubt}.` }, facts);
+  const percent = calibratedPercent(diagnosis);
   return {
     ...withEffect(line, facts),
-    ...(hasProbability(cause) && { confidence: `Confidence: ${cause.percent} %.` }),
+    ...(percent !== undefined && { confidence: `Confidence: ${percent} %.` }),
   };
 };
 

@@ -7,35 +7,38 @@ import {
   RESTART_CHECKS,
   type RestartVerdict,
 } from '../../../base/domain/diagnosis/cause.ts';
-import { isCausedByChange } from '../../../base/domain/diagnosis/fault.ts';
 
 export type EvidenceRow = IncidentDiagnosis['evidence'][number];
-type Suspect = Pick<
-  NonNullable<IncidentDiagnosis['cause']>,
-  'name' | 'kind' | 'percent' | 'fact' | 'errorClass'
->;
+type Suspect = Pick<NonNullable<IncidentDiagnosis['cause']>, 'name' | 'kind' | 'errorClass'>;
 
 /** These kinds are what is left when nothing explains a fault. They say where it begins, and not why. */
 export const isLeftOver = (kind: string): boolean => kind === 'Code' || kind === 'Slow';
 
-/** What Kubernetes reports has no probability. That of a place would be read as that of its unknown reason. */
-export const hasProbability = ({ kind, percent, fact }: Suspect): boolean =>
-  !fact && percent > 0 && !isLeftOver(kind);
+/**
+ * Returns the probability of the cause, if people may read it as one. Only the ranking of traced services was compared
+ * with known causes (`bench:rca`). Any other check sets a fixed number, and a doubt is not part of the number at all.
+ * The probability of a mere place would be read as that of its unknown reason.
+ */
+export const calibratedPercent = ({
+  cause,
+  check,
+  doubt,
+  evidence,
+}: IncidentDiagnosis): number | undefined => {
+  if (cause === undefined || cause.fact || isLeftOver(cause.kind)) return undefined;
+  const isTraced = evidence.some(({ traceIds }) => traceIds.length > 0);
+  return check === 'Telemetry' && doubt === undefined && isTraced ? cause.percent : undefined;
+};
 
 export const kindText = ({ kind, errorClass }: Suspect): string =>
   isLeftOver(kind) ? (errorClass ?? 'reason not known') : kind;
 
-/** Names a suspect in a list. */
-export const suspectText = (suspect: Suspect): string =>
-  `${suspect.name} (${kindText(suspect)})${hasProbability(suspect) ? `, ${suspect.percent} %` : ''}`;
+/** Names the fault of a suspect. @param percent from `calibratedPercent` */
+export const faultLabel = (suspect: Suspect, percent?: number): string =>
+  `${kindText(suspect)}${percent === undefined ? '' : `, ${percent} %`}`;
 
-/** The same beside its name. */
-export const faultLabel = (suspect: Suspect): string =>
-  `${kindText(suspect)}${hasProbability(suspect) ? `, ${suspect.percent}% probable` : ''}`;
-
-/** The same within a sentence. */
-export const faultText = (suspect: Suspect): string =>
-  `${suspect.name} (${kindText(suspect)}${hasProbability(suspect) ? `, ${suspect.percent} %` : ''})`;
+export const suspectText = (suspect: Suspect, percent?: number): string =>
+  `${suspect.name} (${faultLabel(suspect, percent)})`;
 
 /** Describes a confirmed cause of which only the place is known; `undefined`: it is another. @param fact what was seen */
 export const placeText = (
@@ -49,16 +52,6 @@ export const placeText = (
   return `The ${isSlow ? 'delay begins' : 'errors begin'} in ${cause.name}${cause.errorClass ? '' : '; the reason is not known'}${fact && `: ${fact}`}`;
 };
 
-/** The probability is that of the workload, so it is not shown beside a change that is in doubt. */
-export const shownCause = ({
-  cause,
-  release,
-  doubt,
-}: Pick<IncidentDiagnosis, 'cause' | 'release' | 'doubt'>): Suspect | undefined =>
-  cause && (release || isCausedByChange(cause.kind)) && doubt !== undefined
-    ? { ...cause, fact: true }
-    : cause;
-
 /** Leaves out the subject where the text around it has that name. */
 export const factAbout = (name: string | undefined, row: EvidenceRow | undefined): string =>
   (row?.subject === name ? row?.fact : undefined) ?? row?.text ?? '';
@@ -68,10 +61,10 @@ export const unconfirmedText = (doubt = 'no reason is known'): string =>
 
 /** One line for each suspect, the likeliest first, with the strongest evidence for it. */
 export const suspectsOf = (diagnosis: IncidentDiagnosis): readonly string[] => {
-  const [cause, { others, evidence }] = [shownCause(diagnosis), diagnosis];
+  const { cause, others, evidence } = diagnosis;
   if (cause === undefined) return [];
   return [
-    [suspectText(cause), factAbout(cause.name, evidence[0])],
+    [suspectText(cause, calibratedPercent(diagnosis)), factAbout(cause.name, evidence[0])],
     ...others.map((each) => [suspectText(each), each.observed ?? each.evidence]),
   ].map((parts) => parts.filter(Boolean).join(': '));
 };

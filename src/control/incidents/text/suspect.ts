@@ -116,8 +116,7 @@ export const blamedChange = (status: IncidentStatus): string | undefined => {
 };
 
 /**
- * A diagnosis names a release or a setting. If one deploy gave a workload both, no pod has run one without the other,
- * and the probability is that of the deploy.
+ * A diagnosis names a release or a setting. If one deploy gave a workload both, no pod has run one without the other.
  */
 export const isWholeDeploy = (status: IncidentStatus): boolean => {
   const { diagnosis: { cause } = {}, deploy, changes = [], outage } = status;

@@ -4,7 +4,6 @@ import { isReplacement, restoresTemplate } from '../../../base/domain/actions/ac
 import type { Plan } from '../../../base/domain/actions/healing.ts';
 import { PASS, type Verdict } from '../../../base/domain/actions/verdict.ts';
 import { type Cause, isCauseIn } from '../../../base/domain/diagnosis/cause.ts';
-import { MIN_CAUSE_PROBABILITY } from '../../../base/domain/diagnosis/fault.ts';
 import { isConcurrencyDetector } from '../../../base/domain/evidence/deadlock.ts';
 import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
 import { cures, located, mayHideRelease, whyNoCure } from '../cures.ts';
@@ -36,7 +35,8 @@ const isLeftToApprover = (
 /** A symptom says that something is wrong, not where. A leak or a deadlock is its own diagnosis. */
 export const confident: Guard<'confident'> = {
   id: 'confident',
-  title: `For a symptom: is the root cause in this workload with at least ${100 * MIN_CAUSE_PROBABILITY} % confidence, and can the action fix it, which a restart cannot during a livelock? An approver decides instead on an unconfirmed release, and on a pod that is no longer Ready. For a deadlock: is the pod a blocker, and is a call cycle replaced as a whole?`,
+  title:
+    'For a symptom: is the root cause confirmed to be in this workload, and can the action fix it, which a restart cannot during a livelock? An approver decides instead on an unconfirmed release, and on a pod that is no longer Ready. For a deadlock: is the pod a blocker, and is a call cycle replaced as a whole?',
   check: ({ plan, cause, peers, livelocks }) =>
     withFacts({ cause, peers, livelocks }, ({ cause: found, peers: pods, ...seen }) => {
       const { diagnosis, step, target } = plan;

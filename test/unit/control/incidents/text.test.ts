@@ -9,7 +9,7 @@ import {
 } from '../../../../src/api/incident.ts';
 import { fieldText } from '../../../../src/base/domain/diagnosis/change.ts';
 import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
-import { faultLabel, suspectsOf } from '../../../../src/control/incidents/text/diagnosis.ts';
+import { suspectsOf } from '../../../../src/control/incidents/text/diagnosis.ts';
 import type { IncidentFacts } from '../../../../src/control/incidents/text/facts.ts';
 import { furtherEvidence } from '../../../../src/control/incidents/text/further-evidence.ts';
 import { releaseName } from '../../../../src/control/incidents/text/release.ts';
@@ -198,7 +198,7 @@ it.each([
   },
 );
 
-const diagnosed = (detector: string, kind: string, percent: number, doubt?: string) => {
+const diagnosed = (detector: string, kind: string, percent: number, doubt?: string, more = {}) => {
   const { name, uid: workloadUid } = SPEC.workload;
   const cause = { name, workloadUid, kind, percent };
   const symptoms = [{ workload: `shop/${name}`, detector }];
@@ -211,11 +211,12 @@ const diagnosed = (detector: string, kind: string, percent: number, doubt?: stri
     chain: [],
     evidence: [],
     advice: '',
+    ...more,
   };
   const occurrences = { ...COUNTS, oomKills: 2, lastSeenAt: at(1) };
   const facts = leak({ diagnosis, occurrences, evidence: [], cause: undefined });
   const spec = { ...facts.spec, detector, since: at(0) };
-  return [read({ ...facts, spec }, 2).cause, faultLabel(cause), ...suspectsOf(diagnosis)];
+  return [read({ ...facts, spec }, 2).cause, ...suspectsOf(diagnosis)];
 };
 
 it.each([
@@ -227,8 +228,22 @@ it.each([
     expect(text).toMatch(/not known/);
     expect(text).not.toMatch(/Code|Slow|98/);
   }
-  for (const text of diagnosed('ErrorRate', 'Database', 98, doubt).slice(1))
-    expect(text).toMatch(/Database.*98/);
+});
+
+const TRACED = { check: 'Telemetry', evidence: [{ text: 'calls fail', traceIds: ['ab'] }] };
+
+it.each([
+  ['the ranking of traces', true, undefined, TRACED],
+  ['a cause in doubt', false, 'it is early', TRACED],
+  ['metrics alone', false, undefined, { ...TRACED, evidence: [{ text: 'slow', traceIds: [] }] }],
+  ['an overload', false, undefined, { ...TRACED, check: 'Overload' }],
+  ['a change', false, undefined, { ...TRACED, check: 'Change' }],
+  ['a stored diagnosis without a check', false, undefined, { ...TRACED, check: undefined }],
+])('shows a percentage for %s: %s', (_, isShown, doubt, basis) => {
+  const others = [{ name: 'other', kind: 'Database', percent: 37 }];
+  const [cause, first, other] = diagnosed('ErrorRate', 'Database', 98, doubt, { ...basis, others });
+  expect([cause, first].map((text) => text?.includes('98 %'))).toEqual([isShown, isShown]);
+  expect(other).not.toContain('37');
 });
 
 it('names no first suspect at 0 %', () => {

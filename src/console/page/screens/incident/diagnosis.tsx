@@ -3,7 +3,6 @@
 import type { ChainLink, IncidentDetail, Suspect } from '../../../model/incident.ts';
 import { capitalized } from '../../format.ts';
 import { workloadPath } from '../../state/route.ts';
-import { Meter } from '../../ui/bars.tsx';
 import { Callout } from '../../ui/callout.tsx';
 import { Card } from '../../ui/card.tsx';
 import { Link } from '../../ui/link.tsx';
@@ -60,16 +59,8 @@ const SUSPECTS: readonly Column<Suspect>[] = [
   },
   { title: 'Fault', cell: ({ label }) => <span class="muted">{capitalized(label)}</span> },
   {
-    title: 'Probability',
-    kind: 'number',
-    cell: ({ percent, fact }) =>
-      fact ? (
-        <span class="muted">Reported by Kubernetes</span>
-      ) : (
-        <>
-          {percent}% <Meter share={percent / 100} />
-        </>
-      ),
+    title: 'Basis',
+    cell: ({ fact }) => <span class="muted">{fact ? 'Reported by Kubernetes' : 'Inferred'}</span>,
   },
 ];
 

@@ -99,7 +99,7 @@ const Group = ({ group }: { group: QuorumRow }) => (
           [hasPrimary(group) ? 'Primary' : 'Leader']: group.leader ?? (
             <Status health="unknown" text="None known" isPlain />
           ),
-          Confidence: `${group.confidencePercent}%`,
+          'Score of the verdict': `${group.confidencePercent} of 100`,
           Mode: group.mode,
           Observed: group.observedMs === null ? 'Never' : <Time ms={group.observedMs} />,
         }}

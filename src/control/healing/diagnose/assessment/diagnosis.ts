@@ -16,7 +16,6 @@ import {
   type Suspect,
   type Victim,
 } from '../../../../base/domain/diagnosis/disturbance.ts';
-import { MIN_CAUSE_PROBABILITY } from '../../../../base/domain/diagnosis/fault.ts';
 import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
 import {
   beganAtMs,
@@ -89,9 +88,7 @@ const uniqueSymptoms = (rows: IncidentDiagnosis['symptoms']) =>
 export const doubtAbout = (disturbance: Disturbance | null): string | null => {
   if (disturbance === null) return 'no other telemetry points to a root cause';
   if (isSure(disturbance)) return null;
-  return (
-    disturbance.doubt ?? `no suspect has a probability of ${100 * MIN_CAUSE_PROBABILITY} % or more`
-  );
+  return disturbance.doubt ?? 'the evidence does not single out one suspect';
 };
 
 /** Returns whether the cause is an edit of a setting or of the number of replicas. */
