@@ -40,11 +40,11 @@ export class PodLogs {
     const { pod, runs = [] } = this.#pods.get(name) ?? {};
     if (pod === undefined || container !== 'app') return '';
     const sinceMs = sinceTime ? Date.parse(sinceTime) : 0;
-    return (runs[pod.restarts - Number(previous === 'true' && pod.process !== null)] ?? [])
+    const text = (runs[pod.restarts - Number(previous === 'true' && pod.process !== null)] ?? [])
       .slice(-Number(tailLines ?? Infinity))
       .filter(([ms]) => ms >= sinceMs)
       .map(([ms, line]) => `${timestamps ? `${new Date(ms).toISOString()} ` : ''}${line}\n`)
-      .join('')
-      .slice(0, Number(limitBytes ?? Infinity));
+      .join('');
+    return Buffer.from(text).toString('utf8', 0, limitBytes ? Number(limitBytes) : undefined);
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { LOG_PART, type LogRequest } from '../../base/domain/diagnosis/clue.ts';
+import { EARLIER_LINES, LOG_PART, type LogRequest } from '../../base/domain/diagnosis/clue.ts';
 import { type LogPlace, maskedLines } from '../../base/domain/telemetry/log-text.ts';
 import { BUILT_IN, objectPath } from './resource.ts';
 import type { ApiRequest } from './transport/transport.ts';
@@ -28,22 +28,53 @@ const read = async (
   return typeof body !== 'string' || GONE.test(body) ? null : body;
 };
 
+/** How often a tail is read again with fewer lines. */
+const MAX_REREADS = 3;
+/** The share of the lines that fitted which is asked for next, since later lines may be longer. */
+const MARGIN = 0.8;
+
+/**
+ * Reads the end of a log. The kubelet goes back `lines` lines and then stops at `bytes`, so a tail of long lines lacks the
+ * newest ones, which say why a program failed. Such a tail is read again with as many lines as fit.
+ */
+const readTail = async (
+  cluster: Requester,
+  from: LogPlace,
+  limits: { readonly lines: number; readonly bytes: number },
+  query: Readonly<Record<string, string>> = {},
+): Promise<{ readonly log: string | null; readonly isShortened: boolean }> => {
+  const limitBytes = String(limits.bytes);
+  let { lines } = limits;
+  for (let rereads = 0; ; rereads += 1) {
+    const log = await read(cluster, from, { ...query, limitBytes, tailLines: String(lines) });
+    const isCut = log !== null && Buffer.byteLength(log) >= limits.bytes;
+    if (!isCut || lines === 1 || rereads === MAX_REREADS) return { log, isShortened: rereads > 0 };
+    // One huge line may have filled the read, so few fitting lines do not show that all are long.
+    const fitting = Math.max(log.split('\n').length - 1, lines / 4);
+    lines = Math.max(1, Math.floor(MARGIN * Math.min(fitting, lines)));
+  }
+};
+
 /**
  * Reads the last 200 lines of a container's log, and masks them.
  * @throws ApiError: 403 without `get pods/log`, 400 if there is no such run
  */
 export const readLogEnd = async (cluster: Requester, from: LogPlace): Promise<readonly string[]> =>
-  maskedLines((await read(cluster, from, { tailLines: '200', limitBytes: '1048576' })) ?? '');
+  maskedLines((await readTail(cluster, from, { lines: 200, bytes: 1_048_576 })).log ?? '');
 
 /** Reads a part of a log with the node's timestamps. It is not masked. @throws also if the log is gone */
 export const readLogPart = async (cluster: Requester, from: LogRequest): Promise<string> => {
-  const log = await read(cluster, from, {
-    timestamps: 'true',
-    limitBytes: String(LOG_PART.bytes),
-    ...(from.sinceMs === undefined
-      ? { tailLines: String(LOG_PART.lines) }
-      : { sinceTime: new Date(from.sinceMs).toISOString() }),
-  });
+  const query = { timestamps: 'true' };
+  const readSince = (sinceMs: number) =>
+    read(cluster, from, {
+      ...query,
+      limitBytes: String(LOG_PART.bytes),
+      sinceTime: new Date(sinceMs).toISOString(),
+    });
+  const { log, isShortened } =
+    from.sinceMs === undefined
+      ? await readTail(cluster, from, LOG_PART, query)
+      : { log: await readSince(from.sinceMs), isShortened: false };
   if (log === null) throw new Error(`the node no longer has the log of pod ${from.pod}`);
-  return log;
+  return isShortened ? EARLIER_LINES + log : log;
 };

@@ -14,6 +14,9 @@ import type { ErrorClass } from './fault.ts';
 /** The limits of one read of a log. */
 export const LOG_PART = { lines: 500, bytes: 262_144 } as const;
 
+/** Begins a tail that has fewer lines than were asked for, although the log has more. Every real line has a timestamp. */
+export const EARLIER_LINES = '...\n';
+
 export interface LogRequest extends LogPlace {
   /** If missing, the end of the log is read. */
   readonly sinceMs?: UnixMs;

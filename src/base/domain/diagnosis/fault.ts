@@ -30,6 +30,8 @@ export type ErrorClass =
   | 'CertificateExpired'
   | 'TlsFailure'
   | 'NoSpace'
+  /** `/dev/shm` is full. It is no volume, although the error speaks of space. */
+  | 'NoSharedMemory'
   /** A file system or a database is read-only. For a server that may have become a replica, `ServerState` applies too. */
   | 'ReadOnly'
   | 'PermissionDenied'
@@ -44,6 +46,8 @@ export type ErrorClass =
   | 'Locked'
   | 'MissingFile'
   | 'DamagedData'
+  /** A migration's file differs from the one that was applied. The data is sound. */
+  | 'EditedMigration'
   | 'UnknownDatabase'
   | 'BadSetting';
 

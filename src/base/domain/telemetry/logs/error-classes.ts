@@ -16,6 +16,7 @@ const sqlState = (...codes: readonly string[]): RegExp =>
  * comes before a class that only says how a call ended, such as `Timeout`.
  */
 const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly RegExp[]>> = {
+  NoSharedMemory: [/could not resize shared memory segment|insufficient shared memory/],
   NoSpace: [
     /no space left|not enough (?:free |disk )?space|(?:out of|insufficient|no free) (?:disk|storage)|disk quota exceeded/,
     /\b(?:disk|volume|file ?system|storage|table \S+|filegroup|log for database \S+) (?:is )?full\b|space exceeded/,
@@ -97,6 +98,9 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
     /\b(?:ER_NO_SUCH_TABLE|ER_BAD_FIELD_ERROR|Undefined(?:Table|Column)|ORA-009(?:04|42))\b/,
     sqlState('42S02', '42S22'),
   ],
+  EditedMigration: [
+    /migration checksum mismatch|checksum mismatch for migration|change ?sets? check ?sum|was previously applied but has been modified/,
+  ],
   DamagedData: [
     /\bcorrupt(?:ed|ion)?\b|disk image is malformed|file is (?:encrypted or is )?not a database|invalid page (?:header )?in block/,
     /marked as crashed|(?:checksum|crc) (?:mismatch|error|(?:verification )?failed)|(?:bad|invalid) (?:magic|checksum|file format)/,
@@ -108,13 +112,13 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
     sqlState('XX001', 'XX002'),
   ],
   MissingFile: [
-    /(?<!\[2002\] |\bconnect: |\bserver: )no such file|(?:file|template|directory)(?: \S+)? ?(?:not ?found|does ?not ?exist)|(?:cannot|could not) find (?:module|file)|no module named/,
+    /no such file|(?:file|template|directory)(?: \S+)? ?(?:not ?found|does ?not ?exist)|(?:cannot|could not) find (?:module|file)|no module named/,
     /unable to open database file|cannot load such file|failed opening required|stale (?:NFS )?file handle/,
     /(?:not|is) a directory|cannot find the (?:file|path)|find a part of the path|cannot open shared object/,
     /\b(?:ENOENT|ENOTDIR|EISDIR|ESTALE|SQLITE_CANTOPEN|NoSuchFileException|ClassNotFoundException|NoClassDefFoundError)\b/,
   ],
   BadSetting: [
-    /(?:invalid|bad|unknown|unrecognized|missing(?: required)?) (?:config|setting|directive|flag|option|env(?:ironment)? var)/,
+    /(?:invalid|bad|unknown|unrecognized|missing(?: required)?) (?:config|setting|directive|flag|(?:VM )?option|env(?:ironment)? var)/,
     /(?:environment variable|env var|setting)(?: \S+)? (?:is )?(?:not set|missing|required|must be)|flag provided but not defined/,
     /(?:error|failed(?: to)?|unable to|cannot|could not) (?:pars|load|read)\w{0,3} (?:the )?config|could not resolve placeholder|failed to bind properties/,
     /config(?:uration)? ?(?:file )?(?:error|exception)|configuration file \S+ contains errors|address already in use/,
@@ -130,6 +134,7 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
     /pool (?:is |has been |was )?(?:probably )?(?:exhausted|full|time(?:d )?out)|QueuePool limit|connection is not available/,
     /(?:obtain|acquir|fetch|get|checking out|waiting for)\w{0,4} (?:an? )?(?:\w+ )?(?:connection|resource) from (?:the )?(?:connection )?pool/,
     /max pool size was reached|timeout exceeded when trying to connect|query_wait_timeout|reached (?:pm\.max_children|MaxRequestWorkers)/,
+    /\bConnectionError\W{1,3}No connection available/,
     /\b(?:PoolTimeout|\w{0,16}ConnectionAcquireTimeoutError)\b/,
   ],
   Unreachable: [
@@ -138,8 +143,7 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
     // If a pooler reports this, the pooler itself has been reached.
     /(?<!bouncer |pooler )(?:can't|cannot|could not|couldn't|unable to) (?:connect to|reach) (?:\S+ ){0,2}(?:server|host)|communications link failure|actively refused/,
     /server ?selection ?(?:error|time)|could not be established|connection attempt failed|unknown (?:\w+ )?server host|upstream connect error/,
-    // A socket file is missing while its server is down.
-    /(?:\[2002\]|\bconnect:) no such file/,
+    /\bconnection to \S+ refused|\bhost not found/,
     NAME_UNKNOWN,
     NOT_RESOLVED,
     RESOLVER_FAILED,
@@ -184,23 +188,63 @@ export const isErrorClass = (name: string): name is ErrorClass => Object.hasOwn(
 export const rankOfClass = (errorClass: ErrorClass): number =>
   ROWS.findIndex(({ name }) => name === errorClass);
 
-/** Linux reports the limit of file watchers as a full disk. */
-const FILE_WATCHER_LIMIT = /inotify|file watchers|\bwatch /i;
+/** Errors that have the words of one class and mean another. `sign` is what tells them apart. */
+const LOOK_ALIKES: readonly {
+  readonly looksLike: ErrorClass;
+  readonly sign: RegExp;
+  readonly means: ErrorClass;
+}[] = [
+  // Linux reports the limit of file watchers as a full disk.
+  { looksLike: 'NoSpace', sign: /inotify|file watchers|\bwatch /i, means: 'TooManyFiles' },
+  {
+    looksLike: 'NoSpace',
+    sign: /shared memory segment|(?<![\w/])\/dev\/shm\b/i,
+    means: 'NoSharedMemory',
+  },
+  // The pool of redis-py uses the words of MySQL's server. Other drivers qualify the name of their ConnectionError.
+  {
+    looksLike: 'TooManyConnections',
+    sign: /(?:\bMaxConnections|(?:redis\.exceptions\.|(?<![\w.:]))Connection)Error\W{1,3}Too many connections/,
+    means: 'PoolExhausted',
+  },
+  {
+    looksLike: 'DamagedData',
+    sign: /migration checksum|checksum mismatch for migration/i,
+    means: 'EditedMigration',
+  },
+  // A socket file is missing while its server is down.
+  {
+    looksLike: 'MissingFile',
+    sign: /(?:\[2002\]|\b(?:connect|server):) no such file|\bconnect ENOENT|\bconnect(?:\(\)|ing|ion)? to (?:unix\b|server on socket)/i,
+    means: 'Unreachable',
+  },
+];
+
 /** Phrases after which a parser repeats its input. A client chose that input, so it must not decide the class. */
 const ECHO =
   /\b(invalid input (?:syntax|value)|invalid literal|incorrect \w+ value|for input string|duplicate entry|failing row|at or near|to use near|strconv\.\w+:|Key \().*/gi;
 const PATH_OR_URL = /(?:\b[a-z]{2,12}:\/|(?<![\w/]))\/[^\s"',;)]+/gi;
 
-const withoutInput = (text: string): string => text.replace(ECHO, '$1').replace(PATH_OR_URL, '*');
+/** An option of the JVM names what it prepares for, as `-XX:+ExitOnOutOfMemoryError` does. Each start prints them. */
+const JVM_OPTION = /-XX:\S+|(?<![^\s[,])-D[a-z][\w.-]*=\S*|\b\w{0,16}OnOutOfMemoryError\b/g;
+
+export const withoutOptions = (text: string): string => text.replace(JVM_OPTION, '*');
+
+const withoutInput = (text: string): string =>
+  withoutOptions(text).replace(ECHO, '$1').replace(PATH_OR_URL, '*');
+
+/** Returns the class that an error means, given that its text has the words of `errorClass`. */
+export const meaningIn = (text: string, errorClass: ErrorClass): ErrorClass =>
+  LOOK_ALIKES.find(
+    ({ looksLike, sign }) => looksLike === errorClass && sign.test(text.replace(ECHO, '$1')),
+  )?.means ?? errorClass;
 
 /** Returns the classes of an error's text, the most specific first, each with the words that show it. */
 export const errorPhrases = (text: string): readonly (readonly [ErrorClass, string])[] => {
   const message = withoutInput(text);
   const matches = ROWS.flatMap(({ name, pattern }) => {
     const phrase = pattern.exec(message)?.[0];
-    if (phrase === undefined) return [];
-    const isWatcherLimit = name === 'NoSpace' && FILE_WATCHER_LIMIT.test(message);
-    return [[isWatcherLimit ? 'TooManyFiles' : name, phrase] as const];
+    return phrase === undefined ? [] : [[meaningIn(text, name), phrase] as const];
   });
   if (matches.length > 0) return matches;
   const vaguePhrase = NOT_CONNECTED.exec(message)?.[0];

@@ -47,11 +47,11 @@ const logfmtFields = (line: string): readonly Field[] =>
   [...line.matchAll(PAIR)].map(([, key = '', quoted, bare = '']) => [key, quoted ?? bare]);
 
 /** `LEVEL`, `MESSAGE`, `ERROR` and `STATUS` match the keys that common loggers use, such as `lvl`, `msg` or `err.stack`. */
-const LEVEL = /^@?(?:(?:log[._]?)?level(?:_?name)?|lvl|(?:error_)?severity(?:_?text)?|[ls])$/i;
+const LEVEL = /^@?(?:(?:log[._]?)?level(?:[._]?name)?|lvl|(?:error_)?severity(?:_?text)?|[ls])$/i;
 const MESSAGE =
   /^@?(?:fields\.|message\.)?(?:msg|(?:short_|rendered)?message|event|log|body|mt?)$/i;
 const ERROR =
-  /(?:^|\.)(?:@x|err(?:ors?)?|exception|exc_info|thrown|cause|reason|details?|stack(?:_?trace)?|traceback)(?:[._]?(?:message|msg|text|type|kind|class|name|code|detail|value))?$/i;
+  /(?:^|\.)(?:@x|err(?:ors?)?|exception|exc_info|thrown|cause|reason|details?|stack(?:_?trace)?|traceback)(?:[._]?(?:message|msg|text|str|type|kind|class|name|code|detail|value))?$/i;
 const STATUS =
   /^(?:(?:http|res(?:ponse)?|downstream)[._]?){0,2}(?:status(?:_?code)?|response_code)$/i;
 /** Fields with what a client has sent, which must not be taken for the program's error. */
@@ -68,12 +68,29 @@ const isErrorField = ([key, value]: Field): boolean => {
   return !isDetail || classifyError(beginningOf(value)).length > 0;
 };
 
+/** MongoDB's `msg` is a fixed heading, and what went wrong is in this field. */
+const ATTRIBUTE_MESSAGE = /^attr\.message(?:\.msg)?$/;
+
+/**
+ * A supervisor, such as CloudNativePG's, writes each line of its server as a `record`, always at its own level info.
+ * Returns the fields of that record, or all fields of any other line.
+ */
+const unwrapped = (fields: readonly Field[]): readonly Field[] => {
+  const message = fields.find(([key]) => MESSAGE.test(key))?.[1] ?? 'record';
+  if (message !== 'record') return fields;
+  const inner = fields
+    .filter(([key]) => key.startsWith('record.'))
+    .map(([key, value]): Field => [key.slice('record.'.length), value]);
+  return inner.some(([key]) => LEVEL.test(key)) ? inner : fields;
+};
+
 const summaryOf = (fields: readonly Field[]): LogFields => {
   const level = fields.findLast(([key]) => LEVEL.test(key))?.[1];
   // Info and debug, by their initial or by the numbers of pino (10 is trace).
   const isInfo = /^(?:i|d|[123]0$)/i.test(level ?? 'info');
+  const isError = /^[ef]/i.test(level ?? '');
   const errors = fields
-    .filter(isErrorField)
+    .filter((field) => isErrorField(field) || (isError && ATTRIBUTE_MESSAGE.test(field[0])))
     .filter(([key]) => !(isInfo && REASON.test(key)))
     .map(([, value]) => unescaped(value));
   return {
@@ -90,7 +107,7 @@ const LOGFMT_START = /^[\d\s/:.TZ+-]{0,40}[\w.@-]{1,64}=/;
 
 /** Returns `undefined` for a line of plain text. */
 export const fieldsOf = (line: string): LogFields | undefined => {
-  if (JSON_START.test(line)) return summaryOf(jsonFields(line));
+  if (JSON_START.test(line)) return summaryOf(unwrapped(jsonFields(line)));
   if (!LOGFMT_START.test(line)) return undefined;
   const fields = summaryOf(logfmtFields(line));
   const isEmpty = fields.message === '' && fields.errors.length === 0 && fields.level === undefined;

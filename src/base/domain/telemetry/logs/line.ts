@@ -32,12 +32,15 @@ const TIME =
 const AFTER_HEADER = /^[\s\]:|#-]*(?:\d+#\d+: (?:\*\d+ )?)?/;
 
 const METHOD = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|PROPFIND)';
-/** `GET /orders?id=7` */
-const REQUEST = new RegExp(String.raw`\b${METHOD}[\s|]{1,8}"?(?:/|\* |https?:)\S*`);
+/** `GET /orders?id=7`, or `method=GET path=/orders` */
+const REQUEST = new RegExp(String.raw`\b${METHOD}[\s|]{1,8}(?:path=)?"?(?:/|\* |https?:)\S*`);
 /** An HTTP status that stands alone: `200`, `status=503`. */
 const STATUS = /(?<![^\s|=(])[1-5]\d\d(?![^\s|),:])/;
 /** The common log format, which may have anything in place of a request. */
 const COMMON_FORMAT = /^(?:\S+ ){3,4}\[[^\]]{20,32}\] "| HTTP\/[\d.]+" \d/;
+/** Rails and Spring log a response apart from its request: `Completed 503 Service Unavailable in 12ms`. */
+const COMPLETED =
+  /^(?:[^"]{0,200}?[\]:] +)?Completed ([1-5]\d\d) (?:[A-Za-z' -]{0,40} in \d[\d.]*ms\b|[A-Z_]+$)/;
 /** The details of the request that nginx and Apache append to an error: `, client: 10.0.0.7, server: ...`. */
 const REQUEST_SUFFIX = /, (?:client: \S+, server|referr?er): .*/;
 /** A field with what a client has sent: ` user_agent="curl"`, `"query": "..."`. */
@@ -59,7 +62,7 @@ export const withoutRequest = (text: string): string =>
 const REASON_AFTER = /^[^"]*?(?:\b5\d\d:|\bfailed\b|[eE]rr(?:or)?[:=]|Exception\b)/;
 
 export const isAccessLine = (text: string): boolean => {
-  if (COMMON_FORMAT.test(text)) return true;
+  if (COMMON_FORMAT.test(text) || COMPLETED.test(text)) return true;
   const request = REQUEST.exec(text);
   if (request === null || !STATUS.test(text)) return false;
   const before = text.slice(0, request.index);
@@ -69,6 +72,8 @@ export const isAccessLine = (text: string): boolean => {
 
 /** Returns the status of an access line. It is the first number after the request, in all but a few formats. */
 export const statusIn = (text: string): number => {
+  const completed = COMPLETED.exec(text)?.[1];
+  if (completed !== undefined) return Number(completed);
   const { index = 0 } = REQUEST.exec(text) ?? {};
   const after = text.slice(index).replace(/^[^"]*"(?= )/, '');
   return Number((STATUS.exec(after) ?? STATUS.exec(text))?.[0] ?? 0);

@@ -7,7 +7,7 @@
 
 import type { ErrorClass } from '../../diagnosis/fault.ts';
 import { beginningOf } from '../../text/redact.ts';
-import { classifyError } from './error-classes.ts';
+import { classifyError, meaningIn, withoutOptions } from './error-classes.ts';
 import { errorHas } from './error-traits.ts';
 import { fieldsOf } from './fields.ts';
 import {
@@ -171,7 +171,10 @@ const plainRecord = (line: number, text: string): LogRecord => {
   return record;
 };
 
-const isFailure = ({ text }: Part): boolean => FAILURE.test(text) || ERROR_TYPE.test(text);
+const isFailure = ({ text }: Part): boolean => {
+  const words = withoutOptions(text);
+  return FAILURE.test(words) || ERROR_TYPE.test(words);
+};
 
 type ClassifiedPart = Part & { readonly classes: readonly ErrorClass[] };
 
@@ -214,13 +217,16 @@ const errorOf = (record: LogRecord): ParsedError | undefined => {
   const detailClasses = context
     .filter(({ text }) => text.startsWith('DETAIL:'))
     .flatMap((part) => part.classes);
+  // One part may have only the code of a look-alike, and another the words that tell it apart.
+  const whole = parts.map(({ text }) => text).join('\n');
+  const ranked = [...new Set([...detailClasses, ...reason.classes, ...classes])];
   return {
     line: reason.line,
     isFatal: level === 'fatal' || messages.some(({ text }) => FATAL.test(text)),
     isException: messages.some(({ role }) => role === 'exception'),
     reason: reason.text,
     context: context.map(({ text }) => text),
-    classes: [...new Set([...detailClasses, ...reason.classes, ...classes])],
+    classes: [...new Set(ranked.map((errorClass) => meaningIn(whole, errorClass)))],
   };
 };
 

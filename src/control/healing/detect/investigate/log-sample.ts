@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reduces a part of a log to its distinct errors and their times. The text of the log is not kept. */
 
-import { LOG_PART, type LogRequest, textOfError } from '../../../../base/domain/diagnosis/clue.ts';
+import {
+  EARLIER_LINES,
+  LOG_PART,
+  type LogRequest,
+  textOfError,
+} from '../../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { type LoggedError, readLog } from '../../../../base/domain/telemetry/logs/records.ts';
 
@@ -48,7 +53,9 @@ const typicalOf = (newestFirst: readonly LoggedError[]): LoggedError => {
   return (commonest.length > 1 ? commonest : newestFirst).at(-1) as LoggedError;
 };
 
-export const sampleOf = (log: string, { sinceMs }: LogRequest, nowMs: UnixMs): LogSample => {
+export const sampleOf = (part: string, { sinceMs }: LogRequest, nowMs: UnixMs): LogSample => {
+  const hasEarlierLines = part.startsWith(EARLIER_LINES);
+  const log = hasEarlierLines ? part.slice(EARLIER_LINES.length) : part;
   // The API server stops at the limit of bytes, so a log of that size lacks its end.
   const isCut = Buffer.byteLength(log) >= LOG_PART.bytes;
   // The last, incomplete line is dropped: a secret in it may no longer be recognized and masked.
@@ -68,7 +75,7 @@ export const sampleOf = (log: string, { sinceMs }: LogRequest, nowMs: UnixMs): L
     ...typicalOf(records),
     times: records.map(({ atMs = lastMs }) => atMs).sort((a, b) => a - b),
   }));
-  const isWholeLog = !isCut && lines.length < LOG_PART.lines;
+  const isWholeLog = !isCut && !hasEarlierLines && lines.length < LOG_PART.lines;
   const spanMs = Math.max(1_000, (isCut ? lastMs : nowMs) - firstMs);
   return {
     fromMs: sinceMs ?? (isWholeLog ? -Infinity : firstMs),

@@ -23,6 +23,20 @@ const FORMATS: Readonly<Record<string, (error: string) => string>> = {
   'cut JSON': (e) => `{"level":"warn","error":${quoted(e)},"trace":"ab`,
   'JSON with a traceback': (e) =>
     quoted({ levelname: 'ERROR', message: 'no result', exc_info: traceback(`db.Broken: ${e}`) }),
+  'a wrapped record': (e) =>
+    quoted({
+      level: 'info',
+      msg: 'record',
+      record: { error_severity: 'FATAL', message: e, query: "SELECT 'ENOMEM'" },
+    }),
+  MongoDB: (e) =>
+    quoted({
+      s: 'E',
+      msg: 'Storage error message',
+      attr: { error: 28, message: { msg: 'pwrite', error_str: e, error_code: 28 } },
+    }),
+  'an older MongoDB': (e) =>
+    quoted({ s: 'E', msg: 'Storage error', attr: { error: 5, message: e } }),
   klog: (e) => `E0301 10:00:00.000001       1 store.go:12] ${e}`,
   colors: (e) => `\x1b[90m10:00:00\x1b[0m \x1b[31mERR\x1b[0m ${e}`,
   Java: (e) =>
@@ -95,6 +109,24 @@ const ERRORS: readonly (readonly [string, string | undefined, object?])[] = [
   [String.raw`invalid character '\x00' looking for beginning of value`, 'DamagedData'],
   ["Aborted connection 9 to db: 'unconnected' user: 'unauthenticated'", undefined],
   ['failed to connect to the store', 'Unreachable'],
+  ['MaxConnectionsError: Too many connections', 'PoolExhausted'],
+  ['redis.exceptions.ConnectionError: Too many connections', 'PoolExhausted'],
+  ['Mysql2::Error::ConnectionError: Too many connections', 'TooManyConnections'],
+  ['SequelizeConnectionError: Too many connections', 'TooManyConnections'],
+  [
+    'could not resize shared memory segment "/PostgreSQL.12" to 4096 bytes: No space left on device',
+    'NoSharedMemory',
+  ],
+  ['write /dev/shm/a: no space left on device', 'NoSharedMemory'],
+  ['Validate failed: Migration checksum mismatch for migration version 3', 'EditedMigration'],
+  ['block 7: checksum mismatch', 'DamagedData'],
+  ['connect() to unix:/run/app.sock failed (2: No such file or directory)', 'Unreachable'],
+  ['connect ENOENT /run/app.sock', 'Unreachable'],
+  ['connection to server on socket "/run/a" failed: No such file or directory', 'Unreachable'],
+  ['Connection to db:5432 refused. Check the port.', 'Unreachable', { host: 'db', port: 5432 }],
+  ['host not found in upstream "stock"', 'Unreachable', { host: 'stock' }],
+  ["Unrecognized VM option 'ExitOnOutOfMemoryError'", 'BadSetting'],
+  ['Terminating due to java.lang.OutOfMemoryError: Java heap space', 'OutOfMemory'],
   ['read: input/output error', undefined],
   ['the ledger is unbalanced', undefined],
 ];
@@ -156,6 +188,11 @@ it.each([
   'imported 12 rows, 0 errors',
   'sync finished: failed=0',
   'WARN the option is deprecated',
+  'Picked up JAVA_TOOL_OPTIONS: -Dapp.onCorrupt=corrupt -XX:+ExitOnOutOfMemoryError -Xss1M',
+  '[INFO ] JVM arguments [-Xms1g, -XX:+HeapDumpOnOutOfMemoryError, -XX:ErrorFile=logs/a.log]',
+  'Completed 401 Unauthorized in 2ms (ActiveRecord: 0.0ms)',
+  '{"level":"info","msg":"record","record":{"error_severity":"LOG","message":"checkpoint starting"}}',
+  '{"level":"info","msg":"saved","record":{"level":"error","message":"disk full"}}',
   '{"level":"info","msg":"reloading","reason":"signal"}',
 ])('finds no error in %j', (line) => expect(loggedErrors(line)).toEqual([]));
 
@@ -166,6 +203,10 @@ it.each([
   (status: number) => `GET /a ${status} 3.1 ms - 502`,
   (status: number) => quoted({ level: 30, req: { status: 504 }, res: { statusCode: status } }),
   (status: number) => `level=info msg=request status=${status}`,
+  (status: number) => `Completed ${status} Internal Server Error in 503ms (Allocations: 502)`,
+  (status: number) =>
+    `I, [2026-03-01T10:00:00.1 #501]  INFO -- : [a1] Completed ${status} OK in 3ms`,
+  (status: number) => `method=GET path=/a format=html action=show status=${status} duration=503.1`,
 ])('reads only the status of a failed request: form %#', (form) => {
   expect(readLog(`${form(200)}\n${form(500)}`)).toMatchObject({
     errors: [],
@@ -192,6 +233,12 @@ it('tells a dropped role from a wrong password by the detail of the server', () 
     ).map(({ classes }) => classes[0]);
   expect(classOf('Role "app" does not exist.')).toEqual(['LoginDisabled']);
   expect(classOf('Connection matched pg_hba.conf line 1')).toEqual(['LoginRefused']);
+});
+
+it('takes the code of a look-alike for what the message means', () => {
+  const log =
+    "Error: could not resize shared memory segment\n    at a (/a.js:1:1) {\n  code: '53100'\n}";
+  expect(loggedErrors(log)).toMatchObject([{ classes: ['NoSharedMemory'] }]);
 });
 
 it('quotes a detail only if it has a class', () => {

@@ -31,6 +31,15 @@ describe('errors', () => {
     expect(own.logs.requests).toHaveLength(every < 1 ? 2 : 1);
   });
 
+  it.each([300, 3_000, 12_000])('are found at the end of lines of %i bytes', async (bytes) => {
+    // Two bytes a letter, since the limit is in bytes.
+    const long = JSON.stringify({ level: 30, msg: 'done', agent: 'é'.repeat(bytes / 2) });
+    const own = shop().log('web-0', [NOISE, -600, 2], [long, -600, 1], [READ_ONLY, -5]);
+    expect(await own.clues('Error')).toMatchObject([
+      { classes: ['ReadOnly', 'ServerState'], continues: true },
+    ]);
+  });
+
   it('stay known at every moment when they push the time before out of the tail', async () => {
     const own = shop().log('web-0', [NOISE, -600, 7], [READ_ONLY, 0]);
     expect(await own.clues('Error')).toHaveLength(1);
