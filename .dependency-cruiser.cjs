@@ -279,6 +279,7 @@ const DIAGNOSE = [
 /** The files of `diagnose` whose functions decide, change or hold the cause. Only `pass.ts` calls them. */
 const DIAGNOSIS_STEPS = [
   'causes/checks.ts',
+  'causes/retries.ts',
   'causes/unlinked.ts',
   'faults/group-symptoms.ts',
   'grouping/reconcile.ts',

@@ -6,6 +6,8 @@ import type { Party } from '../../base/domain/diagnosis/fault.ts';
 import { typeOfTermination } from '../../base/domain/evidence/observation.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
+import { HEALTHY_MS } from '../symptoms/crashes.ts';
+import type { Run } from '../workloads/pod-history.ts';
 import { type Family, type Finding, LONG_STANDING_MS } from './finding.ts';
 
 /** Traces of a container's termination keep arriving for this long. */
@@ -25,12 +27,19 @@ const podFinding = (at: Party, family: Family, onsetMs: UnixMs, text: string): F
   namespace: at.workload?.namespace,
 });
 
-/** Only the last termination is reported. A container that averages one a minute is assumed to have always crashed. */
-const firstCrashMs = ({
-  lastTermination,
-  restartCount,
-  podCreatedAtMs,
-}: ContainerFacts): UnixMs => {
+/**
+ * The crashes began with the end of the pod's last healthy run. If none was seen, only the last termination is known,
+ * and a container that averages one a minute is assumed to have always crashed.
+ */
+const firstCrashMs = (
+  { ref, lastTermination, restartCount, podCreatedAtMs }: ContainerFacts,
+  runs: readonly Run[],
+): UnixMs => {
+  const healthy = runs.findLast(
+    ({ podUid, wasReady, lengthMs }) =>
+      podUid === ref.pod.uid && wasReady && lengthMs >= HEALTHY_MS,
+  );
+  if (healthy) return healthy.endedMs;
   const lastMs = lastTermination?.finishedAtMs ?? podCreatedAtMs;
   return restartCount > 1 && lastMs - podCreatedAtMs < restartCount * CRASH_MS
     ? podCreatedAtMs
@@ -42,12 +51,12 @@ const hasCrashed = (
   nowMs: UnixMs,
 ): boolean => last !== null && (startedAtMs === null || nowMs - last.finishedAtMs < CRASH_MS);
 
-const crashFindings = (at: Party, crashed: readonly ContainerFacts[]): readonly Finding[] =>
+const crashFindings = (at: Party, crashed: readonly ContainerFacts[], runs: readonly Run[]): readonly Finding[] =>
   crashed.slice(0, 1).map(({ ref, lastTermination, restartCount }) => ({
     ...podFinding(
       at,
       'crash',
-      Math.min(...crashed.map(firstCrashMs)),
+      Math.min(...crashed.map((each) => firstCrashMs(each, runs))),
       `container ${ref.container} of ${ref.pod.name} terminated (${lastTermination?.reason}, restarts: ${restartCount})`,
     ),
     wording: { type: typeOfTermination(lastTermination?.reason) },
@@ -87,12 +96,16 @@ const troubleFindings = (
   }));
 };
 
-/** @param failingSinceMs since when calls to the workload fail; if `null`, having no pods is no fault */
+/**
+ * @param failingSinceMs since when calls to the workload fail; if `null`, having no pods is no fault
+ * @param runs those that were seen to end, oldest first
+ */
 export const podFindings = (
   at: Party,
   containers: readonly ContainerFacts[],
   failingSinceMs: UnixMs | null,
   nowMs: UnixMs,
+  runs: readonly Run[] = [],
 ): readonly Finding[] => {
   const present = containers.filter(({ podLeaving, podTrouble }) => !podLeaving || podTrouble);
   const pods = [...new Map(present.map((each) => [each.ref.pod.uid, each])).values()];
@@ -101,5 +114,5 @@ export const podFindings = (
   if (pods.length === 0)
     return failingSinceMs === null ? [] : [podFinding(at, 'unavailable', failingSinceMs, text)];
   const crashed = present.filter((each) => hasCrashed(each, nowMs));
-  return [...crashFindings(at, crashed), ...troubleFindings(at, pods, crashed, nowMs)];
+  return [...crashFindings(at, crashed, runs), ...troubleFindings(at, pods, crashed, nowMs)];
 };

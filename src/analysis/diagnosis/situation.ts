@@ -283,6 +283,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
         containersOf(party, use(PodDirectory)),
         failures.get(party)?.[0]?.onsetMs ?? null,
         nowMs,
+        use(WorkloadStore).historyOf(party.workload?.uid ?? '')?.runs,
       ),
     );
   const releases = new Map(

@@ -21,6 +21,8 @@ const MAX_SOURCES = 8;
 /** The default export interval of the SDKs. */
 export const EXPORT_MS = 60_000;
 const [REQUESTS, ERRORS, HUNG, UNANSWERED, SAMPLES] = [0, 1, 2, 3, 4];
+/** The fourth column of a source that only counts. */
+const DECLINED = 3;
 
 export interface Totals {
   readonly requests: number;
@@ -53,6 +55,8 @@ export interface CountedCalls extends Totals {
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
   readonly hung: number;
+  /** Redirects and client errors, which are neither failures nor successes. */
+  readonly declined?: number;
   /** They did get a response, which no pod has counted. */
   readonly isErrorResponse?: boolean;
   readonly isAdvisory?: boolean | undefined;
@@ -106,9 +110,9 @@ export class CallerCounts {
 
   /** The calls of all callers are summed within one source, but never across sources. */
   addCounted(name: string, calls: CountedCalls): void {
-    const { fromMs, toMs, requests, errors, hung, isAdvisory = false } = calls;
+    const { fromMs, toMs, requests, errors, hung, declined = 0, isAdvisory = false } = calls;
     const source = this.#counted.get(name) ?? {
-      ring: ringOf(3),
+      ring: ringOf(4),
       lastMs: 0,
       lengthMs: 0,
       isAdvisory,
@@ -116,12 +120,20 @@ export class CallerCounts {
     if (!this.#counted.has(name)) setNewest(this.#counted, name, source, MAX_SOURCES);
     if (calls.isErrorResponse) this.errorResponsesMs = Math.max(this.errorResponsesMs, toMs);
     else if (calls.isOfProxy && errors > 0) this.silentToProxyMs = toMs;
-    source.ring.spread(fromMs, toMs, [requests, errors, hung]);
+    source.ring.spread(fromMs, toMs, [requests, errors, hung, declined]);
     source.lengthMs = Math.max(
       toMs - fromMs,
       toMs - source.lastMs > SLICE_MS ? 0 : source.lengthMs,
     );
     source.lastMs = Math.max(source.lastMs, toMs);
+  }
+
+  /** The redirects and client errors in a time range, from the source that has counted the most. */
+  declined(fromMs: UnixMs, toMs: UnixMs): number {
+    const counts = [...this.#counted.values()].map(({ ring }) =>
+      ring.sumOverlapping(fromMs, toMs, DECLINED),
+    );
+    return Math.max(0, ...counts);
   }
 
   /** Keeps a proxy's count, and returns its totals of a time range; `null`: it has had no error response. */

@@ -11,7 +11,7 @@ import type { PodDirectory } from '../core/pod-directory.ts';
 import { WAITED_MS } from '../core/span.ts';
 import type { Account, AccountGroup } from './account.ts';
 import { CallerCounts, type CallerTotals, type CountedCalls, EXPORT_MS } from './caller-counts.ts';
-import { type Measured, noResponseOf, outcomeOf } from './definition.ts';
+import { isDeclined, type Measured, noResponseOf, outcomeOf } from './definition.ts';
 import { countersOf, countingStores, reportedUntilMs } from './read-ledger.ts';
 import { KEPT_MS, noCounts } from './request-counts.ts';
 import { LONG_MS } from './routes.ts';
@@ -163,6 +163,7 @@ export class Callers {
       requests: count,
       errors,
       hung,
+      declined: count * Number(isDeclined(attributes)),
       isErrorResponse,
       isAdvisory,
       isOfProxy,

@@ -119,6 +119,12 @@ const codeOf = (attributes: ReadonlyMap<string, string>): number => {
   return responseCode(http, grpc === undefined ? -1 : grpcStatusOf(grpc));
 };
 
+/** Returns whether a series counts redirects or client errors. 304 is the success of a conditional request. */
+export const isDeclined = (attributes: ReadonlyMap<string, string>): boolean => {
+  const code = codeOf(attributes);
+  return code >= 300 && code < CLIENT_CLOSED && code !== 304;
+};
+
 /** Who ended the calls of a series without a response from the callee; `null`: they got one. */
 export const noResponseOf = (
   attributes: ReadonlyMap<string, string>,

@@ -13,6 +13,9 @@ const WINDOW_MS = 900_000;
 const CALM_MS = { least: 20_000, most: 600_000 } as const;
 /** The kubelet backs off this long only after several consecutive crashes. */
 const BACK_OFF_MS = 40_000;
+/** A run of this length was a healthy period, if it is also `HEALTHY_RATIO` times as long as the runs of a fault. */
+export const HEALTHY_MS = 120_000;
+const HEALTHY_RATIO = 4;
 export const MAX_CRASHES = 10;
 /** How many make a crash loop by default. */
 export const CRASHES = 3;
@@ -21,6 +24,8 @@ export interface Crashed {
   readonly facts: ContainerFacts;
   /** Consecutive crashes, oldest first. */
   readonly timesMs: readonly UnixMs[];
+  /** The first of them that no healthy period has followed. */
+  readonly sinceMs: UnixMs;
   /** How long the container must run to count as recovered. */
   readonly calmMs: number;
 }
@@ -45,11 +50,13 @@ export const evaluationsSince = (sinceMs: UnixMs, nowMs: UnixMs): SampleSummary 
   return { fromMs, toMs: nowMs, samples: 1 + (nowMs - fromMs) / SLICE_MS, intervalMs: SLICE_MS };
 };
 
-export const crashText = ({ facts, timesMs }: Crashed): string =>
+export const crashText = ({ facts, timesMs }: Pick<Crashed, 'facts' | 'timesMs'>): string =>
   `container ${facts.ref.container} of ${facts.ref.pod.name} has terminated ${Math.max(timesMs.length, terminationsOf(facts))} times, last with ${facts.lastTermination?.reason || 'no reason given'}`;
 
 interface TrackedCrashes extends Crashed {
   readonly terminations: number;
+  /** The last run that one of the crashes has ended, and the longest. */
+  readonly runMs: { readonly last: number; readonly longest: number };
 }
 
 /** Terminations from before the first observation count as recent only if they must have been. */
@@ -77,6 +84,27 @@ export const crashesAtOneSight = (facts: ContainerFacts, ranMs: number, nowMs: U
     : terminationsOf(facts);
 };
 
+/** A container that crashes every few minutes is never healthy, so a run is compared with another. */
+const wasHealthy = (runMs: number, otherRunMs: number): boolean =>
+  runMs >= Math.max(HEALTHY_MS, HEALTHY_RATIO * otherRunMs);
+
+/**
+ * Returns whether the crash that ends a run continues the earlier ones. Quick exits, as while a database starts or a
+ * migration runs, have another cause than the end of the long run that follows them.
+ */
+const continues = (before: TrackedCrashes, endedMs: UnixMs, runMs: number): boolean => {
+  const followsQuickExits =
+    runMs >= CALM_MS.most && before.calmMs === CALM_MS.least && before.timesMs.length > 1;
+  if (followsQuickExits || wasHealthy(runMs, before.runMs.longest)) return false;
+  return endedMs - (before.timesMs.at(-1) ?? 0) <= WINDOW_MS;
+};
+
+/** Crashes on both sides of a healthy period may add up to a loop, but the present fault began after that period. */
+const onsetAfter = (before: TrackedCrashes, endedMs: UnixMs, runMs: number): UnixMs => {
+  if (wasHealthy(runMs, before.runMs.last)) return endedMs;
+  return wasHealthy(before.runMs.last, runMs) ? (before.timesMs.at(-1) ?? endedMs) : before.sinceMs;
+};
+
 const followed = (
   facts: ContainerFacts,
   before: TrackedCrashes | undefined,
@@ -93,16 +121,16 @@ const followed = (
       ? recentAtFirstSight(facts, endedMs, nowMs)
       : terminations - before.terminations;
   const ranMs = endedMs - (before?.facts.startedAtMs ?? endedMs);
-  // Quick exits, as while a migration runs, have another cause than the end of the long run that follows them.
-  const isAnotherFault =
-    ranMs >= CALM_MS.most && before?.calmMs === CALM_MS.least && before.timesMs.length > 1;
-  const isConsecutive = !isAnotherFault && endedMs - (before?.timesMs.at(-1) ?? 0) <= WINDOW_MS;
+  // The run before the first crash was not followed. It was no longer than the life of its pod.
+  const last = before ? ranMs : (facts.lastTermination?.ranMs ?? endedMs - facts.podCreatedAtMs);
+  const earlier = before && continues(before, endedMs, last) ? before : undefined;
   const timesMs = [
-    ...(isConsecutive ? (before?.timesMs ?? []) : []),
+    ...(earlier?.timesMs ?? []),
     ...Array.from({ length: Math.min(added, MAX_CRASHES) }, () => endedMs),
   ].slice(-MAX_CRASHES);
-  const calmMs = calmAfter(ranMs);
-  return { facts, terminations, timesMs, calmMs };
+  const sinceMs = earlier ? onsetAfter(earlier, endedMs, last) : endedMs;
+  const runMs = { last, longest: Math.max(last, earlier?.runMs.longest ?? 0) };
+  return { facts, terminations, timesMs, sinceMs, runMs, calmMs: calmAfter(ranMs) };
 };
 
 export class Crashes {

@@ -303,7 +303,7 @@ export const evaluate = (inventory: Inventory, subject: Subject, timing: Timing)
   const slow = isBatch(workload.ref) ? undefined : slowCrashLoop(pods, nowMs);
   if (slow) return { ...result, finding: slow };
   if (crashes[0]) {
-    const state = crashText({ ...crashes[0], timesMs: [], calmMs: 0 });
+    const state = crashText({ ...crashes[0], timesMs: [] });
     return { ...result, waiting: { state, isFailing: crashes.some(({ count }) => count > 1) } };
   }
   const off = leftOnStoppedNodes(workload, pods, {

@@ -180,7 +180,7 @@ export class TemplateComparison {
         classification: 'crashes',
         summary: crashText(worst),
         wording: { type: typeOfTermination(worst.facts.lastTermination?.reason) },
-        sinceMs: worst.timesMs[0] ?? nowMs,
+        sinceMs: worst.sinceMs,
         measures: { crashes: worst.timesMs.length, calmMs: worst.calmMs },
         blame: (facts) => Number(crashed.some((each) => each.facts === facts)),
       };

@@ -46,7 +46,7 @@ class CrashWatch implements Watch {
     const crashed = this.#crashes.follow(containers, nowMs);
     const [worst] = crashed;
     if (worst !== undefined) {
-      const sinceMs = this.#loop?.sinceMs ?? worst.timesMs[0] ?? nowMs;
+      const sinceMs = this.#loop?.sinceMs ?? worst.sinceMs;
       const looping = crashed.filter(({ timesMs }) => timesMs.length >= this.#minCrashes);
       if (looping.length > 0) this.#loop = { sinceMs, calmMs: worst.calmMs };
       const blamed = new Set((looping.length > 0 ? looping : crashed).map(({ facts }) => facts));

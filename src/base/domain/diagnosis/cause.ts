@@ -48,6 +48,7 @@ const LEAD_CHECKS = {
   BackendBusy: 'the workload waits, and its database uses much more CPU time than before',
   BackendSilent: 'the workload logs that it cannot reach a backend',
   NewProcessHangs: 'a new process hangs too, and the workload has one backend',
+  ReplicasHang: 'probes time out in all replicas, and the workload has one backend',
   ProbeTimesOut: 'the probe of its only pod has begun to time out, and it has no known backend',
   Maintenance: 'the workload responds with status 503, and nothing logs an error',
 } as const;
@@ -58,7 +59,7 @@ export const CAUSE_CHECKS = {
   ProxyPassesOn: 'a proxy passes on failures that it cannot attribute to a backend',
   VolumeFull: "the kubelet's metrics show a full volume",
   Overload:
-    'a proxy shows that requests have doubled, and that the pods completed more than before',
+    'a proxy shows that requests have doubled, and that more of them succeeded than before',
   CpuLimit: 'metrics-server shows the slow pods at their CPU limit',
   PodsMissing: 'the workload should have pods, and has none',
   SettingsUnread: 'the ConfigMaps of the suspect could not be read',

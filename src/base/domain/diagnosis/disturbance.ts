@@ -97,7 +97,12 @@ export interface Disturbance {
   /** The nearest to the cause first. */
   readonly victims: readonly Victim[];
   /** The requests per second that a proxy sends to the first suspect, if their rise explains the fault. */
-  readonly overload?: { readonly before: number; readonly now: number };
+  readonly overload?: {
+    readonly before: number;
+    readonly now: number;
+    /** By now fewer requests succeed than before the rise. */
+    readonly servesFewer?: true;
+  };
   /** A proxy passes on failures that count for no backend. They look like its own, or like a silent backend. */
   readonly passedOn?: { readonly isTrusted: boolean };
   /** The full volume claims of the first suspect, and of the StatefulSets in its namespace. */

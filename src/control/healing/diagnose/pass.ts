@@ -56,6 +56,7 @@ import { type DecisionFacts, leadsToFollow } from './causes/open-reason.ts';
 import { PlacementReader } from './causes/placement-reader.ts';
 import { causeFor, causeIn, causeOutsideWorkload, type FaultRanking } from './causes/ranking.ts';
 import { RankingReader } from './causes/ranking-reader.ts';
+import { doubtOverload } from './causes/retries.ts';
 import { backendsOf, clientOf, investigationsOf, NO_CLUES } from './causes/surroundings.ts';
 import { separateUnlinked } from './causes/unlinked.ts';
 import { doubtByChanges, overruleRanking } from './changes/concluded.ts';
@@ -341,7 +342,7 @@ export const decideCause = (
 ): Decision => {
   const visible = disturbance && visibleIn(namespace, disturbance);
   const doubted = doubtByChanges(visible, facts.weighing);
-  const afterChanges = checkChanges(doubted, facts);
+  const afterChanges = doubtOverload({ symptoms, disturbance: checkChanges(doubted, facts) }, facts);
   const leads = leadsToFollow(namespace, { symptoms, disturbance: afterChanges }, facts);
   const fault = leads ? checkLeads(leads) : afterChanges;
 

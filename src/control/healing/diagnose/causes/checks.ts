@@ -22,7 +22,7 @@ import { outageCause, outagesIn } from '../faults/outages.ts';
 import type { Backend, Fault, IncidentCase, Leads, RankedFault, Surroundings } from '../model.ts';
 import { deploysBefore } from './after-deploy.ts';
 import { backendDown, backendRestarted } from './backends.ts';
-import { backendBusy, frozen, newProcessHangs, probeTimesOut, statementsWait } from './hangs.ts';
+import { backendBusy, frozen, newProcessHangs, probeTimesOut, replicasHang, statementsWait } from './hangs.ts';
 import { leadsOf, notKnown } from './leads.ts';
 import {
   backendError,
@@ -107,6 +107,7 @@ const CHECKS = {
     BackendBusy: backendBusy,
     BackendSilent: backendSilent,
     NewProcessHangs: newProcessHangs,
+    ReplicasHang: replicasHang,
     ProbeTimesOut: probeTimesOut,
     Maintenance: maintenance,
     NotKnown: notKnown,

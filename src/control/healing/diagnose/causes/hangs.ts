@@ -178,6 +178,40 @@ export const newProcessHangs: FollowLead = (leads) => {
   );
 };
 
+/** Returns whether each of several replicas fails a probe by a timeout, after it had long passed that probe. */
+const allProbesTimeOut = (leads: Leads): boolean => {
+  const { clues, client, around } = leads;
+  const timedOut = cluesAt(clues, 'Probe', client)
+    .filter(({ result }) => result === 'Timeout')
+    .flatMap(({ pods }) => pods.map(({ uid }) => uid));
+  // The Events of only some pods are read.
+  const read = around
+    .investigationOf(client.uid)
+    .checked.find(({ workload, what }) => what === 'Events' && workload.uid === client.uid);
+  const replicas = Math.min(livingPods(around, client.uid).length, read?.pods ?? Infinity);
+  return replicas > 1 && new Set(timedOut).size >= replicas && failsSoundProbe(leads);
+};
+
+/**
+ * Replicas seldom hang at the same time by themselves, so their only backend is blamed, unless it has been restarted
+ * since. The kubelet need not have restarted them: without a liveness probe, it never does.
+ */
+export const replicasHang: FollowLead = (leads) => {
+  const { fault, client, around } = leads;
+  const backend = soleItem(leads.backends);
+  if (!backend || !allProbesTimeOut(leads)) return undefined;
+  const hasOldProcess = livingPods(around, backend.server.uid)
+    .flatMap(({ facts }) => facts.containers)
+    .some(({ startedAtMs }) => (startedAtMs ?? Infinity) < onsetOf(fault));
+  if (!hasOldProcess) return undefined;
+  const text = `it is the only known backend of ${client.name}, whose probes time out in all replicas`;
+  return blameSuspect(
+    leads,
+    suspectAt(backend.server, 'Silent', LEAD_PROBABILITY, text),
+    'nothing observes the calls to it',
+  );
+};
+
 /**
  * Blames a client whose only pod has served for a while, and is now not Ready because its probe times out. The client
  * must seem to call nothing. Otherwise its probe may just be waiting for a backend.
