@@ -31,7 +31,7 @@ const DIRECT_TESTS: Readonly<Record<string, readonly string[]>> = {
   'test/contract/loop/backends.test.ts': ['BackendRejects', 'NewProcessHangs'],
   'test/contract/loop/quiet-faults.test.ts': ['StatementsWait', 'BackendBusy', 'Maintenance'],
   'test/contract/loop/shared-slowness.test.ts': ['SharedSlowness'],
-  'test/unit/control/healing/diagnose/causes/checks.test.ts': ['BackendNotReady'],
+  'test/unit/control/healing/diagnose/causes/checks.test.ts': ['BackendNotReady', 'ReplicasHang'],
 };
 
 it.each([

@@ -27,7 +27,9 @@ interface Rates {
 
 export class Overloads {
   /** The ledger forgets the time before a long overload. */
-  readonly #known = new FairMap<{ readonly before: Rates; readonly onsetMs: UnixMs }>(MAX_REMEMBERED);
+  readonly #known = new FairMap<{ readonly before: Rates; readonly onsetMs: UnixMs }>(
+    MAX_REMEMBERED,
+  );
 
   of(
     { suspects: [{ party, kind }], onsetMs }: Disturbance,
@@ -63,7 +65,8 @@ export class Overloads {
       ? known.before
       : { arriving: usual('arriving'), completed: usual('completed') };
     const now = highest('arriving', Math.max(onsetMs, nowMs - RECENT_MS), nowMs, STEP_MS);
-    if (before.arriving === 0 || now < Math.max(LEAST_PER_SECOND, RISE.arriving * before.arriving)) return {};
+    if (before.arriving === 0 || now < Math.max(LEAST_PER_SECOND, RISE.arriving * before.arriving))
+      return {};
     // The first, partial minute of a new route is no baseline.
     if (!isKnown && ratesIn(onsetMs - 4 * MINUTE_MS, 2 * MINUTE_MS).arriving === 0) return {};
     // Errors without a wait are not those of a queue.

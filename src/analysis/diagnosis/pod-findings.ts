@@ -51,7 +51,11 @@ const hasCrashed = (
   nowMs: UnixMs,
 ): boolean => last !== null && (startedAtMs === null || nowMs - last.finishedAtMs < CRASH_MS);
 
-const crashFindings = (at: Party, crashed: readonly ContainerFacts[], runs: readonly Run[]): readonly Finding[] =>
+const crashFindings = (
+  at: Party,
+  crashed: readonly ContainerFacts[],
+  runs: readonly Run[],
+): readonly Finding[] =>
   crashed.slice(0, 1).map(({ ref, lastTermination, restartCount }) => ({
     ...podFinding(
       at,
@@ -96,16 +100,18 @@ const troubleFindings = (
   }));
 };
 
-/**
- * @param failingSinceMs since when calls to the workload fail; if `null`, having no pods is no fault
- * @param runs those that were seen to end, oldest first
- */
+interface Past {
+  /** Since when calls to the workload fail. If `null`, having no pods is no fault. */
+  readonly failingSinceMs: UnixMs | null;
+  /** The runs that were seen to end, oldest first. */
+  readonly runs?: readonly Run[] | undefined;
+}
+
 export const podFindings = (
   at: Party,
   containers: readonly ContainerFacts[],
-  failingSinceMs: UnixMs | null,
+  { failingSinceMs, runs = [] }: Past,
   nowMs: UnixMs,
-  runs: readonly Run[] = [],
 ): readonly Finding[] => {
   const present = containers.filter(({ podLeaving, podTrouble }) => !podLeaving || podTrouble);
   const pods = [...new Map(present.map((each) => [each.ref.pod.uid, each])).values()];

@@ -281,9 +281,11 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
       podFindings(
         party,
         containersOf(party, use(PodDirectory)),
-        failures.get(party)?.[0]?.onsetMs ?? null,
+        {
+          failingSinceMs: failures.get(party)?.[0]?.onsetMs ?? null,
+          runs: use(WorkloadStore).historyOf(party.workload?.uid ?? '')?.runs,
+        },
         nowMs,
-        use(WorkloadStore).historyOf(party.workload?.uid ?? '')?.runs,
       ),
     );
   const releases = new Map(

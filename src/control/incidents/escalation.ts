@@ -111,6 +111,8 @@ export const withEscalation = (report: IncidentReport, facts: EscalationFacts): 
     (status.foldedInto ?? status.supersededBy ?? status.outage?.causedBy) !== undefined ||
     isExplainedByPlatform(facts) ||
     ['Observed', 'DryRunPassed', 'AwaitingRevert', 'Overloaded'].includes(status.reason ?? '') ||
+    // The backend is back, and that check ends once the failures have outlasted its restart.
+    status.diagnosis?.check === 'BackendRestarted' ||
     status.source?.pullRequest?.state === 'Open' ||
     actions.some((each) => isPromising(each, facts));
   if (isAttended) return report;

@@ -5,6 +5,7 @@ import { afterSoundDeploy, backendEpisode, drawBackends } from '../../soak/backe
 import { badReplica, badReplicas, stuckStore } from '../../soak/backends/events.ts';
 import { BACKEND_ORACLES } from '../../soak/backends/oracles.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
+import { operation } from '../../soak/edge/events.ts';
 import { play } from '../../soak/play.ts';
 
 const failed = (run: Json): string[] =>
@@ -83,7 +84,7 @@ it('scales a stopped store back once that is approved, although most pods are un
 });
 
 it('pages nobody for the restart of a store that is already back', async () => {
-  const episode = { ...drawBackends(24), seconds: 440 };
+  const episode = { ...backendEpisode(24, [operation, 'restart', 'db']), seconds: 440 };
   const run: Json = { episode, unattended: { outages: () => [] }, ...(await play(episode)) };
   const oracle = BACKEND_ORACLES.find(({ name }) => name === 'No false page')!;
   expect(run.recorder.incidents.at(-1).object.status.diagnosis.check).toBe('BackendRestarted');

@@ -3,7 +3,7 @@
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { Dice } from '../dice.ts';
 import { drawSupporting, drawWorkload } from '../edge/draw.ts';
-import { badUpgrade, databaseFault, meanwhile, operation } from '../edge/events.ts';
+import { badUpgrade, databaseFault, meanwhile, misleading, operation } from '../edge/events.ts';
 import { type Episode, type Event, PROXY, type Service } from '../episode.ts';
 import type { EventKind } from '../events/event-kind.ts';
 import {
@@ -12,6 +12,7 @@ import {
   badReplica,
   badReplicas,
   lostMember,
+  stuckCalls,
   stuckPooler,
   stuckStore,
 } from './events.ts';
@@ -137,12 +138,43 @@ export const lostMemberEpisode = (seed: number): Episode => {
   };
 };
 
+const besides = (episode: Episode, more: Pick<Event, 'variant' | 'atS' | 'size'>): Episode => ({
+  ...episode,
+  events: [
+    ...episode.events,
+    { kind: misleading.name, service: APP, forS: episode.events[0]!.forS, ...more },
+  ],
+});
+
+/** The application exits once or twice, and then serves for minutes until the events begin. */
+export const afterEarlyExits = (episode: Episode, exits: number): Episode =>
+  besides(episode, { variant: 'early-exits', atS: 30, size: exits });
+
+/** The calls of the application to an identity provider hang, and the new logins of its users multiply the requests. */
+export const stuckCallsEpisode = (seed: number): Episode => {
+  const episode = backendEpisode(seed, [stuckCalls, 'outside', APP]);
+  const { atS } = episode.events[0]!;
+  return besides(
+    {
+      ...episode,
+      services: episode.services.map((each) => ({ ...each, probesBackend: false })),
+      events: episode.events.map((each) => ({ ...each, size: 1 })),
+    },
+    { variant: 'new-logins', atS, size: 0 },
+  );
+};
+
 /** Consecutive seeds go through all events. */
 export const drawBackends = (seed: number): Episode => {
   const choice = BACKEND_EVENTS[seed % BACKEND_EVENTS.length]!;
   const [episode, dice] = [backendEpisode(seed, choice), new Dice(seedOf(`earlier ${seed}`))];
   if (choice[0] === badReplica && new Dice(seedOf(`lost ${seed}`)).chance(0.3))
     return lostMemberEpisode(seed);
+  const history = new Dice(seedOf(`history ${seed}`));
+  if (choice[0] === badReplicas && history.chance(0.3)) return stuckCallsEpisode(seed);
+  if ([stuckStore, stuckPooler].includes(choice[0]) && history.chance(0.2))
+    return afterEarlyExits(episode, history.whole(1, 2));
+  if (choice[0] === operation && history.chance(0.4)) return afterSoundDeploy(episode, 'setting');
   return PLACES.has(choice[0]) && dice.chance(0.2)
     ? afterSoundDeploy(episode, dice.pick(['setting', 'upgrade'] as const))
     : episode;

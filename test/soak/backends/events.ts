@@ -92,6 +92,14 @@ export const badReplicas = faultKind('bad-replicas', 2, {
   damaged: inPods(DAMAGED, { isInFiles: true }),
 });
 
+/** The running processes keep connections to a service outside the cluster, which answers only new ones. */
+export const stuckCalls = faultKind('stuck-calls', 2, {
+  outside: inPods({
+    kind: 'hang',
+    logs: { own: 'Post "http://192.0.2.7:8443/token": context canceled', client: undefined },
+  }),
+});
+
 export const badData = faultKind('bad-data', 4, {
   'read-only': inData(both('cannot execute INSERT in a read-only transaction')),
   'missing-column': inData(both('column "price" of relation "items" does not exist')),

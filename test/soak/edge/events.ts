@@ -244,4 +244,14 @@ export const meanwhile = kindWith('meanwhile', 0, {
   'worse-image': upgrade('newImage', { ...errors(1), isBad: true }),
 });
 
+/** What makes a fault look like another. The exits are those of a program whose database is not up yet. */
+export const misleading = kindWith('misleading', 0, {
+  'new-logins': atProxy,
+  'early-exits': (world, { service, atS, size }) => {
+    for (const pod of world.cluster.podsOf(service))
+      for (let exit = 0; exit < size; exit += 1)
+        world.at(atS + 4 * exit + 1, () => pod.kill('Error', 1));
+  },
+});
+
 export const EDGE_KINDS: readonly EventKind[] = [...FAULT_KINDS, operation, meanwhile];

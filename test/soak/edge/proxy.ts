@@ -67,6 +67,10 @@ export class Traefik implements Gateway {
     if (this.#serviceSpec(namespaceOf(application), application.name) === undefined) return REFUSED;
     const exchange = this.#exchange(application, context, reach);
     this.#report(exchange);
+    // A user whose request has failed tries to log in again, which the application answers at once.
+    if (exchange.status >= CLIENT_CLOSED && this.#lasting('new-logins', application))
+      for (const status of [302, 403, 302])
+        this.#report({ ...exchange, status, ms: 2, isScan: true });
     return { ms: exchange.ms, outcome: exchange.status === 200 ? 'ok' : 'error' };
   }
 

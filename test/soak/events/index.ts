@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { BACKEND_KINDS, lostMember } from '../backends/events.ts';
+import { BACKEND_KINDS, lostMember, stuckCalls } from '../backends/events.ts';
 import { denial } from '../edge/denials.ts';
-import { EDGE_KINDS } from '../edge/events.ts';
+import { EDGE_KINDS, misleading } from '../edge/events.ts';
 import type { Event } from '../episode.ts';
 import { intended } from '../waivers/events.ts';
 import type { World } from '../world/world.ts';
@@ -111,6 +111,8 @@ export const kindOf = ({ kind }: Event): EventKind => {
     intended,
     ...BACKEND_KINDS,
     lostMember,
+    stuckCalls,
+    misleading,
     denial,
   ].find(({ name }) => name === kind);
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);

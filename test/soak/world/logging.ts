@@ -57,6 +57,13 @@ const backendErrorOf = (world: World, operation: Operation): string | undefined 
   return behind.map(logsIn).find(Boolean)?.client ?? 'the query has failed';
 };
 
+/** A request that hangs leaves no operation. Some programs log its call once the client has given up. */
+const hungCallOf = (world: World, pod: Pod): string | undefined =>
+  pod.isEndpoint && world.nowS % 2 === 0
+    ? [...world.serviceOf(pod).defects].find(({ kind, isIn }) => kind === 'hang' && isIn?.(pod))
+        ?.logs?.own
+    : undefined;
+
 export class Logging {
   /** Missing: the episode has no logs. */
   readonly read: PodLogs['read'] | undefined;
@@ -92,7 +99,9 @@ export class Logging {
         if (process === null || process.frozenMs <= clock.wallMs()) continue;
         const leftMs =
           process.startedMs + 1_000 * (program.crashAfterS ?? Infinity) - clock.wallMs();
+        const hung = hungCallOf(this.#world, pod);
         const lines = [
+          hung !== undefined && format(hung),
           !this.#started.has(process) && format('connect ECONNREFUSED 127.0.0.1:4317'),
           this.#dice.chance(1 / everyS) && `${ACCESS}\n${format(noise)}`,
           leftMs <= 1_000 && 'panic: runtime error: index out of range [3] with length 3',

@@ -58,8 +58,7 @@ export const CAUSE_CHECKS = {
   Recreated: 'the telemetry points to a workload that has since been created again',
   ProxyPassesOn: 'a proxy passes on failures that it cannot attribute to a backend',
   VolumeFull: "the kubelet's metrics show a full volume",
-  Overload:
-    'a proxy shows that requests have doubled, and that more of them succeeded than before',
+  Overload: 'a proxy shows that requests have doubled, and that more of them succeeded than before',
   CpuLimit: 'metrics-server shows the slow pods at their CPU limit',
   PodsMissing: 'the workload should have pods, and has none',
   SettingsUnread: 'the ConfigMaps of the suspect could not be read',

@@ -342,7 +342,10 @@ export const decideCause = (
 ): Decision => {
   const visible = disturbance && visibleIn(namespace, disturbance);
   const doubted = doubtByChanges(visible, facts.weighing);
-  const afterChanges = doubtOverload({ symptoms, disturbance: checkChanges(doubted, facts) }, facts);
+  const afterChanges = doubtOverload(
+    { symptoms, disturbance: checkChanges(doubted, facts) },
+    facts,
+  );
   const leads = leadsToFollow(namespace, { symptoms, disturbance: afterChanges }, facts);
   const fault = leads ? checkLeads(leads) : afterChanges;
 

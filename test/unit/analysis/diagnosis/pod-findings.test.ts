@@ -25,7 +25,7 @@ const findingsOf = (states: readonly State[], failingSinceMs: number | null = nu
       ...(state !== 'Ready' && { podTrouble: { state, text: state, sinceMs: 1_000 } }),
     }),
   );
-  return podFindings(web, containers, failingSinceMs, 60_000);
+  return podFindings(web, containers, { failingSinceMs }, 60_000);
 };
 
 it.each<[State[], string[]]>([
@@ -56,5 +56,23 @@ it('takes a workload without pods for a fault only if calls to it fail', () => {
 });
 
 it('words missing pods in the past, since an Incident keeps that after a pod has started', () => {
-  expect(podFindings(web, [], 0, 60_000)[0]?.text).toContain('had no pods');
+  expect(podFindings(web, [], { failingSinceMs: 0 }, 60_000)[0]?.text).toContain('had no pods');
+});
+
+it.each([
+  [240_000, true, 260_000],
+  [30_000, true, 0],
+  [240_000, false, 0],
+])('dates crashes after a run of %i ms (Ready: %s)', (lengthMs, wasReady, onsetMs) => {
+  const crashed = {
+    ref: { pod: { uid: 'a' } },
+    restartCount: 6,
+    startedAtMs: null,
+    podCreatedAtMs: 0,
+    lastTermination: { reason: 'Error', finishedAtMs: 330_000 },
+  } as ContainerFacts;
+  const runs = [{ podUid: 'a', template: '', endedMs: 260_000, lengthMs, wasReady }];
+  expect(podFindings(web, [crashed], { failingSinceMs: null, runs }, 340_000)).toMatchObject([
+    { onsetMs },
+  ]);
 });

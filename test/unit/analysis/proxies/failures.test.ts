@@ -96,6 +96,21 @@ it.each([
   ).toEqual([overload]);
 });
 
+it.each([
+  [200, true],
+  [302, false],
+  [403, false],
+])('takes quick responses with status %i beside a hang for an overload: %s', (status, is) => {
+  const load = { requests: 70, seconds: 10 };
+  const { engine, nowMs } = Object.assign(new Edge(['metrics']).run(180), load).run(
+    60,
+    (each, index) => each === 'a' && { status: index < 25 ? status : 499 },
+  );
+  const { disturbances } = engine.query({ kind: 'disturbances', nowMs });
+  const fault = disturbances.find(({ suspects }) => suspects[0].party.workload?.uid === 'a');
+  expect([fault?.suspects[0].kind, fault?.overload !== undefined]).toEqual(['Silent', is]);
+});
+
 it('does not take a canary for usual that fails a tenth of the requests from the start', () => {
   const edge = new Edge(['metrics']).run(
     200,

@@ -22,7 +22,14 @@ import { outageCause, outagesIn } from '../faults/outages.ts';
 import type { Backend, Fault, IncidentCase, Leads, RankedFault, Surroundings } from '../model.ts';
 import { deploysBefore } from './after-deploy.ts';
 import { backendDown, backendRestarted } from './backends.ts';
-import { backendBusy, frozen, newProcessHangs, probeTimesOut, replicasHang, statementsWait } from './hangs.ts';
+import {
+  backendBusy,
+  frozen,
+  newProcessHangs,
+  probeTimesOut,
+  replicasHang,
+  statementsWait,
+} from './hangs.ts';
 import { leadsOf, notKnown } from './leads.ts';
 import {
   backendError,

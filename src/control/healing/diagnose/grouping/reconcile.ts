@@ -13,6 +13,7 @@ import { blamesBackend } from '../../../../base/domain/diagnosis/cause.ts';
 import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
+import { awaitsRestart } from '../faults/backend-restart.ts';
 import {
   closedAtMs,
   isFinding,
@@ -132,7 +133,9 @@ export const reconcile = (input: ReconcileInput): Reconciled => {
   );
   const members = Map.groupBy(allCases, (each) => each.causedBy ?? each.incident);
 
-  const unreported = (members.get(null) ?? []).filter((each) => !awaitsInstallation(each, seen));
+  const unreported = (members.get(null) ?? []).filter(
+    (each) => !awaitsInstallation(each, seen) && !awaitsRestart(each, seen.around),
+  );
   const { openings, waiting } = planOpenings(unreported, {
     seen,
     causes: openCauses,

@@ -19,6 +19,35 @@ describe('CrashLoop', () => {
     expect(calm().crash('a', 3, 1_000).hasFired).toBe(false);
   });
 
+  it.each([
+    [1, 150],
+    [2, 240],
+    [1, 780],
+  ])('dates a loop after %i earlier exits and %i healthy seconds', (exits, seconds) => {
+    const web = calm().crash('a', exits).run(seconds);
+    const onsetMs = web.nowMs;
+    expect(web.crash('a', 3, 30).evidence).toMatchObject({
+      firing: true,
+      symptom: { sinceMs: onsetMs },
+    });
+  });
+
+  it('does not add a later crash to the exits of an installation', () => {
+    const web = calm();
+    web.put('a', { podCreatedAtMs: web.nowMs });
+    expect(web.crash('a', 2).run(240).crash('a').hasFired).toBe(false);
+  });
+
+  it('dates a slow loop from its first crash', () => {
+    const web = calm();
+    const onsetMs = web.nowMs;
+    web.put('a', { podCreatedAtMs: onsetMs - 300_000 });
+    expect(web.crash('a', 2, 300).crash('a').evidence).toMatchObject({
+      firing: true,
+      symptom: { sinceMs: onsetMs },
+    });
+  });
+
   it('is over only when a replacement has outlived what it replaced', () => {
     const web = calm().crash('a', 3, 60);
     expect(web.state).toBe('firing');

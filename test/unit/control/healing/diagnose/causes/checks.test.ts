@@ -290,3 +290,49 @@ it('prefers a new error to a usual one that has risen less', () => {
   const errors = [logs('web', 'it broke'), logs('web', 'no such file or directory', usual)];
   expect(decided(errors).check).toBe('NotKnown');
 });
+
+it.each([
+  ['Overload web Surge', true, []],
+  ['BackendSilent pooler Silent', true, [logs('web', 'connection refused')]],
+  ['Overload web Surge', undefined, [logs('web', 'connection refused')]],
+  ['Overload web Surge', true, [logs('web', 'sorry, too many clients already')]],
+  [
+    'Overload web Surge',
+    true,
+    [logs('web', 'connection refused', { perMinute: { before: 2, after: 60 } })],
+  ],
+] as const)('finds %s in an overload (fewer succeed: %s) (%#)', (expected, servesFewer, errors) => {
+  const disturbance = {
+    ...disturbanceAt([partyOf('web')], { kind: 'Surge' }, 500_000),
+    check: 'Overload',
+    overload: { before: 2, now: 9, ...(servesFewer && { servesFewer }) },
+  } as const;
+  const facts = { around: aroundWith(errors) };
+  const { check, fault } = decideCause('shop', { symptoms: [failing('web')], disturbance }, facts);
+  const { party, kind } = fault!.suspects[0];
+  expect(`${check} ${party.name} ${kind}`).toBe(expected);
+});
+
+it.each([
+  ['ReplicasHang db', 'Timeout', [0, 1], 0],
+  ['NotKnown web', 'Timeout', [0], 0],
+  ['NotKnown web', 'Status', [0, 1], 0],
+  ['NotKnown web', 'Timeout', [0, 1], 550_000],
+])('finds %s for a probe with %s in the replicas %j (%#)', (expected, result, at, startedAtMs) => {
+  const pods = at.map((each) => podOf(`web-${each}`));
+  const probe = { type: 'Probe', workload: refOf('web'), probe: 'Readiness', result, pods };
+  const podsOf = (uid: string) =>
+    [0, 1].map((each) => ({
+      facts: { ...podOf(`${uid}-${each}`), createdAtMs: 0, containers: [{ startedAtMs }] },
+      readySinceMs: uid === 'web' ? null : startedAtMs,
+    }));
+  const around: Surroundings = {
+    ...aroundWith([]),
+    state: { podsOf } as never,
+    investigationOf: () => ({ ...NO_CLUES, clues: [link('web', 'db', 1), probe as never] }),
+  };
+  const symptoms = [{ ...failing('web'), outage: { reason: 'NotReady' } as never }] as const;
+  const disturbance = disturbanceAt([partyOf('web')], { kind: 'Unavailable' }, 500_000);
+  const { check, fault } = decideCause('shop', { symptoms, disturbance }, { around });
+  expect(`${check} ${fault?.suspects[0].party.name}`).toBe(expected);
+});
