@@ -285,6 +285,7 @@ const DIAGNOSIS_STEPS = [
   'grouping/reconcile.ts',
   'assessment/hold.ts',
   'assessment/rollback-proof.ts',
+  'assessment/contradiction.ts',
   'assessment/victims.ts',
 ];
 

@@ -84,6 +84,11 @@ export const incidentDiagnosisSchema = z.object({
   doubt: text
     .optional()
     .describe('Why the root cause is not confirmed. If set, the cause is only a guess.'),
+  contradiction: text
+    .optional()
+    .describe(
+      'A clue that the cause does not explain. Texts then call the cause suspected. It changes no action.',
+    ),
   release: z
     .object({
       template: z.string().max(320).describe('Template hash of its pods.'),

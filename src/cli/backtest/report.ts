@@ -7,6 +7,7 @@ import { countedWithCommas } from '../../base/domain/text/format.ts';
 import { adviceText } from '../../control/incidents/text/advice.ts';
 import {
   calibratedPercent,
+  shownDoubt,
   suspectsOf,
   suspectText,
 } from '../../control/incidents/text/diagnosis.ts';
@@ -41,7 +42,8 @@ const listed = (head: string, texts: readonly string[]): readonly Detail[] =>
 
 /** @param said the topic of the line above, which is not repeated */
 const diagnosisDetails = (diagnosis: IncidentDiagnosis, said?: string): readonly Detail[] => {
-  const { cause, doubt, evidence, chain, advice, nextStep } = diagnosis;
+  const { cause, evidence, chain, advice, nextStep } = diagnosis;
+  const doubt = shownDoubt(diagnosis);
   const isConfirmed = cause !== undefined && doubt === undefined;
   // The line of a suspect quotes its strongest evidence.
   const quoted = isConfirmed || cause === undefined ? 0 : 1;

@@ -103,10 +103,10 @@ const rootOf = (diagnosis: IncidentDiagnosis) => {
 };
 
 const diagnosisOf = (
-  { cause, doubt, chain, others }: IncidentDiagnosis,
+  { cause, doubt, contradiction, chain, others }: IncidentDiagnosis,
   workloads: IncidentFacts['workloads'],
 ): Omit<NonNullable<IncidentDetail['diagnosis']>, 'root'> => ({
-  doubt: doubt ?? null,
+  doubt: doubt ?? contradiction ?? null,
   others: others.map((each) => ({ ...each, label: kindText(each) })),
   chain: (cause === undefined ? [] : branchesOf(cause.name, chain)).map(
     ({ link, parent, isLast }) => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which workloads an Incident is about. No trigger need fire for its root cause or for those that it affects. */
+import { shownDoubt } from '../../control/incidents/text/diagnosis.ts';
 import { isFailure } from '../../control/incidents/text/facts.ts';
 import { type AnyIncident, isUnresolved } from './objects.ts';
 
@@ -14,16 +15,19 @@ export interface Involvement {
 export const roleOfSubject = ({ spec, status }: AnyIncident): Involvement['role'] => {
   if (status?.reason === 'Inhibited') return 'affected';
   if (status?.diagnosis === undefined) return 'rootCause';
-  const { cause, doubt } = status.diagnosis;
+  const { cause } = status.diagnosis;
   if (cause !== undefined && cause.name !== spec.subject.workload.name) return 'affected';
-  return doubt === undefined ? 'rootCause' : 'suspect';
+  return shownDoubt(status.diagnosis) === undefined ? 'rootCause' : 'suspect';
 };
 
 const involvedIn = (incident: AnyIncident) => {
-  const { cause, doubt, chain = [] } = incident.status?.diagnosis ?? {};
+  const { cause, chain = [] } = incident.status?.diagnosis ?? {};
   const subject = incident.spec.subject.workload.uid;
   const others: readonly (readonly [string | undefined, Involvement['role']])[] = [
-    [cause?.workloadUid, doubt === undefined ? 'rootCause' : 'suspect'],
+    [
+      cause?.workloadUid,
+      shownDoubt(incident.status?.diagnosis) === undefined ? 'rootCause' : 'suspect',
+    ],
     ...chain.map(({ workloadUid }) => [workloadUid, 'affected'] as const),
   ];
   return [

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Picks the part of the service graph that is worth drawing. */
+
 import type {
   GraphEdge,
   GraphNode,
   ServiceWorkload,
 } from '../../base/domain/telemetry/service-graph.ts';
+import { shownDoubt } from '../../control/incidents/text/diagnosis.ts';
 import type { Health, WorkloadId } from '../model/parts.ts';
 import type { MapEdge, MapNode, ServiceMap, Traffic } from '../model/service-map.ts';
 import type { GraphAnswer } from '../reader.ts';
@@ -96,7 +98,7 @@ const involvementByName = (incidents: readonly AnyIncident[]) => {
     const found = causes.get(name)?.find(isMeant);
     if (found === undefined) return undefined;
     return {
-      role: found.status?.diagnosis?.doubt === undefined ? 'rootCause' : 'suspect',
+      role: shownDoubt(found.status?.diagnosis) === undefined ? 'rootCause' : 'suspect',
       incident: found,
       isSubject: false,
     };

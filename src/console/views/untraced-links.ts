@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds to the service map the dependencies that open Incidents have found without traces. */
+
 import { workloadKey } from '../../base/domain/cluster/entity.ts';
+import { shownDoubt } from '../../control/incidents/text/diagnosis.ts';
 import { sourcesText } from '../../control/incidents/text/investigation.ts';
 import type { Health } from '../model/parts.ts';
 import type { MapEdge, MapNode } from '../model/service-map.ts';
@@ -18,9 +20,10 @@ const healthOf = (state: string): Health => {
 
 const roleOf = (incident: AnyIncident, name: string): MapNode['role'] => {
   const { spec, status, metadata } = incident;
-  const { cause, doubt, symptoms = [] } = status?.diagnosis ?? {};
+  const { cause, symptoms = [] } = status?.diagnosis ?? {};
   if (spec.subject.workload.name === name) return roleOfSubject(incident);
-  if (cause?.name === name) return doubt === undefined ? 'rootCause' : 'suspect';
+  if (cause?.name === name)
+    return shownDoubt(status?.diagnosis) === undefined ? 'rootCause' : 'suspect';
   return symptoms.some(({ workload }) => workload === `${metadata.namespace}/${name}`)
     ? 'affected'
     : null;

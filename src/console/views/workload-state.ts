@@ -13,6 +13,7 @@ import { isTotal, UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { TriggerFinding, WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
+import { shownDoubt } from '../../control/incidents/text/diagnosis.ts';
 import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
 import { isEstimateVoid } from '../../control/incidents/text/problem.ts';
 import { inWords } from '../../control/incidents/text/words.ts';
@@ -113,11 +114,11 @@ const storedExhaustion = (
 
 const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
   const { spec, status } = incident;
-  const { cause, doubt } = status?.diagnosis ?? {};
+  const { cause } = status?.diagnosis ?? {};
   const subject = spec.subject.workload.name;
   if ('invariantRef' in spec) return `Invariant ${spec.invariantRef.name} is violated`;
   if (role === 'affected')
-    return cause !== undefined && doubt === undefined
+    return cause !== undefined && shownDoubt(status?.diagnosis) === undefined
       ? `Affected by ${cause.name}`
       : 'Affected, root cause not confirmed';
   const outage = outageOf(incident);

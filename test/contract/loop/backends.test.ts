@@ -145,3 +145,19 @@ it('merges no Incidents by their time, or by what a log says', async () => {
   await stage.run(200);
   expect(diagnoses().map(({ symptoms }) => symptoms.length)).toEqual([1, 1]);
 });
+
+it("only suspects a deploy beside its backend's full disk, and still offers the undo", async () => {
+  const { stage, faults, release, diagnoses, requests } = await backendStage({ hasPooler: true });
+  release('pooler');
+  await stage.run(15);
+  faults['web'] = () => stage.cluster.templateOf('pooler').spec.containers[0].args && '';
+  faults['db'] = () => 'ERROR could not write to file "base/1": No space left on device';
+  await stage.asked();
+  await stage.run(30);
+  const [{ cause, contradiction }] = diagnoses();
+  expect([cause.name, requests()]).toEqual(['pooler', ['undo pooler AwaitingApproval']]);
+  expect(contradiction).toMatch(/^db\b.*disk space/);
+  expect(stage.incident.title).toContain('(suspected)');
+  expect(stage.incident.summary.cause).toContain(contradiction);
+  expect(JSON.stringify(stage.messages)).toContain(contradiction);
+});

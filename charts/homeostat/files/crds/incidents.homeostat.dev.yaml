@@ -1092,6 +1092,10 @@ spec:
                       type: string
                       maxLength: 512
                       description: Why the root cause is not confirmed. If set, the cause is only a guess.
+                    contradiction:
+                      type: string
+                      maxLength: 512
+                      description: A clue that the cause does not explain. Texts then call the cause suspected. It changes no action.
                     release:
                       type: object
                       properties:

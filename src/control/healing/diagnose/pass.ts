@@ -34,6 +34,7 @@ import {
   findingsOf,
   hasFaultToDiagnose,
 } from './assessment/assessment.ts';
+import { withContradiction } from './assessment/contradiction.ts';
 import { describeDecision } from './assessment/diagnosis.ts';
 import { holdEarlierCause } from './assessment/hold.ts';
 import { FindingsMemory } from './assessment/memory.ts';
@@ -320,8 +321,8 @@ export const assess = (
   const findings = hasFaultToDiagnose(input)
     ? assessFault(input, previous, stage)
     : { ...previous, decision: undefined };
-  const reportedCause =
-    findings.reportedCause && confirmByRollback(findings.reportedCause, input.actions);
+  const proven = findings.reportedCause && confirmByRollback(findings.reportedCause, input.actions);
+  const reportedCause = proven && withContradiction(proven, findings, input);
   return assessmentOf({ ...findings, reportedCause }, input, stage);
 };
 

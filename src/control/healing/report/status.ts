@@ -60,7 +60,7 @@ const causeOfFinding = (
 
 /** Builds `status.cause` from a diagnosis. */
 const causeOf = (diagnosis: IncidentDiagnosis) => {
-  const { cause, doubt, evidence } = diagnosis;
+  const { cause, doubt, contradiction, evidence } = diagnosis;
   if (cause === undefined || (cause.percent === 0 && doubt !== undefined))
     return { type: 'Unknown', summary: `The cause is not known: ${evidence[0]?.text ?? ''}` };
   const { name, kind } = cause;
@@ -70,6 +70,8 @@ const causeOf = (diagnosis: IncidentDiagnosis) => {
     const summary = `The cause is not confirmed. The first suspect is ${suspect}: ${fact}`;
     return { type: 'Unknown', summary };
   }
+  if (contradiction !== undefined)
+    return { type: kind, summary: `The cause may be ${suspect}, but ${contradiction}` };
   return {
     type: kind,
     summary: placeText(diagnosis, fact) ?? `The cause is ${suspect}: ${fact}`,

@@ -102,7 +102,7 @@ const diagnosedCause = (
   reading: Reading,
   isBrief: boolean,
 ): CauseLine => {
-  const { cause, doubt, evidence } = diagnosis;
+  const { cause, doubt, contradiction = doubt, evidence } = diagnosis;
   if (cause === undefined || (cause.percent === 0 && doubt !== undefined)) {
     const unknown = { text: sentence(`not known: ${doubt}`), shown: [] };
     return isBrief ? unknown : withEffect(unknown, facts);
@@ -117,8 +117,11 @@ const diagnosedCause = (
     hasOutage: isCounted || evidence[0]?.type === 'Outage',
   };
   if (isBrief) return line;
-  if (doubt !== undefined)
-    return withEffect({ ...line, text: `${line.text} Not confirmed, because ${doubt}.` }, facts);
+  if (doubt !== undefined) {
+    const also = contradiction === doubt ? '' : ` Also, ${contradiction}.`;
+    const text = `${line.text} Not confirmed, because ${doubt}.${also}`;
+    return withEffect({ ...line, text }, facts);
+  }
   const percent = calibratedPercent(diagnosis);
   return {
     ...withEffect(line, facts),

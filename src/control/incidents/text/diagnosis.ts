@@ -14,20 +14,20 @@ type Suspect = Pick<NonNullable<IncidentDiagnosis['cause']>, 'name' | 'kind' | '
 /** These kinds are what is left when nothing explains a fault. They say where it begins, and not why. */
 export const isLeftOver = (kind: string): boolean => kind === 'Code' || kind === 'Slow';
 
+/** Returns why people are told that the cause is only suspected; `undefined`: it is confirmed, and nothing contradicts it. */
+export const shownDoubt = (diagnosis: IncidentDiagnosis | undefined): string | undefined =>
+  diagnosis?.doubt ?? diagnosis?.contradiction;
+
 /**
  * Returns the probability of the cause, if people may read it as one. Only the ranking of traced services was compared
  * with known causes (`bench:rca`). Any other check sets a fixed number, and a doubt is not part of the number at all.
  * The probability of a mere place would be read as that of its unknown reason.
  */
-export const calibratedPercent = ({
-  cause,
-  check,
-  doubt,
-  evidence,
-}: IncidentDiagnosis): number | undefined => {
+export const calibratedPercent = (diagnosis: IncidentDiagnosis): number | undefined => {
+  const { cause, check, evidence } = diagnosis;
   if (cause === undefined || cause.fact || isLeftOver(cause.kind)) return undefined;
   const isTraced = evidence.some(({ traceIds }) => traceIds.length > 0);
-  return check === 'Telemetry' && doubt === undefined && isTraced ? cause.percent : undefined;
+  return check === 'Telemetry' && !shownDoubt(diagnosis) && isTraced ? cause.percent : undefined;
 };
 
 export const kindText = ({ kind, errorClass }: Suspect): string =>

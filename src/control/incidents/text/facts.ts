@@ -34,6 +34,14 @@ export const factsOf = (
     .sort((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp)),
 });
 
+/** For the texts, a contradiction is a doubt like any other. Decisions must not get the result. */
+export const asShown = (facts: IncidentFacts): IncidentFacts => {
+  const { diagnosis } = facts.status;
+  if (diagnosis?.contradiction === undefined) return facts;
+  const doubt = diagnosis.doubt ?? diagnosis.contradiction;
+  return { ...facts, status: { ...facts.status, diagnosis: { ...diagnosis, doubt } } };
+};
+
 /** The detector that opened an Incident, or its counterpart for an invariant. */
 export const detectorOf = ({ spec }: Pick<IncidentFacts, 'spec'>): string =>
   'detector' in spec ? spec.detector : 'InvariantViolated';

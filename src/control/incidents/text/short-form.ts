@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * An Incident for a reader with ten seconds: one figure, one suspect and one error. The summary has the doubts and
- * statistics that this leaves out. Notifications, `status`, the console and MCP all take it from here. Pure.
+ * statistics that this leaves out; only a contradiction is kept. Notifications, `status`, the console and MCP all take it from here. Pure.
  *
  * ```
  * Impact  web has been failing for 2 minutes (since 14:35); at worst, 64 % of requests fail.
@@ -14,7 +14,7 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../api/incident.ts';
 import { briefly, type CauseLine, causeOf, outageSentence } from './cause.ts';
 import { type EvidenceRow, isLeftOver } from './diagnosis.ts';
-import { causingOutage, type IncidentFacts, isCountedCrash, isLeak } from './facts.ts';
+import { asShown, causingOutage, type IncidentFacts, isCountedCrash, isLeak } from './facts.ts';
 import { mainImpactText } from './problem.ts';
 import { suspectsRestart } from './release.ts';
 import { type Summary, summaryOf } from './summary.ts';
@@ -129,10 +129,11 @@ const withoutReason = (action: HealingAction): HealingAction =>
 
 /** @param program how the reader calls the plugin */
 export const shortFormOf = (
-  facts: IncidentFacts,
+  stored: IncidentFacts,
   reading: Reading,
   program?: string,
 ): ShortForm => {
+  const facts = asShown(stored);
   const { status, actions } = facts;
   const summary = summaryOf({ ...facts, actions: actions.map(withoutReason) }, reading, program);
   const { diagnosis } = status;
@@ -148,7 +149,9 @@ export const shortFormOf = (
       : withOutage(line, facts);
   return {
     ...summary,
-    cause: withClockTimes(cause, reading),
+    cause:
+      withClockTimes(cause, reading) +
+      (diagnosis.contradiction ? ` But ${diagnosis.contradiction}.` : ''),
     impact: mainImpactText(facts, line.shown.concat(row ?? []), reading) || summary.impact,
     ...(error && { error: withClockTimes(error, reading) }),
   };

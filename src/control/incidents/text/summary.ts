@@ -18,7 +18,7 @@ import { OUTAGE_TITLES } from '../../../base/domain/evidence/outage.ts';
 import { findingTitle } from '../concurrency-text.ts';
 import { notServingIn } from '../not-serving.ts';
 import { causeOf } from './cause.ts';
-import { causingOutage, detectorOf, type IncidentFacts, isLeak } from './facts.ts';
+import { asShown, causingOutage, detectorOf, type IncidentFacts, isLeak } from './facts.ts';
 import { platformLines, victimTitle } from './platform.ts';
 import { impactText } from './problem.ts';
 import { suspectsRestart } from './release.ts';
@@ -118,14 +118,16 @@ const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
   const { spec, status } = facts;
   const { name, uid } = spec.subject.workload;
   const detector = detectorOf(facts);
-  const { cause, doubt, release } = status.diagnosis ?? {};
+  const { cause, doubt, contradiction, release } = status.diagnosis ?? {};
   // The crashes that a leak causes are diagnosed too, but the leak says more.
   if (cause !== undefined && status.quorum === undefined && !isLeak(facts)) {
     const fault = faultTitle(cause);
     if (doubt === undefined) return outageTitle(status) ?? fault;
     const isElsewhere =
       cause.workloadUid !== uid && cause.name !== name && cause.percent >= LIKELY_PERCENT;
-    if (release || isElsewhere || cause.errorClass || cause.pod) return `${fault} (suspected)`;
+    // A contradiction weakens a confirmed cause, and must not put a mere guess into the title.
+    if (doubt === contradiction || release || isElsewhere || cause.errorClass || cause.pod)
+      return `${fault} (suspected)`;
   }
   if ('invariantRef' in spec) return `Invariant ${spec.invariantRef.name} violated in ${name}`;
   if (detector === 'NetworkPartition' && notServingIn(status) === 'member')
@@ -149,7 +151,8 @@ const correctedLines = (facts: IncidentFacts, detail: string): Partial<Summary> 
 };
 
 /** Writes the summary. @param program how the reader calls the plugin */
-export const summaryOf = (facts: IncidentFacts, reading: Reading, program = PROGRAM): Summary => {
+export const summaryOf = (stored: IncidentFacts, reading: Reading, program = PROGRAM): Summary => {
+  const facts = asShown(stored);
   const { text, shown, confidence } = causeOf(facts, reading);
   const { todo, commands } = todoOf(facts, reading, program);
   return {

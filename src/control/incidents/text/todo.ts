@@ -115,7 +115,13 @@ const adviceStep = (advice: Advice, facts: IncidentFacts): Step => {
   if (isReview && undoStep(facts)) return { text: `otherwise ${text}`, commands };
   if (isReview && isUndoneInVain(facts)) return { text, commands };
   const isNamed = isOwnFault(facts) && subject === facts.spec.subject.workload.name;
-  return { text: adviceText({ ...advice, subject: isNamed ? '' : subject }), commands };
+  const step = adviceText({ ...advice, subject: isNamed ? '' : subject });
+  // The advice was written for a confirmed cause.
+  const isContradicted = facts.status.diagnosis?.contradiction !== undefined;
+  return {
+    text: isContradicted ? sentences('rule out the other explanation first', step) : step,
+    commands,
+  };
 };
 
 const causeStep = (facts: IncidentFacts, program: string): Step | null => {

@@ -236,6 +236,7 @@ it.each([
   ['the ranking of traces', true, undefined, TRACED],
   ['a cause in doubt', false, 'it is early', TRACED],
   ['metrics alone', false, undefined, { ...TRACED, evidence: [{ text: 'slow', traceIds: [] }] }],
+  ['a contradicted cause', false, undefined, { ...TRACED, contradiction: 'db restarted' }],
   ['an overload', false, undefined, { ...TRACED, check: 'Overload' }],
   ['a change', false, undefined, { ...TRACED, check: 'Change' }],
   ['a stored diagnosis without a check', false, undefined, { ...TRACED, check: undefined }],
@@ -244,6 +245,11 @@ it.each([
   const [cause, first, other] = diagnosed('ErrorRate', 'Database', 98, doubt, { ...basis, others });
   expect([cause, first].map((text) => text?.includes('98 %'))).toEqual([isShown, isShown]);
   expect(other).not.toContain('37');
+});
+
+it('gives a confirmed cause as suspected beside its contradiction', () => {
+  const [cause] = diagnosed('ErrorRate', 'Surge', 99, undefined, { contradiction: 'db restarted' });
+  expect(cause).toMatch(/^Possibly .*db restarted/);
 });
 
 it('names no first suspect at 0 %', () => {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The last step of pass.ts that changes the reported cause. A release that was only suspected becomes the confirmed
+ * The last step of pass.ts that can confirm the reported cause. A release that was only suspected becomes the confirmed
  * cause once its rollback has helped.
  */
 
