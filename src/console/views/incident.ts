@@ -95,11 +95,10 @@ const traceUrlOf = (template: string | null, id: string): string | null =>
 const rootOf = (diagnosis: IncidentDiagnosis) => {
   const [{ cause }, percent] = [diagnosis, calibratedPercent(diagnosis)];
   if (cause === undefined) return null;
-  return {
-    ...cause,
-    ...(percent === undefined && { fact: true }),
-    label: faultLabel(cause, percent),
-  };
+  const label = faultLabel(cause, percent);
+  return percent === undefined
+    ? { ...cause, fact: true, label }
+    : { ...cause, label: `${label} probable` };
 };
 
 const diagnosisOf = (
