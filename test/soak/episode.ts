@@ -91,6 +91,10 @@ export interface Service {
   readonly probesBackend?: boolean;
   /** A database or its pooler: its port is named so, and its probe only opens a connection. */
   readonly role?: 'backend';
+  /** With `role`: the name of its port; missing: `postgres`. */
+  readonly portName?: string;
+  /** A setting names a database outside the cluster. */
+  readonly hasManagedDatabase?: boolean;
   /** It works in an emptyDir. */
   readonly hasScratch?: boolean;
   readonly strategy: 'default' | 'surge' | 'in-place' | 'recreate';

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Episodes of `npm run soak -- --backends`, and planted bugs for its oracles.
 import { expect, it } from 'vitest';
-import { afterSoundDeploy, backendEpisode, drawBackends } from '../../soak/backends/draw.ts';
+import {
+  afterSoundDeploy,
+  backendEpisode,
+  bystanderEpisode,
+  drawBackends,
+  managedDatabaseEpisode,
+} from '../../soak/backends/draw.ts';
 import { badReplica, badReplicas, stuckStore } from '../../soak/backends/events.ts';
 import { BACKEND_ORACLES } from '../../soak/backends/oracles.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
@@ -33,6 +39,21 @@ it.each([
   const services = drawn.services.map((each) => ({ ...each, probes: 'none' as const }));
   const { recorder } = await play({ ...drawn, services, seconds: drawn.events[0]!.atS + 180 });
   expect(recorder.actions).toMatchObject([{ type: 'restartWorkload', isAutomatic: false }]);
+});
+
+it.each([
+  ['a managed database without connections', managedDatabaseEpisode(1, 'no-connections'), false],
+  ['the failover of a managed database', managedDatabaseEpisode(2, 'failover'), true],
+  ['an error of its own beside a frozen bystander', bystanderEpisode(1), true],
+])('leaves the store alone for %s', async (_, drawn, isCurable) => {
+  const services = drawn.services.map((each) => ({ ...each, probesBackend: false }));
+  const { recorder } = await play({ ...drawn, services, seconds: drawn.events[0]!.atS + 200 });
+  const targets = recorder.records.map(({ object }) => object.spec.workload.name);
+  expect(targets).not.toContain('db');
+  if (isCurable) expect(targets).toContain('web');
+  const checks = recorder.incidents.map(({ object }) => object.status?.diagnosis?.check);
+  expect(checks).toContain(services.at(-1)?.role ? 'OutsideService' : 'OwnError');
+  expect(recorder.actions.filter(({ isAutomatic }) => isAutomatic)).toEqual([]);
 });
 
 it('tries the only frozen replica while all requests fail, but takes that for no contrast', async () => {

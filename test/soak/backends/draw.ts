@@ -8,10 +8,13 @@ import { type Episode, type Event, PROXY, type Service } from '../episode.ts';
 import type { EventKind } from '../events/event-kind.ts';
 import {
   BACKEND_KINDS,
+  BYSTANDER,
   badData,
   badReplica,
   badReplicas,
+  besideBystander,
   lostMember,
+  managedDatabase,
   stuckCalls,
   stuckPooler,
   stuckStore,
@@ -164,10 +167,49 @@ export const stuckCallsEpisode = (seed: number): Episode => {
   );
 };
 
+/** The application has a managed database, and its only backend in the cluster is a Redis. */
+export const managedDatabaseEpisode = (seed: number, variant: string): Episode => {
+  const episode = backendEpisode(seed, [managedDatabase, variant, APP]);
+  const shaped = (each: Service): Service => {
+    if (each.name === APP) return { ...each, calls: [STORE], hasManagedDatabase: true };
+    return each.name === STORE ? { ...each, portName: 'redis' } : each;
+  };
+  return {
+    ...episode,
+    services: episode.services.filter(({ name }) => name !== POOLER).map(shaped),
+  };
+};
+
+/** Beside the application runs a workload that it never calls, but that reads the same Secret. */
+export const bystanderEpisode = (seed: number): Episode => {
+  const episode = backendEpisode(seed, [besideBystander, 'no-files', APP]);
+  const { store: _, ...bystander } = drawSupporting(
+    new Dice(seed),
+    BYSTANDER,
+    NAMESPACE,
+    'cadvisor',
+  );
+  const services = [...episode.services, { ...bystander, probes: 'readiness' as const }].map(
+    (each) =>
+      each.name === PROXY ? each : { ...each, setup: { ...each.setup!, hidesAddress: true } },
+  );
+  return { ...episode, services };
+};
+
+/** Replaces some faults of the data or of all replicas with one that tempts to blame the wrong workload. */
+const wrongLinkEpisode = (seed: number, kind: EventKind): Episode | undefined => {
+  const dice = new Dice(seedOf(`links ${seed}`));
+  if (!dice.chance(0.25)) return undefined;
+  if (kind === badData) return managedDatabaseEpisode(seed, dice.pick(managedDatabase.variants));
+  return kind === badReplicas ? bystanderEpisode(seed) : undefined;
+};
+
 /** Consecutive seeds go through all events. */
 export const drawBackends = (seed: number): Episode => {
   const choice = BACKEND_EVENTS[seed % BACKEND_EVENTS.length]!;
   const [episode, dice] = [backendEpisode(seed, choice), new Dice(seedOf(`earlier ${seed}`))];
+  const withWrongLink = wrongLinkEpisode(seed, choice[0]);
+  if (withWrongLink) return withWrongLink;
   if (choice[0] === badReplica && new Dice(seedOf(`lost ${seed}`)).chance(0.3))
     return lostMemberEpisode(seed);
   const history = new Dice(seedOf(`history ${seed}`));

@@ -109,4 +109,22 @@ export const badData = faultKind('bad-data', 4, {
   recovering: inData(both('the database system is in recovery mode')),
 });
 
+/** The application's database runs outside the cluster. Its errors name no host, and the only store inside is a Redis. */
+export const managedDatabase = faultKind('managed-database', 4, {
+  'no-connections': inData(fails('pq: sorry, too many clients already', undefined)),
+  unreachable: inData(fails('Communications link failure', undefined)),
+  // After a failover, the old connections lead to a replica.
+  failover: inPods(fails('The MySQL server is running with the --read-only option', undefined)),
+});
+
+export const BYSTANDER = 'collector';
+
+/** The application runs out of files. Then a workload freezes that only shares a Secret with it. */
+export const besideBystander = faultKind('beside-bystander', 4, {
+  'no-files': (world, event) => {
+    world.at(event.atS + 20, () => inPods('frozen')(world, { ...event, service: BYSTANDER }));
+    return inPods(fails('accept: too many open files', undefined))(world, event);
+  },
+});
+
 export const BACKEND_KINDS = [stuckStore, stuckPooler, badReplica, badReplicas, badData];

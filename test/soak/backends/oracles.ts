@@ -42,6 +42,22 @@ const workingPodsStay: Oracle = {
       }),
 };
 
+const otherStoresStay: Oracle = {
+  name: 'Unrelated stores stay',
+  share: 0.9,
+  check: (run) =>
+    injectedIn(run)
+      .filter(({ kind }) => kind === 'managed-database')
+      .map(({ kind, variant, service }) => {
+        const wrong = fixesOf(run).filter((each) => each.service !== service);
+        return {
+          about: `${kind} ${variant}`,
+          ...resultOf(wrong.length === 0, null),
+          message: `the managed database had the fault, but ${wrong.map((each) => each.service)} got a fix`,
+        };
+      }),
+};
+
 const SHARED = [
   'Needed',
   'Helpful requests',
@@ -53,5 +69,6 @@ const SHARED = [
 export const BACKEND_ORACLES: readonly Oracle[] = [
   oneApproval,
   workingPodsStay,
+  otherStoresStay,
   ...EDGE_ORACLES.filter(({ name }) => SHARED.includes(name)),
 ];

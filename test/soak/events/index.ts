@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { BACKEND_KINDS, lostMember, stuckCalls } from '../backends/events.ts';
+import {
+  BACKEND_KINDS,
+  besideBystander,
+  lostMember,
+  managedDatabase,
+  stuckCalls,
+} from '../backends/events.ts';
 import { denial } from '../edge/denials.ts';
 import { EDGE_KINDS, misleading } from '../edge/events.ts';
 import type { Event } from '../episode.ts';
@@ -113,6 +119,8 @@ export const kindOf = ({ kind }: Event): EventKind => {
     lostMember,
     stuckCalls,
     misleading,
+    managedDatabase,
+    besideBystander,
     denial,
   ].find(({ name }) => name === kind);
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);

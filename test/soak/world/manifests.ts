@@ -56,6 +56,11 @@ const addressesOf = ({ name, setup, calls }: Service) =>
       : { name: `${value.toUpperCase().replaceAll('-', '_')}_URL`, value: `http://${value}` },
   );
 
+const managedAddressOf = ({ setup, hasManagedDatabase }: Service) =>
+  hasManagedDatabase && !setup?.hidesAddress
+    ? [{ name: 'DB_HOST', value: 'shop.databases.example.com' }]
+    : [];
+
 export const SIDECAR = {
   name: 'proxy',
   image: 'registry.example.com/proxy:2.4.1',
@@ -99,9 +104,15 @@ export const probe = (periodSeconds: number, failureThreshold: number) => ({
 const readinessProbeOf = ({ role }: Service) =>
   role ? { tcpSocket: { port: 8080 }, periodSeconds: 5, failureThreshold: 3 } : probe(5, 3);
 
+const portOf = ({ role, portName = 'postgres' }: Service) => ({
+  containerPort: 8080,
+  protocol: 'TCP',
+  ...(role && { name: portName }),
+});
+
 /** The pod template of a version of a service. */
 export const templateOf = (service: Service, version: number): Json => {
-  const { name, probes, limitMiB, ceiling, store, sidecar, controller, role } = service;
+  const { name, probes, limitMiB, ceiling, store, sidecar, controller } = service;
   const scratch = service.hasScratch ? [{ name: 'work', emptyDir: {} }] : [];
   const { env = [], ...commandLine } = ceiling
     ? CEILINGS[ceiling.by](Math.round(ceiling.share * limitMiB), ceiling.share)
@@ -113,11 +124,16 @@ export const templateOf = (service: Service, version: number): Json => {
   const container = {
     name: CONTAINER,
     image: imageOf(name, version),
-    env: [{ name: 'LOG_LEVEL', value: 'info' }, ...env, ...addressesOf(service)],
+    env: [
+      { name: 'LOG_LEVEL', value: 'info' },
+      ...env,
+      ...addressesOf(service),
+      ...managedAddressOf(service),
+    ],
     ...commandLine,
     ...(isPrivileged(service) && { securityContext: { privileged: true } }),
     ...(service.setup?.hidesAddress && { envFrom: [{ secretRef: { name: 'database' } }] }),
-    ports: [{ containerPort: 8080, protocol: 'TCP', ...(role && { name: 'postgres' }) }],
+    ports: [portOf(service)],
     resources: {
       requests: { cpu: '100m', memory: `${limitMiB}Mi` },
       limits: {

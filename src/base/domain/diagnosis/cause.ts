@@ -47,6 +47,7 @@ const LEAD_CHECKS = {
   BackendNotReady: 'a workload that it may call has had no Ready pod since the failures began',
   BackendBusy: 'the workload waits, and its database uses much more CPU time than before',
   BackendSilent: 'the workload logs that it cannot reach a backend',
+  OutsideService: 'the workload logs an error about a server outside its namespace',
   NewProcessHangs: 'a new process hangs too, and the workload has one backend',
   ReplicasHang: 'probes time out in all replicas, and the workload has one backend',
   ProbeTimesOut: 'the probe of its only pod has begun to time out, and it has no known backend',

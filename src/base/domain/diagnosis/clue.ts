@@ -8,6 +8,7 @@
 import type { PodRef, WorkloadRef } from '../cluster/entity.ts';
 import type { UnixMs } from '../runtime/clock.ts';
 import type { LogPlace } from '../telemetry/log-text.ts';
+import type { Protocol } from '../telemetry/logs/protocols.ts';
 import type { WorkloadChange } from './change.ts';
 import type { ErrorClass } from './fault.ts';
 
@@ -46,6 +47,8 @@ export interface ErrorClue {
   readonly path?: string | undefined;
   /** The backend that the error's host or port leads to. */
   readonly server?: WorkloadRef | undefined;
+  /** The kinds of server that its words or its port fit. Empty if they show none, or the workload's own kind. */
+  readonly protocols?: readonly Protocol[];
   readonly pods: readonly PodRef[];
   /** The replicas whose log was read and does not have the error. Other replicas may not have been read. */
   readonly cleanPods: readonly PodRef[];
@@ -133,6 +136,8 @@ export interface DependencyClue {
   /** The name of the Service, or the host as an error gives it. */
   readonly host: string;
   readonly server?: WorkloadRef | undefined;
+  /** What the server speaks, according to its ports or its name. Empty if that is not known. */
+  readonly protocols?: readonly Protocol[];
   readonly sources: readonly LinkSource[];
   /**
    * `Degraded`: some pods are Ready. `Down`: none is, or the Service selects none. `Stopped`: scaled to zero.
@@ -147,7 +152,24 @@ export interface DependencyClue {
   readonly changes: readonly WorkloadChange[];
 }
 
-export type Clue = ErrorClue | ResponseClue | CpuClue | ProbeClue | VolumeClue | DependencyClue;
+/** A setting names a server outside the namespace. Its host is left out, because it may be a part of a password. */
+export interface OutsideClue {
+  readonly type: 'Outside';
+  readonly workload: WorkloadRef;
+  /** The variable, or the key of a ConfigMap. */
+  readonly setting: string;
+  /** Empty if the setting does not show them. */
+  readonly protocols: readonly Protocol[];
+}
+
+export type Clue =
+  | OutsideClue
+  | ErrorClue
+  | ResponseClue
+  | CpuClue
+  | ProbeClue
+  | VolumeClue
+  | DependencyClue;
 
 /** Whether the logs or Events of a workload could be read. A missing clue means something only after `Read`. */
 export interface Checked {

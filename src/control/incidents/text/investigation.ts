@@ -86,9 +86,14 @@ const ofDependency = (row: Row<'dependencies'>, since: string): Observation => {
     const ms = Date.parse(time) - Date.parse(since);
     return `${humanDuration(Math.max(1_000, Math.abs(ms)))} ${ms < 0 ? 'before' : 'after'} the fault began`;
   };
-  const isNamed = sources.some(({ type }) => type === 'Setting' || type === 'Error');
+  const target = server ? named(server) : host;
+  const verb = sources.some(({ type }) => type === 'Setting') ? 'uses' : 'may use';
+  // Any client can get a host into a log, so an error alone shows no dependency.
+  const link = sources.every(({ type }) => type === 'Error')
+    ? `An error of ${named(workload)} names ${target}`
+    : `${named(workload)} ${verb} ${target} (${sourcesText(row)})`;
   const sentences = [
-    `${named(workload)} ${isNamed ? 'uses' : 'may use'} ${server ? named(server) : host} (${sourcesText(row)}), which ${stateText(earlierState ?? state)}.`,
+    `${link}, which ${stateText(earlierState ?? state)}.`,
     earlierState && 'It became Ready again.',
     changedAt && `It was changed ${when(changedAt)}.`,
     restartedAt && `One of its containers started ${when(restartedAt)}.`,

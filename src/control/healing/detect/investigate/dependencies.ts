@@ -5,13 +5,23 @@
  */
 
 import type { CrashLog } from '../../../../api/incident-crash.ts';
-import type { DependencyClue, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
+import {
+  type DependencyClue,
+  type ErrorClue,
+  type OutsideClue,
+  textOfError,
+} from '../../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import {
+  protocolsOfError,
+  shareProtocol,
+} from '../../../../base/domain/telemetry/logs/protocols.ts';
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { hasEnded } from '../availability/evictions.ts';
 import type { Link, Peers } from './peers.ts';
-import { isRead, type Reader } from './reader.ts';
+import { isRead, type Read, type Reader } from './reader.ts';
+import type { PodSettings, SettingHost } from './settings.ts';
 
 const MAX = { backends: 8, configMaps: 4 } as const;
 /** How long before the onset a change or a restart of a backend counts. */
@@ -29,31 +39,57 @@ export interface Inquiry {
   readonly crashLineOf?: CrashLineOf | undefined;
 }
 
+/** Reads the settings of a workload's newest pod. While those are not known, the pod before it stands in. */
+const podSettingsOf = (reader: Reader, { pods }: Consumer): Read<PodSettings> | undefined => {
+  const [newest, previous] = pods
+    .map(({ facts }) => facts)
+    .sort((a, b) => Number(a.deleting) - Number(b.deleting) || b.createdAtMs - a.createdAtMs);
+  const settings = newest && reader.settingsOf(newest);
+  return typeof settings === 'string' && previous ? reader.settingsOf(previous) : settings;
+};
+
 /**
- * Resolves the hosts in the variables and arguments of a workload's newest pod, and in the ConfigMap keys that it
- * uses.
+ * Lists the hosts in the variables and arguments of a workload, and in the ConfigMap keys that it uses. Unless the list
+ * `isComplete`, a host that it lacks may still be in the settings.
  */
-const settingLinks = (
-  { reader, peers }: Inquiry,
-  { workload, pods, uses }: Consumer,
-): readonly Link[] => {
-  const [newest] = pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
-  // Without a pod there are no settings, which is treated like a failed read.
-  const settings = newest ? reader.settingsOf(newest.facts) : 'Failed';
+const configuredHosts = (
+  { reader }: Inquiry,
+  client: Consumer,
+): { readonly hosts: readonly SettingHost[]; readonly isComplete: boolean } => {
+  const settings = podSettingsOf(reader, client) ?? { hosts: [] };
   const configMaps = Map.groupBy(
-    uses.filter(({ kind }) => kind === 'ConfigMap'),
+    client.uses.filter(({ kind }) => kind === 'ConfigMap'),
     ({ name }) => name,
   );
-  const configMapHosts = [...configMaps].slice(0, MAX.configMaps).flatMap(([name, used]) => {
-    const hosts = reader.hostsIn(name, workload.ref);
+  const inConfigMaps = [...configMaps].slice(0, MAX.configMaps).map(([name, used]) => {
+    const hosts = reader.hostsIn(name, client.workload.ref);
+    if (!isRead(hosts)) return hosts;
     // Only the keys that the pods use count. A use that lists no keys takes the whole ConfigMap, as `envFrom` does.
-    return (isRead(hosts) ? hosts : [])
+    return hosts
       .filter(({ key }) => used.some(({ keys }) => keys.length === 0 || keys.includes(key)))
-      .map(({ host, key }) => ({ host, key: `${name}/${key}` }));
+      .map((each) => ({ ...each, key: `${name}/${each.key}` }));
   });
-  return [...(isRead(settings) ? settings.hosts : []), ...configMapHosts].flatMap(({ host, key }) =>
+  const reads = [typeof settings === 'string' ? settings : settings.hosts, ...inConfigMaps];
+  return {
+    hosts: reads.flatMap((each) => (typeof each === 'string' ? [] : each)),
+    isComplete: reads.every((each) => typeof each !== 'string'),
+  };
+};
+
+const settingLinks = (peers: Peers, hosts: readonly SettingHost[]): readonly Link[] =>
+  hosts.flatMap(({ host, key }) =>
     peers.resolve(host).map((target) => ({ ...target, source: { type: 'Setting', name: key } })),
   );
+
+/** Returns one clue for each setting that names a server outside the namespace. */
+export const outsideCluesOf = (inquiry: Inquiry, client: Consumer): readonly OutsideClue[] => {
+  const clues = configuredHosts(inquiry, client).hosts.flatMap(
+    ({ host, key, protocols }): readonly OutsideClue[] =>
+      protocols && inquiry.peers.isOutside(host)
+        ? [{ type: 'Outside', workload: client.workload.ref, setting: key, protocols }]
+        : [],
+  );
+  return [...new Map(clues.map((each) => [`${each.setting} ${each.protocols}`, each])).values()];
 };
 
 /** Lists the possible backends of a client: first those that its settings or errors name, then the guesses. */
@@ -82,19 +118,35 @@ const linksOf = (
     if (logged.some(({ host }) => host === link.host)) return true;
     return link.state === 'Missing' && wasRecentService(link.host);
   };
-  const configured = settingLinks(inquiry, client).filter(isConfirmed);
+  const configured = settingLinks(peers, configuredHosts(inquiry, client).hosts).filter(
+    isConfirmed,
+  );
   const named = [...configured, ...logged].filter(({ server }) => server !== client);
-  // Workloads that share a Secret or release are always candidates. Data stores are guessed by their port only if none
-  // is named.
-  const hasStore = named.some(({ server }) => server && peers.isStore(server));
+  // Workloads that share a Secret or release are always candidates. A data store is guessed by its port only if none is
+  // named, or if an error has the words of its kind, which none of the named ones has.
+  const namedStores = named.flatMap(({ server }) =>
+    server && peers.isStore(server) ? server : [],
+  );
+  const speaks = (server: Consumer | undefined, { protocols }: ErrorClue): boolean =>
+    server !== undefined && shareProtocol(peers.protocolsOf(server), protocols);
+  const unexplained = errors.filter((error) => !namedStores.some((each) => speaks(each, error)));
   const shared = peers.sharing(client);
-  const guessed = hasStore ? [] : peers.stores(client, shared);
-  // A guess is wrong if that workload's settings name the client: the calls then go the other way.
-  const isCaller = ({ server }: Link): boolean =>
-    server !== undefined && settingLinks(inquiry, server).some((each) => each.server === client);
+  const guessed = peers
+    .stores(client, shared)
+    .filter(
+      ({ server }) => namedStores.length === 0 || unexplained.some((each) => speaks(server, each)),
+    );
+  // A guess is wrong if that workload's settings name the client: the calls then go the other way. While its settings
+  // are not known, only its place behind the client rules that out.
+  const mayBeCaller = ({ server }: Link): boolean => {
+    if (server === undefined) return false;
+    const { hosts, isComplete } = configuredHosts(inquiry, server);
+    if (!isComplete && !peers.isDeeper(server, client)) return true;
+    return settingLinks(peers, hosts).some((each) => each.server === client);
+  };
   return [
     ...named,
-    ...[...shared, ...guessed].slice(0, MAX.backends).filter((each) => !isCaller(each)),
+    ...[...shared, ...guessed].slice(0, MAX.backends).filter((each) => !mayBeCaller(each)),
   ];
 };
 
@@ -104,7 +156,8 @@ const stateOf = (ready: number, desired: number): DependencyClue['state'] => {
 };
 
 /** Describes the state of a backend's workload, and whether it was restarted or changed around the onset. */
-const healthOf = ({ state, onsetMs }: Inquiry, { workload, pods }: Consumer) => {
+const healthOf = ({ state, peers, onsetMs }: Inquiry, server: Consumer) => {
+  const { workload, pods } = server;
   const live = pods.map(({ facts }) => facts).filter((each) => !hasEnded(each));
   const ready = live.filter((each) => each.ready).length;
   const startedMs = Math.max(
@@ -115,6 +168,7 @@ const healthOf = ({ state, onsetMs }: Inquiry, { workload, pods }: Consumer) => 
   );
   return {
     server: workload.ref,
+    protocols: peers.protocolsOf(server),
     state: stateOf(ready, workload.desiredReplicas),
     unreadySinceMs: unready.length > 0 ? Math.min(...unready) : undefined,
     restartedMs: startedMs > onsetMs - BEFORE_MS.restart ? startedMs : undefined,
@@ -162,6 +216,13 @@ export const dependenciesOf = (
     };
   });
   return clues.sort((a, b) => interestOf(b) - interestOf(a)).slice(0, MAX.backends);
+};
+
+/** Adds to an error the kinds of server that it fits, unless a store logs it in the words of its own kind. */
+export const withProtocols = (error: ErrorClue, peers: Peers, subject: Consumer): ErrorClue => {
+  const protocols = protocolsOfError(textOfError(error), error.port);
+  const own = peers.protocolsOf(subject).filter((each) => each !== 'HTTP');
+  return shareProtocol(own, protocols) ? error : { ...error, protocols };
 };
 
 /**

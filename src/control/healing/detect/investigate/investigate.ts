@@ -18,7 +18,13 @@ import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { cpuClues } from './cpu-use.ts';
 import { crashLineClues } from './crash-line.ts';
-import { dependenciesOf, type Inquiry, withServer } from './dependencies.ts';
+import {
+  dependenciesOf,
+  type Inquiry,
+  outsideCluesOf,
+  withProtocols,
+  withServer,
+} from './dependencies.ts';
 import { fullClaim } from './full-claim.ts';
 import { baselinesIn, newErrors, newResponses } from './new-errors.ts';
 import { logsOf, podsToRead, type RunLog } from './pod-logs.ts';
@@ -83,9 +89,10 @@ const examine = (
   baselinesByWorkload.set(workload.uid, baselines);
   const compared = { workload, logs, baselines, sinceMs, onsetMs };
   // If logs may not be read, the crash line that an Incident quotes is all there is.
-  const errors = logReads.includes('Disabled')
+  const logged = logReads.includes('Disabled')
     ? crashLineClues(inquiry, subject, sinceMs)
     : newErrors(compared);
+  const errors = logged.map((each) => withProtocols(each, peers, subject));
   // Read CPU use and the Events of probes, and find the backends.
   const measured = podsToRead(subject.pods, MEASURED_PODS);
   const cpu = reader.cpuOf(
@@ -108,6 +115,7 @@ const examine = (
     others: [
       ...probeClues(workload, events, sinceMs),
       ...newResponses(compared),
+      ...(level.hop ? outsideCluesOf(inquiry, subject) : []),
       ...cpuClues(workload, measured, isRead(cpu) ? cpu : [], sinceMs),
     ],
     claims: fullClaimsOf(inquiry, subject, errors),

@@ -9,6 +9,10 @@ import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
 import type { LinkSource } from '../../../../base/domain/diagnosis/clue.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
+import {
+  type Protocol,
+  protocolsOfNames,
+} from '../../../../base/domain/telemetry/logs/protocols.ts';
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { fitsLabels, isPartOf } from '../availability/services.ts';
@@ -158,6 +162,22 @@ export class Peers {
     return this.#role(peer).depth >= DEPTH.storeOrItsProxy;
   }
 
+  protocolsOf(peer: Consumer): readonly Protocol[] {
+    return this.#role(peer).protocols;
+  }
+
+  /** Returns whether a workload is further from the front end than another, and so does not call it. */
+  isDeeper(peer: Consumer, other: Consumer): boolean {
+    return this.#role(peer).depth > this.#role(other).depth;
+  }
+
+  /** Returns whether a host from a setting is a server that is not in this namespace. */
+  isOutside(host: string): boolean {
+    if (/^\d+(?:\.\d+){3}$/.test(host))
+      return !LOCAL.test(host) && this.#byAddress(host, 0)[0]?.state === 'Outside';
+    return /[a-z]$/.test(host) && this.resolve(host)[0]?.state === 'Outside';
+  }
+
   /** Finds the workloads that read one of the client's Secrets or belong to its release, and are not in front of it. */
   sharing(client: Consumer): readonly Link[] {
     const { sharables, depth } = this.#role(client);
@@ -214,7 +234,9 @@ export class Peers {
     const storePort = ports.find((each) => STORE_PORT.test(String(each)));
     const isFront = services.length === 0 || services.some(({ name }) => this.#routed.has(name));
     const depth = depthOf(isFront, storePort !== undefined, peer);
-    return { services, ports, storePort, depth, sharables: sharablesOf(peer) };
+    // Only the end of a name counts, because `redis-exporter` is no Redis.
+    const protocols = protocolsOfNames([...ports, workload.ref.name.replace(/.*-/, '')]);
+    return { services, ports, storePort, protocols, depth, sharables: sharablesOf(peer) };
   });
 
   /** Finds the workloads behind a Service. Returns nothing if it selects only pods of an unknown workload. */

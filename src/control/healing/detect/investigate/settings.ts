@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the hosts that a pod's variables, arguments and ConfigMaps name, and where the pod mounts its claims. */
 
+import {
+  type Protocol,
+  protocolsOfSetting,
+} from '../../../../base/domain/telemetry/logs/protocols.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 
-const MAX = { hosts: 64, characters: 65_536, line: 1_000 } as const;
+const MAX = { hosts: 64, characters: 65_536, line: 1_000, reference: 253 } as const;
 
 /**
  * A host that a setting seems to name. It may be any word, even a password, so it is shown only if a Service has that
@@ -13,6 +17,8 @@ export interface SettingHost {
   readonly host: string;
   /** The variable, or the key of the ConfigMap. */
   readonly key: string;
+  /** What the server speaks, according to the setting. Missing if the program probably does not call the host. */
+  readonly protocols?: readonly Protocol[] | undefined;
 }
 
 export interface Mount {
@@ -35,6 +41,8 @@ const ADDRESSES = [
   // After `://`, `@` or `tcp(`, as in `redis://db`, `user@db` or `tcp(db:3306)`. A word with an `@` later in the same
   // address is skipped: in `://app:secret@db`, `app` is the user.
   /(?::\/\/|@|tcp\()([a-z\d][a-z\d.-]*)(?![\w.-]|[^\s/,]{0,200}@)/g,
+  // As gRPC, SQL Server and Oracle write it: `dns:///cart`, `tcp:db,1433` and `@//db:1521`.
+  /(?:\b(?:dns|kubernetes|passthrough):\/{3}|\b(?:dns|tcp):|@\/\/)([a-z][a-z\d.-]*)(?![\w.-]|[^\s/,]{0,200}@)/g,
   // With a port, as in `db:5432`. Again not before an `@`, where it is a user with a numeric password.
   /(?<![\w./-])([a-z\d][a-z\d.-]*):\d{2,5}(?![\w.-]|[^\s/,]{0,200}@)/g,
   // The DNS name of a Service, as `db.shop.svc`.
@@ -42,9 +50,9 @@ const ADDRESSES = [
   // A bare name, as in `db_host=db`, `"servers": "a,b"` or `-h db`. It needs such a key, because users and databases
   // are often named like a Service. The parts are:
   // - a key that ends in a word such as `host` or `url`, also in the plural, or the option `-h`;
-  // - a separator such as `=`, `: ` or ` => `, with any quotes or bracket around it;
+  // - a separator such as `=`, `: `, ` => ` or the `', ` of a call in PHP, with any quotes or bracket around it;
   // - the names, unless `:/` follows, which makes the word the scheme of a URL.
-  /(?:(?:host(?:_?name)?|addr(?:ess)?|server|endpoint|url|upstream|backend|broker|data source)s?|\s-h)["']?[\s=:>]{1,20}["'[]{0,2}([a-z\d][a-z\d.,-]*)(?![\w.-]|:\/)/g,
+  /(?:(?:host(?:_?name)?|addr(?:ess)?|server|endpoint|url|upstream|backend|broker|data source|uri|seed|contact.?point|(?:db|database)_service(?:_name)?)s?(?:_\d)?|\s-h)(?:["'],|["']?[\s=:>])[\s=:>]{0,20}["'[]{0,2}([a-z\d][a-z\d.,-]*)(?![\w.-]|:\/)/g,
 ];
 
 /**
@@ -55,6 +63,12 @@ const ADDRESSES = [
  */
 const NO_DEPENDENCY =
   /^\s*(?:#|;|\/\/)|^[\s"'-]*[\w.-]{0,60}?(?:no_proxy|allowed|trusted|cors|advertise|image["']?\s?[=:]|(?<![a-z])otel|otlp|jaeger|zipkin|statsd|sentry.?dsn|tracing)/;
+
+/** The variables that Kubernetes sets for each Service, as in `$(MY_API_SERVICE_HOST)` for `my-api`. */
+const SERVICE_VARIABLE = /\$[({]?(\w{1,63})_SERVICE_HOST\b[)}]?/g;
+/** A line with an address that programs show or send, and do not call: their own public one, a link, or a mailbox. */
+const NOT_CALLED =
+  /^[^=:]{0,80}?(?:public|external.?ur|(?:base|root|site|app|home|frontend).?ur|redirect|callback|origin|domain|docs|logo)|xmlns|^(?!.*(?::\/\/|:\d)).*@/;
 
 /** For sorting: 1 if the host has no dot or has `.svc`, as the name of a Service does, and otherwise 0. */
 const serviceRank = ({ host }: SettingHost): number => Number(/^[^.]+$|\.svc\b/.test(host));
@@ -74,14 +88,20 @@ const hostsOf = (settings: readonly Setting[]): readonly SettingHost[] => {
     const separator = value.trim().includes('\n') ? '\n' : '=';
     const text = `${key}${separator}${value}`.slice(0, charactersLeft);
     charactersLeft -= text.length;
-    const hosts = text
+    const lines = text
+      .replace(SERVICE_VARIABLE, (_, name: string) => `${name.replaceAll('_', '-')}:80`)
       .toLowerCase()
       .split('\n')
       .map((line) => line.slice(0, MAX.line))
-      .filter((line) => !NO_DEPENDENCY.test(line))
-      .flatMap((line) => ADDRESSES.flatMap((pattern) => [...line.matchAll(pattern)]))
-      .flatMap(([, list = '']) => list.split(','));
-    for (const host of hosts) distinct.set(`${key} ${host}`, { host, key });
+      .filter((line) => !NO_DEPENDENCY.test(line));
+    for (const line of lines) {
+      const hosts = ADDRESSES.flatMap((pattern) => [...line.matchAll(pattern)]).flatMap(
+        ([, list = '']) => list.split(','),
+      );
+      if (hosts.length === 0) continue;
+      const protocols = NOT_CALLED.test(line) ? undefined : protocolsOfSetting(line);
+      for (const host of hosts) distinct.set(`${key} ${host}`, { host, key, protocols });
+    }
   }
   // In V8, a substring keeps its whole string in memory. The clone copies the hosts, so that the settings can be freed.
   return structuredClone(
@@ -103,22 +123,34 @@ const claimOf = (pod: unknown, mount: unknown): string => {
     : textAt(volume, 'persistentVolumeClaim', 'claimName');
 };
 
-/** Lists a container's variables, and its command line as one more setting. */
-const settingsOf = (container: unknown): readonly Setting[] => {
-  const variables = listAt(container, 'env').map((each) => ({
-    key: textAt(each, 'name'),
-    value: textAt(each, 'value'),
-  }));
+/**
+ * Lists a container's variables, and its command line as one more setting. As the kubelet does, it replaces `$(NAME)`
+ * with an earlier variable, so that `db.$(NAMESPACE).svc` is found.
+ */
+const settingsOf = (container: unknown, namespace: string): readonly Setting[] => {
+  const values = new Map<string, string>();
+  // The limit on each reference keeps variables that refer to each other from growing without bounds.
+  const expanded = (text: string): string =>
+    text
+      .slice(0, MAX.characters)
+      .replace(/\$\((\w+)\)/g, (whole, name) => values.get(name)?.slice(0, MAX.reference) || whole);
+  for (const each of listAt(container, 'env')) {
+    const isNamespace = textAt(each, 'valueFrom', 'fieldRef', 'fieldPath') === 'metadata.namespace';
+    values.set(textAt(each, 'name'), isNamespace ? namespace : expanded(textAt(each, 'value')));
+  }
+  const variables = [...values].map(([key, value]) => ({ key, value }));
   // The empty first item puts a space before the first word, so that an option there is found like the others.
   const commandLine = ['', ...listAt(container, 'command'), ...listAt(container, 'args')].join(' ');
   // Each option gets its own line. `NO_DEPENDENCY` skips whole lines, and one option must not hide the others.
-  return [...variables, { key: 'args', value: commandLine.replaceAll(' -', '\n -') }];
+  return [...variables, { key: 'args', value: expanded(commandLine).replaceAll(' -', '\n -') }];
 };
 
 export const podSettings = (raw: unknown): PodSettings => {
   const containers = ['containers', 'initContainers'].flatMap((each) => listAt(raw, 'spec', each));
   return {
-    hosts: hostsOf(containers.flatMap(settingsOf)),
+    hosts: hostsOf(
+      containers.flatMap((each) => settingsOf(each, textAt(raw, 'metadata', 'namespace'))),
+    ),
     mounts: containers.flatMap((each) =>
       listAt(each, 'volumeMounts').map((mount) => ({
         container: textAt(each, 'name'),

@@ -18,8 +18,9 @@ import {
 import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { originOf } from '../causes/error-meanings.ts';
 import { failsSoundProbe, podOfLead } from '../causes/leads.ts';
-import type { Decision } from '../model.ts';
+import type { Decision, Leads } from '../model.ts';
 
 /** What is known besides the diagnosis. */
 export interface AdviceFacts {
@@ -335,11 +336,23 @@ const stepOnLead = ({ check, fault }: Decision): string => {
   return kind === 'Unavailable' ? STEPS.Unavailable.check : STEPS.Code.check;
 };
 
+/** The server cannot be read, so the command shows the log of its client. */
+const adviceOnOutside = ({ client, own }: Leads, subject: string): Advice => {
+  const [errorClass] = own?.classes ?? [];
+  const text =
+    own && errorClass && originOf(own) === 'Server'
+      ? ERROR_TRAITS[errorClass].nextStep
+      : `check that it is up, that ${client.name} has its right address, and that DNS and NetworkPolicies let the calls through`;
+  const { command } = withCommand({ check: text }, 'logs', client);
+  return { subject, text, command: command && `kubectl ${command} -n ${client.namespace}` };
+};
+
 /** Returns `undefined` unless a log or a probe has decided the cause, or has shown that it is not known. */
 export const adviceOnLead = (decision: Decision): Advice | undefined => {
   const { check, fault, leads } = decision;
   const pod = podOfLead(decision);
   const party = fault?.suspects[0].party;
+  if (leads && party && check === 'OutsideService') return adviceOnOutside(leads, party.name);
   if (!leads || !party?.workload) return undefined;
   const { kind, name, namespace, apiVersion } = party.workload;
   const logs = (target: string) => `kubectl logs ${target} -n ${namespace}`;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The checks `BackendDown` and `BackendRestarted`, in which the pods of a backend explain why its client fails. They
- * read only Kubernetes objects and no logs, so their result is trusted to merge two Incidents.
+ * rest on Kubernetes objects, so their result is trusted to merge two Incidents. A log can only keep those apart.
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
@@ -28,6 +28,7 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { detectsRequestFaults, isFinding, isLeaking } from '../faults/cases.ts';
 import type { Backend, Fault, Surroundings } from '../model.ts';
+import { failsByItself } from './own-errors.ts';
 import {
   blameBackend,
   clientOf,
@@ -183,8 +184,10 @@ const wentDownAtOnset = (backend: Backend, fault: Fault, around: BackendFacts): 
 export const backendDown: Check = (fault, around) => {
   const client = unexplainedClient(fault, around);
   if (client === undefined) return undefined;
-  const backend = calledBackendsOf(client, around).find((each) =>
-    wentDownAtOnset(each, fault, around),
+  const backend = calledBackendsOf(client, around).find(
+    (each) =>
+      wentDownAtOnset(each, fault, around) &&
+      !failsByItself(around, client.uid, each.server.uid, downSinceMs(each, around)),
   );
   if (backend === undefined) return undefined;
   const isCrashing = livingPods(around, backend.server.uid).some((pod) => hasCrashed(pod, fault));
@@ -237,7 +240,9 @@ export const backendRestarted: Check = (fault, around) => {
       pod.facts.createdAtMs,
       ...pod.facts.containers.flatMap(({ lastTermination }) => lastTermination?.finishedAtMs ?? []),
     ];
-    if (!restartTimes.some((ms) => isNearOnset(ms, fault))) return false;
+    const restartMs = restartTimes.find((ms) => isNearOnset(ms, fault));
+    if (restartMs === undefined || failsByItself(around, client.uid, server.uid, restartMs))
+      return false;
     // A pod that was back before this time explains neither the onset nor the latest failures.
     const downUntilMs = Math.max(
       onsetOf(fault) - AFTER_MS.steps,

@@ -38,6 +38,7 @@ import {
   backendSilent,
   maintenance,
   noSpace,
+  outsideService,
   ownError,
 } from './logged.ts';
 import {
@@ -113,6 +114,7 @@ const CHECKS = {
     BackendNotReady: backendNotReady,
     BackendBusy: backendBusy,
     BackendSilent: backendSilent,
+    OutsideService: outsideService,
     NewProcessHangs: newProcessHangs,
     ReplicasHang: replicasHang,
     ProbeTimesOut: probeTimesOut,

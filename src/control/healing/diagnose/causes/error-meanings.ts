@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Reads from a logged error where the fault is: in the process that logged it, in a server's response, or in a call
- * that got no response.
+ * Reads from a logged error whether it counts, and where the fault is: in the process that logged it, in a server's
+ * response, or in a call that got no response.
  */
 
 import { type ErrorClue, textOfError } from '../../../../base/domain/diagnosis/clue.ts';
@@ -9,6 +9,33 @@ import {
   ERROR_TRAITS,
   type ErrorOrigin,
 } from '../../../../base/domain/telemetry/logs/error-traits.ts';
+
+/** Errors a minute. Probes and monitors leave some in every pod, so the sum alone would grow with the replicas. */
+const FREQUENT_PER_MINUTE = { inOnePod: 12, inAll: 20 } as const;
+/** How many times a log must have an error, depending on whether the error continues. */
+const MIN_COUNT = { continuing: 2, ended: 6 } as const;
+
+/**
+ * Healthy programs log errors too. So an error must repeat, and be frequent if its rate before the onset is unknown. An
+ * error before a crash, or a state that a server announces, counts even if it is logged only once.
+ */
+export const isSignificant = ({
+  source,
+  count,
+  continues,
+  perMinute,
+  pods,
+}: ErrorClue): boolean => {
+  if (source !== 'Log') return true;
+  if (count < (continues ? MIN_COUNT.continuing : MIN_COUNT.ended)) return false;
+  // An error that was just as frequent before the onset is no clue at all, so a known earlier rate means a rise.
+  const knowsEarlierRate = perMinute.before !== null;
+  if (knowsEarlierRate) return true;
+  return (
+    perMinute.after >= FREQUENT_PER_MINUTE.inOnePod &&
+    perMinute.after * pods.length >= FREQUENT_PER_MINUTE.inAll
+  );
+};
 
 /**
  * The errors of SQLite, which runs inside the process: its name, and its messages about a missing table or column, a
@@ -45,6 +72,13 @@ export const originOf = (error: ErrorClue): Exclude<ErrorOrigin, 'Either'> | und
     classes.includes('BadStatement');
   return isResponse ? 'Server' : 'Process';
 };
+
+/** A socket file, as nginx, libpq, MySQL's clients and PHP name it. */
+const UNIX_SOCKET = /\bunix[: ]|\.sock\b|(?:on|through|domain) socket|\[2002\] no such file/i;
+
+/** Returns whether the error is about another process of the same pod. */
+export const isAboutLocalServer = (error: ErrorClue): boolean =>
+  originOf(error) === 'Call' && UNIX_SOCKET.test(textOfError(error));
 
 /**
  * How databases report a statement that they have ended. In the order of the alternatives:

@@ -15,10 +15,10 @@ import {
   LEAD_PROBABILITY,
   mainErrorOf,
   PROBE_PROVEN_MS,
-  serverOf,
   soleItem,
   storeBehind,
 } from './leads.ts';
+import { serverOf } from './servers.ts';
 import { declaredBackendsOf, isStore, livingPods, onsetOf, suspectAt } from './surroundings.ts';
 
 /**

@@ -22,11 +22,14 @@ import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { rankOfClass } from '../../../../base/domain/telemetry/logs/error-classes.ts';
 import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
+import { shareProtocol } from '../../../../base/domain/telemetry/logs/protocols.ts';
 import { isLeftOver } from '../../../incidents/text/diagnosis.ts';
 import { detectsDelay } from '../faults/cases.ts';
-import type { Decision, Fault, Leads, Surroundings } from '../model.ts';
+import type { Backend, Decision, Fault, Leads, Surroundings } from '../model.ts';
 import { mustLastUntilMs } from './backends.ts';
-import { originOf } from './error-meanings.ts';
+import { isSignificant, originOf } from './error-meanings.ts';
+import { failsByItself } from './own-errors.ts';
+import { isConfigured, rulesOut } from './servers.ts';
 import {
   backendsOf,
   blameBackend,
@@ -48,10 +51,6 @@ export const PROBE_PROVEN_MS = 120_000;
  * start of a scrape, so the fault may have begun later, and a sample takes up to a minute to arrive.
  */
 const CPU_DUE_MS = { from: 70_000, until: 120_000 } as const;
-/** Errors a minute. Probes and monitors leave some in every pod, so the sum alone would grow with the replicas. */
-const FREQUENT_PER_MINUTE = { inOnePod: 12, inAll: 20 } as const;
-/** How many times a log must have an error, depending on whether the error continues. */
-const MIN_COUNT = { continuing: 2, ended: 6 } as const;
 /** A failed call ranks after every error that gives a reason. */
 const CALL_RANK_OFFSET = 100;
 /** An error may be this many times rarer than the most frequent one. A usual error may have risen by chance. */
@@ -74,22 +73,6 @@ export const cluesAt = <Type extends Clue['type']>(
     (each): each is Extract<Clue, { type: Type }> =>
       each.type === type && each.workload.uid === uid,
   );
-
-/**
- * Healthy programs log errors too. So an error must repeat, and be frequent if its rate before the onset is unknown. An
- * error before a crash, or a state that a server announces, counts even if it is logged only once.
- */
-const isSignificant = ({ source, count, continues, perMinute, pods }: ErrorClue): boolean => {
-  if (source !== 'Log') return true;
-  if (count < (continues ? MIN_COUNT.continuing : MIN_COUNT.ended)) return false;
-  // An error that was just as frequent before the onset is no clue at all, so a known earlier rate means a rise.
-  const knowsEarlierRate = perMinute.before !== null;
-  if (knowsEarlierRate) return true;
-  return (
-    perMinute.after >= FREQUENT_PER_MINUTE.inOnePod &&
-    perMinute.after * pods.length >= FREQUENT_PER_MINUTE.inAll
-  );
-};
 
 /**
  * Ranks an error, the lower the more it says about the cause. A bug ranks last, because code often throws such an
@@ -142,6 +125,43 @@ const lastRequestsMs = (around: Surroundings, { uid }: WorkloadRef): UnixMs => {
   return lastUnreadyMs - AFTER_MS.steps;
 };
 
+/**
+ * Leaves out the backends that the client's errors cannot come from, such as a Redis for an error of PostgreSQL, and
+ * what is behind them. A backend that is not Ready, or whose probed process has stopped, shows its fault itself.
+ * If the client had an error of its own first, a guessed backend is left out too, unless it has the port of a store.
+ */
+const possibleBackends = (
+  around: Surroundings,
+  client: WorkloadRef,
+  errors: readonly ErrorClue[],
+): readonly Backend[] => {
+  const { clues } = around.investigationOf(client.uid);
+  const main = mainErrorOf(errors, client);
+  const isStopped = ({ server }: Backend): boolean =>
+    cluesAt(clues, 'Cpu', server).some(({ stopped }) => stopped.some(({ isProbed }) => isProbed));
+  const isNamed = ({ server, protocols }: Backend): boolean =>
+    cluesAt(errors, 'Error', client).some(
+      (each) => each.server?.uid === server.uid || shareProtocol(each.protocols, protocols),
+    );
+  const isBystander = (link: Backend): boolean =>
+    !isConfigured(link) &&
+    !link.protocols?.some((each) => each !== 'HTTP') &&
+    failsByItself(around, client.uid, link.server.uid, link.unreadySinceMs ?? Infinity);
+  const isPossible = (link: Backend): boolean => {
+    if (!main) return true;
+    if (originOf(main) === 'Process' && isBystander(link)) return false;
+    return (
+      !rulesOut(clues, main, link) || link.state !== 'Ready' || isStopped(link) || isNamed(link)
+    );
+  };
+  const called = backendsOf(around, client.uid, (link) => link.hop === 1 && isPossible(link));
+  return backendsOf(around, client.uid, (link) =>
+    link.hop === 1
+      ? isPossible(link)
+      : called.some(({ server }) => server.uid === link.workload.uid),
+  );
+};
+
 export const leadsOf = (
   fault: Fault,
   client: WorkloadRef,
@@ -176,7 +196,7 @@ export const leadsOf = (
     hangs,
     awaitsCpu: hangs && around.nowMs < onsetMs + CPU_DUE_MS.until && lacksCpuSample,
     own: mainErrorOf(errors, client),
-    backends: backendsOf(around, client.uid),
+    backends: possibleBackends(around, client, errors),
   };
 };
 
@@ -263,26 +283,6 @@ export const directBackendsOf = ({ clues }: Leads, { uid }: WorkloadRef): readon
   clues.flatMap((each) =>
     each.type === 'Dependency' && each.workload.uid === uid ? (each.server ?? []) : [],
   );
-
-/**
- * Finds the server that an error is about. If the error names no host, the server is known only if there is no choice.
- */
-export const serverOf = (leads: Leads, error: ErrorClue): WorkloadRef | undefined => {
-  // A host that leads to no workload gives `undefined`. The error is about that host, so no backend is guessed.
-  if (error.server || error.host) return error.server;
-  const linked = directBackendsOf(leads, error.workload);
-  const secondHop = linked.flatMap((backend) => directBackendsOf(leads, backend));
-  // With a proxy in front of a database, the client may be linked to both. Only the proxy is taken to be called.
-  const firstHop = linked.filter((backend) => secondHop.every(({ uid }) => uid !== backend.uid));
-
-  // An error that a server has sent is taken to come from a store, so the other backends are no alternative.
-  const onlyStore = soleItem(firstHop.filter((backend) => isStore(leads.around, backend)));
-  if (onlyStore && originOf(error) === 'Server') return onlyStore;
-  const callsUnknownServer = cluesAt(leads.clues, 'Dependency', error.workload).some(
-    ({ server }) => !server,
-  );
-  return callsUnknownServer ? undefined : soleItem(firstHop);
-};
 
 /**
  * Returns the only store behind a proxy, which passes the store's responses on. Otherwise returns the server itself.

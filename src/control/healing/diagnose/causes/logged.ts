@@ -7,6 +7,7 @@
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
+import type { Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
 import type { Leads } from '../model.ts';
 import { isNearOnset } from './backends.ts';
@@ -20,21 +21,30 @@ import {
   LEAD_PROBABILITY,
   mainErrorOf,
   ONLY_LOGS,
-  serverOf,
+  soleItem,
   storeBehind,
   suspectFromError,
 } from './leads.ts';
+import { failsByItself } from './own-errors.ts';
+import { type OutsideServer, outsideServerOf, serverOf } from './servers.ts';
 import { declaredBackendsOf, isStore, onsetOf, suspectAt } from './surroundings.ts';
 
 const kindAt = ({ around }: Leads, server: WorkloadRef): FaultKind =>
   isStore(around, server) ? 'Database' : 'Code';
 
 /** Finds a volume whose workload logs that it has no space left. */
-const loggedFullVolume = ({ clues, errors }: Leads) =>
+const loggedFullVolume = ({ around, client, clues, errors }: Leads) =>
   clues
     .filter((clue) => clue.type === 'Volume')
     .find(({ workload }) =>
-      errors.some((each) => each.workload.uid === workload.uid && each.classes.includes('NoSpace')),
+      cluesAt(errors, 'Error', workload).some(({ classes, firstMs }) => {
+        if (!classes.includes('NoSpace')) return false;
+        const isOwn = workload.uid === client.uid;
+        const isRepeated = cluesAt(errors, 'Error', client).some((each) =>
+          each.classes.includes('NoSpace'),
+        );
+        return isOwn || isRepeated || !failsByItself(around, client.uid, workload.uid, firstMs);
+      }),
     );
 
 /** Finds a backend's volume that metrics show as full, unless the client logs another kind of error. */
@@ -192,6 +202,41 @@ export const backendSilent: FollowLead = (leads) => {
     leads,
     suspectFromError(server, isUp ? 'Silent' : 'Unavailable', error, text),
   );
+};
+
+/** Words an outside server with nothing that only a log says, because the cause goes into notifications. */
+const outsideSuspect = (
+  client: WorkloadRef,
+  error: ErrorClue,
+  { host, setting }: OutsideServer,
+): Suspect => {
+  const stores = error.protocols?.includes('HTTP') ? [] : (error.protocols ?? []);
+  const noun = stores.length === 0 ? 'service' : `${soleItem(stores) ?? 'database'} server`;
+  const name = host ?? `an ${setting || error.host ? 'outside' : 'unknown'} ${noun}`;
+  const sign = error.host ? 'an error that names an address' : 'an error that fits a server';
+  const place = setting
+    ? `like the one in its setting ${setting}`
+    : 'other than its known backends';
+  const text = `${client.name} logs ${describeError(error)}, in ${sign} ${place}`;
+  const kind = stores.length > 0 && originOf(error) === 'Server' ? 'Database' : 'Upstream';
+  return {
+    ...suspectFromError({ ...client, name }, kind, error, text),
+    party: { name, workload: null, namespace: client.namespace },
+  };
+};
+
+/** Blames a server outside the namespace that the client's error is about. Nothing is known of that server's state. */
+export const outsideService: FollowLead = (leads) => {
+  const { own, client } = leads;
+  if (!own || (originOf(own) !== 'Server' && !isCallError(own))) return undefined;
+  const server = outsideServerOf(leads, own);
+  if (!server) return undefined;
+  const blamed = blameSuspect(leads, outsideSuspect(client, own, server));
+  // That the client depends on this server is only what its log says.
+  const victims = blamed.victims.map((each, index) =>
+    index === 0 ? { ...each, text: `it logs ${describeError(own)}` } : each,
+  );
+  return { ...blamed, victims };
 };
 
 /**

@@ -12,6 +12,7 @@ import type {
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { detectsFailures } from '../faults/cases.ts';
 import type { RankedFault, Surroundings } from '../model.ts';
+import { failsByItself } from './own-errors.ts';
 import { areLinked } from './surroundings.ts';
 
 /** A lack of other suspects confirms nothing, so it raises a probability to this at most. */
@@ -76,6 +77,8 @@ export const separateUnlinked = (
   const isSeparate = (victim: Victim): boolean => {
     if (!victim.isUnlinked) return false;
     if (!areLinked(around, uidOf(root), uidOf(victim))) return true;
+    const rootSinceMs = Math.min(...symptomsOf(firing, root).map(beganAtMs));
+    if (failsByItself(around, uidOf(victim), uidOf(root), rootSinceMs)) return true;
     // The two are linked. But if the first suspect has no symptom, all that it shows is a rise too small to fire a
     // trigger, which does not explain why the victim's requests fail.
     return (

@@ -18,6 +18,7 @@ import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
+import { failsByItself } from '../causes/own-errors.ts';
 import { areLinked } from '../causes/surroundings.ts';
 import { detectsRequestFaults, isAtCause, namespaceOf, workloadUidOf } from '../faults/cases.ts';
 import { hasOwnReason, isOutage } from '../faults/outages.ts';
@@ -214,9 +215,22 @@ export const followsOwnChange = ({ fault, incident, seen }: Pair): boolean => {
   });
 };
 
+/** Returns whether the fault's workload logged an error of its own before the Incident began, and need not be its victim. */
+export const hadOwnErrorFirst = ({ fault, incident, diagnosis, seen }: Pair): boolean => {
+  const [uid, causeUid] = [
+    workloadUidOf(fault),
+    diagnosis?.cause?.workloadUid ?? subjectOf(incident),
+  ];
+  if (uid === causeUid || uid === subjectOf(incident) || isShared(diagnosis?.cause?.kind))
+    return false;
+  return failsByItself(seen.around, uid, causeUid, Date.parse(incident.spec.since ?? ''));
+};
+
 /** Returns whether the Incident names the fault's workload as a victim, and the fault began with the Incident's cause. */
-export const wasEarlyVictim = ({ incident, diagnosis, fault, endedMs }: Pair): boolean => {
+export const wasEarlyVictim = (pair: Pair): boolean => {
+  const { incident, diagnosis, fault, endedMs } = pair;
   if (!isAffected({ diagnosis }, workloadUidOf(fault)) || hasOwnReason(fault)) return false;
+  if (hadOwnErrorFirst(pair)) return false;
   // A leak does harm at each kill, however long ago it began.
   const latestOnsetMs = isLeak(incident) ? Infinity : occurredAtMs(incident) + SAME_TIME_MS;
   return onsetOf(fault) < Math.min(endedMs + SLACK_MS, latestOnsetMs);

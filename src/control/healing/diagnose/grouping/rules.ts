@@ -33,6 +33,7 @@ import {
   beganWithLoss,
   bySuitability,
   followsOwnChange,
+  hadOwnErrorFirst,
   hasLink,
   isFolded,
   isRelated,
@@ -223,7 +224,7 @@ const reportsSameLostNode = (pair: Pair): boolean => {
 /** Returns whether anything suggests that the fault has another cause than the Incident's. */
 const hasShownOwnCause = (pair: Pair): boolean => {
   const { fault, endedMs } = pair;
-  if (needsOwnIncident(fault)) return true;
+  if (needsOwnIncident(fault) || hadOwnErrorFirst(pair)) return true;
   if (namesCause(pair)) return false;
   // An unexplained fault has a cause of its own if it follows a change in its own workload, or began before the change
   // that the Incident suspects. That is asked only while the Incident's cause is live.
@@ -281,7 +282,7 @@ const isAftermath = (pair: Pair): boolean => {
 
   // During a fix, the symptoms that the Incident already lists stay with it. An outage does not, and neither does a
   // release whose pods do worse than their predecessors with nothing else to explain that.
-  if (!isBeingFixed(pair) || !isUnresolved(incident)) return false;
+  if (!isBeingFixed(pair) || !isUnresolved(incident) || hadOwnErrorFirst(pair)) return false;
   const release = fault.disturbance?.suspects[0].release;
   const hasOwnBadRelease = release?.kind === 'Contrast' && release.alternatives.length === 0;
   return (
@@ -304,7 +305,8 @@ const isLinkedToCause = (pair: Pair): boolean => {
   if (!beganWithCause(pair) || !isUnexplained(fault) || needsOwnIncident(fault)) return false;
   if (isFolded(pair) || isBatch(incident.spec.subject.workload)) return false;
   if (subjectOf(incident) === workloadUidOf(fault)) return false;
-  return !precedes(fault, pair) && !followsOwnChange(pair) && hasLink(pair);
+  if (precedes(fault, pair) || followsOwnChange(pair) || hadOwnErrorFirst(pair)) return false;
+  return hasLink(pair);
 };
 
 /**

@@ -207,6 +207,14 @@ describe('dependencies', () => {
     ['DSN', 'app:x@tcp(db:3306)/app', true],
     ['PRIMARY', 'db-0.db.shop.svc.cluster.local', true],
     ['DB_HOST', 'db.shop', true],
+    ['CART', 'dns:///db:7070', true],
+    ['CONNECTION', 'Server=tcp:db,1433;Database=app', true],
+    ['JDBC', 'jdbc:oracle:thin:@//db:1521/app', true],
+    ['API', 'http://$(DB_SERVICE_HOST):$(DB_SERVICE_PORT)', true],
+    ['EXTRA', "define('DB_HOST', 'db');", true],
+    ['CASSANDRA_SEEDS', 'db', true],
+    ['DATABASE_SERVICE_NAME', 'db', true],
+    ['DATA', 'file:///db/app', false],
     ['DB_HOST', 'db.other.svc', false],
     ['DB_HOST', 'db.example.com', false],
     ['DB_USER', 'db', false],
@@ -218,6 +226,23 @@ describe('dependencies', () => {
       .add('web', { env: { [key]: value } })
       .add('db', { ready: false });
     expect(await linksIn(own)).toEqual(isLink ? ['web db Setting Down'] : []);
+  });
+
+  it('follow from an address that is made of other variables', async () => {
+    const env = [
+      { name: 'NS', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
+      { name: 'NAME', value: 'db' },
+      { name: 'PRIMARY', value: '$(NAME).$(NS).svc' },
+    ];
+    expect(await linksIn(shop({ container: { env } }).add('db'))).toEqual(['web db Setting Ready']);
+  });
+
+  it('are not guessed among equals whose settings cannot be read', async () => {
+    const unread = { release: 'shop', container: { envFrom: [{ configMapRef: { name: 'x' } }] } };
+    const own = shop({ release: 'shop' })
+      .add('relay', unread)
+      .add('db', { ...unread, port: 5432 });
+    expect(await linksIn(own)).toEqual(['web db Release Ready']);
   });
 
   it('are found among many other hosts', async () => {
