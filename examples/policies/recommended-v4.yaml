@@ -40,6 +40,7 @@ spec:
         startupGrace: 5m # lets new pods exit for that long while the previous ones serve
         argoRollouts: Allow # rolls back a promoted Argo Rollout without approval
         afterMigration: Refuse # does not bring back an image from before a migration
+        afterHook: RequireApproval # asks after a hook that shows no sign of a migration
         unreadConfigMaps: RequireApproval # asks if an edit of a ConfigMap could not be ruled out
         criticalDaemonSets: RequireApproval # asks before it rolls back a DaemonSet with a host port or a critical priority
     - name: restart
@@ -49,6 +50,7 @@ spec:
         criticalDaemonSets: RequireApproval # asks before it restarts a pod of a DaemonSet with a host port or a critical priority
     - name: undo # asks to undo the change behind a failure, with the chart value revert.enabled=true
       revert:
+        afterHook: RequireApproval # asks after a hook that shows no sign of a migration
         fewReplicas: RequireApproval # while requests fail, also asks if a workload with one or two replicas has to stop a pod first
     - { name: try-more, raiseLimit: { maxMemory: 4Gi, maxCpu: 4000m } } # asks to try a higher limit after repeated OOM kills, or when CPU is throttled
     - { name: try-restart, restartWorkload: {} } # asks to try a new pod when all pods fail, and replaces the others if that helps

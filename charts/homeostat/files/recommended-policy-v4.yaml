@@ -53,6 +53,7 @@ actions:
       startupGrace: 5m
       argoRollouts: Allow
       afterMigration: Refuse
+      afterHook: RequireApproval
       unreadConfigMaps: RequireApproval
       criticalDaemonSets: RequireApproval
   - name: restart
@@ -62,6 +63,7 @@ actions:
       criticalDaemonSets: RequireApproval
   - name: undo
     revert:
+      afterHook: RequireApproval
       fewReplicas: RequireApproval
   - name: try-more
     raiseLimit:

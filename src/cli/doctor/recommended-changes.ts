@@ -89,6 +89,13 @@ export const RECOMMENDED_CHANGES = `
     - actions
     - back
     - rollback
+    - afterHook
+  value: RequireApproval
+  comment: asks after a hook that shows no sign of a migration
+- path:
+    - actions
+    - back
+    - rollback
     - unreadConfigMaps
   value: RequireApproval
   comment: asks if an edit of a ConfigMap could not be ruled out
@@ -127,6 +134,7 @@ export const RECOMMENDED_CHANGES = `
   value:
     name: undo
     revert:
+      afterHook: RequireApproval
       fewReplicas: RequireApproval
   comment: ""
 - path:

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { DEFAULT_MIN_HEALTHY } from '../../api/safety.ts';
-import type { PodFacts } from '../../base/domain/actions/healing.ts';
+import { type PodFacts, serves } from '../../base/domain/actions/healing.ts';
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import { hasLostPages } from '../../base/domain/evidence/outage.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
 /** The share of failing requests from which an undo may interrupt the others: by default, and if the policy accepts interruptions. */
 export const WORTH_A_GAP = { usual: 0.5, accepted: 0.1 } as const;
@@ -32,3 +33,14 @@ export const servesBadly = (
 export const allCrash = (pods: readonly PodFacts[]): boolean =>
   pods.length > 0 &&
   pods.every(({ containers }) => containers.some(({ restartCount }) => restartCount >= 2));
+
+/** A container that has exited counts as running again after this long. */
+const STEADY_MS = 30_000;
+
+/** A pod without a readiness probe is Ready for a moment in every round of a crash loop, which does not count. */
+export const servesSteadily = (pod: PodFacts, nowMs: UnixMs): boolean =>
+  serves(pod) &&
+  pod.containers.every(
+    ({ restartCount, startedAtMs }) =>
+      restartCount === 0 || (startedAtMs !== null && nowMs - startedAtMs >= STEADY_MS),
+  );

@@ -12,6 +12,22 @@ export const whyStateful = ({ controller, writableVolume }: PodFacts): string | 
   return writableVolume === undefined ? null : `can write to the claim of volume ${writableVolume}`;
 };
 
+/** An ephemeral volume has a claim too, which only `writableVolume` shows. */
+export const hasNoClaim = ({ claims, writableVolume }: PodFacts): boolean =>
+  claims.length === 0 && writableVolume === undefined;
+
+/** A first start of this length is ordinary, and the outage of a single replica with it. */
+const USUAL_START_MS = 120_000;
+
+export const isInFirstRun = ({ containers }: PodFacts): boolean =>
+  containers.every(({ restartCount }) => restartCount === 0);
+
+/** Whether a pod of a StatefulSet has no files to convert, and its start has failed or is slow. */
+export const startsBadlyWithoutClaim = (pod: PodFacts, nowMs: UnixMs): boolean =>
+  whyStateful(pod) !== null &&
+  hasNoClaim(pod) &&
+  (!isInFirstRun(pod) || nowMs - pod.createdAtMs >= USUAL_START_MS);
+
 /** Names a pod that may be converting or recovering its files; `null`: none is. */
 export const startingWithData = (pods: readonly PodFacts[], nowMs: UnixMs): string | null => {
   const pod = pods.find(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads a Job: when it ran, and what ties it to a release. Runs of a CronJob belong to none. */
 
-import type { SeenJob } from '../../base/domain/diagnosis/migration.ts';
+import { isNamedMigration, type SeenJob } from '../../base/domain/diagnosis/migration.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { controllerOf } from './pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
@@ -106,6 +106,23 @@ export const jobFacts = (raw: unknown): JobFacts | null => {
   };
 };
 
+/** The annotations of a hook of Helm or Argo CD, and that of an ordinary Job of a chart. */
+const HOOK_KEYS = ['helm.sh/hook', 'argocd.argoproj.io/hook', 'meta.helm.sh/release-name'];
+
+/** Whether a deploy tool runs a Job with every upgrade. */
+export const isHook = (raw: unknown): boolean =>
+  HOOK_KEYS.some((key) => textAt(raw, 'metadata', 'annotations', key) !== '');
+
+/** The names, commands and arguments of the containers of a Job. */
+export const commandsOf = (raw: unknown): string =>
+  ['initContainers', 'containers']
+    .flatMap((field) => listAt(raw, 'spec', 'template', 'spec', field))
+    .flatMap((each) => [at(each, 'name'), ...listAt(each, 'command'), ...listAt(each, 'args')])
+    .join(' ');
+
+const runsMigration = (commands: string): boolean =>
+  isNamedMigration(commands) || /(?<!pre-|post-)upgrade|\b(init)?db\b|database|sql/i.test(commands);
+
 const MAX_SEEN = { items: 4, length: 256 } as const;
 
 /** Summarizes a whole Job, or returns the summary that a trimmed one carries. */
@@ -121,6 +138,8 @@ export const seenJobOf = (raw: unknown): SeenJob | undefined => {
     ...(job.endMs < Infinity && { endedMs: Math.max(job.endMs, job.createdAtMs) }),
     images: few(job.images),
     releases: few(job.releases),
+    ...(isHook(raw) && { isHook: true }),
+    ...(runsMigration(commandsOf(raw)) && { runsMigration: true }),
   };
 };
 

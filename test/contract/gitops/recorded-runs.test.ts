@@ -11,7 +11,7 @@ import {
   isInEffect,
   resumePatch,
 } from '../../../src/control/gitops/suspension.ts';
-import type { RollbackParams } from '../../../src/control/healing/actions/rollback/preconditions.ts';
+import type { RollbackParams } from '../../../src/control/healing/actions/rollback/params.ts';
 import {
   cannotSuspend,
   suspension,

@@ -9,7 +9,7 @@ export interface Startup {
   readonly startS: number;
   /** Work that is done once for all pods, by the init container if there is one. */
   readonly migration?: { readonly seconds: number; isDone: boolean };
-  /** It exits with an error so long after each start. */
+  /** It exits with an error so long after each start. With 0, the kubelet never sees it running. */
   readonly crashAfterS?: number;
   /** It exits at once if it starts before this time, as its schema is not there yet. */
   readonly schemaAtMs?: number;
@@ -205,6 +205,7 @@ export class RunningPod<Program extends Startup = Startup> {
     const listensMs = nowMs + 1_000 * this.program.startS + this.#migrationMs();
     this.process = { startedMs: nowMs, listensMs, frozenMs: Infinity };
     this.#enter('running', 1_000 * (this.program.crashAfterS ?? Infinity));
+    if (this.program.crashAfterS === 0) this.kill('Error', 1);
   }
 
   /** Runs the three probes, and returns whether the container has started and whether it is ready. */

@@ -763,6 +763,12 @@ spec:
                               - RequireApproval
                               - Refuse
                             description: "What to do while requests fail or during an outage, if a workload with one or two replicas must stop a pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says; under the default `minHealthy` also for more replicas, as with Recreate, if a tenth of the requests fail. Defaults to Refuse."
+                          afterHook:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - Refuse
+                            description: "What to do if a Job ran with the new image, but nothing shows that it has migrated data. RequireApproval: it asks, with a warning, also if `afterMigration` is Refuse; for a hook that is named as a migration, only in a total outage or while only previous pods serve. Defaults to Refuse, which counts every such Job as a migration."
                           restartPods:
                             type: boolean
                             description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
@@ -840,6 +846,12 @@ spec:
                               - Refuse
                               - Allow
                             description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback needs approval; after a Job or an init container, it is refused unless the verdict on the release is `Cause`. A migration in the log of a new pod needs approval unless this is Allow."
+                          afterHook:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - Refuse
+                            description: "What to do if a Job ran with the new image, but nothing shows that it has migrated data. RequireApproval: it asks, with a warning, also if `afterMigration` is Refuse; for a hook that is named as a migration, only in a total outage or while only previous pods serve. Defaults to Refuse, which counts every such Job as a migration."
                           criticalDaemonSets:
                             type: string
                             enum:

@@ -14,6 +14,10 @@ export interface SeenJob {
   readonly endedMs?: UnixMs;
   /** The Helm releases, Applications and the like that its labels name. */
   readonly releases: readonly string[];
+  /** Its deploy tool runs it with every upgrade, whether or not there is anything to do. */
+  readonly isHook?: true;
+  /** The command of one of its containers suggests a migration. */
+  readonly runsMigration?: true;
 }
 
 /** How long before a deploy writes its workloads one of its hooks may have ended. */
@@ -50,24 +54,23 @@ export const isNamedMigration = (text: string): boolean =>
 
 const TEST_JOB_NAME = /(^|-)(smoke|tests?|e2e)(-|$)/;
 
+interface Deploy {
+  readonly newImages: readonly string[];
+  readonly oldImages: readonly string[];
+  readonly fromMs: UnixMs;
+  readonly release: string | undefined;
+}
+
 /**
- * Returns the last Job that may be the migration of a deploy. Nothing shows what a Job does, so any recent Job that
+ * Returns the Jobs that may be the migration of a deploy. Nothing shows what a Job does, so any recent Job that
  * runs a new image counts, unless it is named as a test. A Job with another image counts only if named as a migration.
  */
-export const migrationAmong = (
-  jobs: readonly SeenJob[],
-  deploy: {
-    readonly newImages: readonly string[];
-    readonly oldImages: readonly string[];
-    readonly fromMs: UnixMs;
-    readonly release: string | undefined;
-  },
-): SeenJob | undefined => {
+export const migrationsAmong = (jobs: readonly SeenJob[], deploy: Deploy): readonly SeenJob[] => {
   const { oldImages, fromMs, release } = deploy;
   const newImages = deploy.newImages.filter((image) => !oldImages.includes(image));
-  if (newImages.length === 0) return undefined;
+  if (newImages.length === 0) return [];
   const beganMs = firstHookMs(jobs, fromMs, release);
-  return jobs.findLast((job) => {
+  return jobs.filter((job) => {
     const { name, images, releases } = job;
     const hasMigrationName = isNamedMigration([name, ...images].join());
     const sharesBuildWith = (others: readonly string[]): boolean =>
@@ -87,3 +90,6 @@ export const migrationAmong = (
     );
   });
 };
+
+export const migrationAmong = (jobs: readonly SeenJob[], deploy: Deploy): SeenJob | undefined =>
+  migrationsAmong(jobs, deploy).at(-1);

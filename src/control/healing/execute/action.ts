@@ -46,9 +46,11 @@ import type {
   FaultKind,
   ReleaseEvidence,
 } from '../../../base/domain/diagnosis/fault.ts';
+import type { SeenJob } from '../../../base/domain/diagnosis/migration.ts';
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/messages/analysis.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { MigrationResult } from '../../../base/domain/telemetry/logs/migrations.ts';
 import type { CpuReading } from '../../../base/domain/telemetry/telemetry.ts';
 import type { ClaimUse } from '../../../kubernetes/objects/claims.ts';
 import type { JobFacts } from '../../../kubernetes/objects/job-facts.ts';
@@ -87,6 +89,15 @@ interface ClaimUser extends Pick<JobFacts, 'endMs' | 'isStopped'> {
   readonly writes: boolean;
   /** It runs to completion. */
   readonly isTask: boolean;
+  /** A hook or a scheduled run with the workload's own program, which is not named as a backup or a restore. */
+  readonly isRoutine?: boolean;
+}
+
+/** What the pods of a Job show. */
+export interface JobRun extends Pick<SeenJob, 'name' | 'createdMs'> {
+  /** An attempt has failed or cannot start, and none has succeeded. */
+  readonly isFailing: boolean;
+  readonly log: MigrationResult | undefined;
 }
 
 /** The live facts an action is computed from. */
@@ -136,6 +147,14 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
     | undefined;
   /** Other users of {@link Action.claims}. A user is left out if both it and the workload only read the claim. */
   readonly claimUsers?: readonly ClaimUser[];
+  /** Those of {@link Action.claims} to which another workload of the same application writes too. */
+  readonly sharedClaims?: readonly string[];
+  /** The recent Jobs of the namespace. Read only for a step with `afterHook: RequireApproval`. */
+  readonly jobRuns?: readonly JobRun[];
+  /** For a rollback or a revert: no pod of its first workload serves, or nearly all requests fail. */
+  readonly isTotalOutage?: boolean;
+  /** For a rollback or a revert: its first workload serves only with pods from before the release. */
+  readonly previousServes?: boolean;
   /** For a rollback or a revert: what else may belong to the deploy that it undoes. */
   readonly deploy?: DeployFacts | undefined;
   /** When the failure began, if known. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Recognizes from a log that a program has migrated its data, which makes a rollback risky. */
 
+import { classifyError } from './error-classes.ts';
+
 const MAX_LINE = 1_000;
 
 /** What migration tools log for a step that they apply. */
@@ -33,11 +35,30 @@ const ANNOUNCED =
 const NOTHING_TO_DO =
   /\b(no|0) (\w+ ){0,2}migrations?\b|nothing to (migrate|apply)|\b(schema|database|db|migrations?|already)\b.{0,60}\bup[ -]to[ -]date|skipp(ing|ed) (\w+ )?migrations?|migrat.{0,60}(no change|performed=0)/i;
 
-export const showsMigration = (log: string): boolean => {
-  const lines = log.split('\n').map((line) => line.slice(0, MAX_LINE));
+const linesOf = (log: string): readonly string[] =>
+  log.split('\n').map((line) => line.slice(0, MAX_LINE));
+
+export type MigrationResult = 'Migrated' | 'NothingToDo';
+
+/** Returns what a log says for certain. An announcement alone is neither result. */
+export const migrationResult = (log: string): MigrationResult | undefined => {
+  const lines = linesOf(log);
   const steps = Object.values(APPLIED_STEP);
-  if (lines.some((line) => steps.some((step) => step.test(line)))) return true;
-  return (
-    lines.some((line) => ANNOUNCED.test(line)) && !lines.some((line) => NOTHING_TO_DO.test(line))
-  );
+  if (lines.some((line) => steps.some((step) => step.test(line)))) return 'Migrated';
+  return lines.some((line) => NOTHING_TO_DO.test(line)) ? 'NothingToDo' : undefined;
 };
+
+export const showsMigration = (log: string): boolean => {
+  const result = migrationResult(log);
+  return result ? result === 'Migrated' : linesOf(log).some((line) => ANNOUNCED.test(line));
+};
+
+/** Classifying a line is costly, and an error of this kind repeats. */
+const MAX_ERRORS = 40;
+
+/** Whether one of the last errors in a log says that the database rejects a statement. */
+export const showsBadStatements = (log: string): boolean =>
+  linesOf(log)
+    .filter((line) => /error|exception|fatal|panic/i.test(line))
+    .slice(-MAX_ERRORS)
+    .some((line) => classifyError(line).includes('BadStatement'));

@@ -4,6 +4,7 @@
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
 import { AUTO_REVERT } from '../../../../base/domain/cluster/marks.ts';
+import { afterHook } from '../../execute/shared/deploy/hooks.ts';
 import { SUSPEND_FOR } from '../../execute/shared/suspend.ts';
 
 /** Longer than the kubelet takes to update a mounted ConfigMap, and a detector to notice the result. */
@@ -23,6 +24,7 @@ export const revertParams = z
       .describe(
         'What to do while requests fail or during an outage, if a workload with one or two replicas must stop a pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says; under the default `minHealthy` also for more replicas, as with Recreate, if a tenth of the requests fail. Defaults to Refuse.',
       ),
+    afterHook,
     restartPods: z
       .boolean()
       .optional()

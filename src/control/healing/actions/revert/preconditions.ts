@@ -270,8 +270,10 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     objection: onEveryObject(protectedBy),
   },
   // These also apply to a refused revert: the command that a user gets instead would stop pods too.
-  ...dataPreconditions((facts: RevertInput) =>
-    replacesPods(facts) || facts.revert?.refusal ? withTimeToUpgrade(undoOf(facts)) : [],
+  ...dataPreconditions(
+    (facts: RevertInput) =>
+      replacesPods(facts) || facts.revert?.refusal ? withTimeToUpgrade(undoOf(facts)) : [],
+    undoOf,
   ).map(onEveryWorkload),
   onEveryWorkload({
     title: 'After a scaling to zero: has the last Job that wrote to each volume claim succeeded?',

@@ -5,6 +5,9 @@
  */
 
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
+import { dataWarnings } from '../../execute/shared/data-safety.ts';
+import { upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
+import { hookWarning } from '../../execute/shared/deploy/hooks.ts';
 import { loggedMigrationWarning } from '../../execute/shared/deploy/migration.ts';
 import { sensitiveSettings } from '../../execute/shared/deploy/sensitive-settings.ts';
 import {
@@ -12,7 +15,14 @@ import {
   changedInTemplates,
   type Setting,
 } from '../../execute/shared/deploy/settings.ts';
-import { editsOf, type RevertInput, templatesOf, workloadsOf } from './pods.ts';
+import {
+  editsOf,
+  type RevertInput,
+  replacesPods,
+  templatesOf,
+  undoOf,
+  workloadsOf,
+} from './pods.ts';
 
 const changedInConfigMaps = (facts: RevertInput): readonly Setting[] =>
   editsOf(facts)
@@ -24,6 +34,20 @@ const changedInConfigMaps = (facts: RevertInput): readonly Setting[] =>
       ),
     );
 
+/** Warns of what would rule the revert out, but for a total outage or the option `afterHook`. */
+const outageRisks = (facts: RevertInput): Clauses => {
+  const undo = undoOf(facts);
+  const member = upgradedMember(undo);
+  return [
+    hookWarning(undo, facts),
+    because(
+      'Migration',
+      member && `${member} has run on a shared volume claim, and may have changed its files`,
+    ),
+    ...dataWarnings(replacesPods(facts) ? facts.peers : [], facts),
+  ];
+};
+
 export const risksOfGoingBack = (facts: RevertInput): Clauses => {
   const workloads = workloadsOf(facts);
   const inTemplates = workloads.flatMap((each) =>
@@ -32,5 +56,6 @@ export const risksOfGoingBack = (facts: RevertInput): Clauses => {
   return [
     ...sensitiveSettings([...changedInConfigMaps(facts), ...inTemplates]),
     because('Migration', workloads.map(loggedMigrationWarning).find(Boolean)),
+    ...workloads.flatMap(outageRisks),
   ];
 };

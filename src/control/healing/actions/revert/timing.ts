@@ -27,6 +27,7 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
+import { startsBadlyWithoutClaim } from '../../../safety/pod-data.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/faults/cases.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
@@ -217,7 +218,8 @@ export const awaitedBy = (
   const isStillStarting = ({ isStarting, facts }: ObservedPod) =>
     isStarting &&
     facts.createdAtMs < lastDeployMs(scope) + TRANSIENT_MS &&
-    nowMs < (facts.startsUntilMs ?? 0);
+    nowMs < (facts.startsUntilMs ?? 0) &&
+    !(first.readyReplicas === 0 && startsBadlyWithoutClaim(facts, nowMs));
   if (isRelease && scope.podsOf(first).some(isStillStarting))
     return `the new pods of ${first.ref.name} have had their time to start`;
   const mayBeTransient =

@@ -22,6 +22,7 @@ import { lostLimit } from '../../diagnose/release/lost-limit.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { skippedUpgrade, upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { awaitedHook, withExcuses } from '../../execute/shared/deploy/hooks.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
 import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
 import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
@@ -76,7 +77,7 @@ const migration = (facts: RevertInput): string | undefined => {
   // A refused proposal has no edits, and so no templates to compare. Only a Job that the deploy is known to have run
   // counts.
   if (revert?.refusal) return deploy?.migration && `Job ${deploy.migration}`;
-  const undo = undoOf(facts);
+  const undo = withExcuses(undoOf(facts), facts);
   return migrationOf(undo) ?? upgradedMember(undo) ?? skippedUpgrade(undo);
 };
 
@@ -153,6 +154,15 @@ export const wayBack: readonly Check[] = [
     },
     manualStep: (facts) =>
       afterMigration(migration(facts) ?? '', stepOfOwner(facts), facts.workload.ref.namespace),
+  }),
+  onEveryWorkload({
+    title:
+      'With `afterHook`: have the Jobs of the release ended or failed, and have its pods failed since?',
+    reason: 'NotCorroborated',
+    objection: (facts) => {
+      const why = awaitedHook(undoOf(facts), facts);
+      return why && `${workloadText(facts.workload.ref)} is not reverted yet: ${why}`;
+    },
   }),
   {
     title: 'Has no other workload come to depend on a ConfigMap or Service that would go back?',

@@ -51,11 +51,13 @@ import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.t
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
 import { neededByPrevious } from './other-half.ts';
+import { type RollbackParams, rollbackParams } from './params.ts';
 import { writtenPlan } from './partial.ts';
-import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
+import { leftBehind, outageRisks, preconditions } from './preconditions.ts';
 import { claims, interruption, predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
+import { riskOfWaiting } from './starting.ts';
 import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
 import { migrationLogsSince, risksOfGoingBack, settingReads } from './taken-back.ts';
 import { unreadConfigMaps } from './unread-config-maps.ts';
@@ -123,7 +125,8 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
 const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { verdict, check, text } = verdictOn(facts);
   const reason = isCompeting(check) ? 'OtherCause' : 'NoContrast';
-  if (check === 'SlowStart') return because(reason, facts.needsApproval === true && text);
+  if (check === 'SlowStart')
+    return because(reason, riskOfWaiting(facts) ?? (facts.needsApproval === true && text));
   if (facts.isUnconfirmed && facts.needsApproval && facts.evidence?.deadlock === undefined)
     return because(
       reason,
@@ -146,16 +149,18 @@ const mayBeFixOfProblem = (facts: ActionFacts<RollbackParams>): string | null =>
 };
 
 /**
- * The doubt for a rule, which is a step with its own triggers. A rule needs no confirmed cause, so only two doubts
- * remain: the previous image may not be pullable either, or the release may be the fix.
+ * The doubt for a rule, which is a step with its own triggers. A rule needs no confirmed cause, so only three doubts
+ * remain: the previous image may not be pullable either, the release may be the fix, or its pods may yet start.
  */
 const doubtAboutRule = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { check, text } = verdictOn(facts);
-  return because('NoContrast', check === 'CannotPull' ? text : mayBeFixOfProblem(facts));
+  const doubt = check === 'CannotPull' ? text : (mayBeFixOfProblem(facts) ?? riskOfWaiting(facts));
+  return because('NoContrast', doubt);
 };
 
 const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Clauses => [
   ...risksOfGoingBack(facts),
+  ...outageRisks(facts),
   because('ServiceGap', interruption(facts)),
   doubt,
   argoDoubt(facts),

@@ -30,6 +30,7 @@ import { hasNotRun, verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { skippedUpgrade, upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
+import { withExcuses } from '../../execute/shared/deploy/hooks.ts';
 import { migrationOf, skippedMigration } from '../../execute/shared/deploy/migration.ts';
 
 type Facts = Omit<VerdictFacts, 'deploy'> & Pick<ActionFacts, 'deploy'>;
@@ -201,15 +202,16 @@ export const possibleMigration = (plan: RollbackPlan, facts: ActionFacts & Facts
 export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return undefined;
-  const migration = possibleMigration(plan, facts);
-  // `Allow` has already given no migration, so an option that is set here is `Refuse`.
-  if (!migration || at(facts.policyParams, 'afterMigration') !== undefined) return migration;
-  // Without the option, a single release that is the confirmed cause needs only approval.
+  if (possibleMigration(plan, facts) === undefined) return undefined;
   const verdict = verdictOn(facts);
+  const undo = withExcuses(undoOf(plan, facts), facts);
+  // `Allow` has already given no migration, so an option that is set here is `Refuse`.
+  if (at(facts.policyParams, 'afterMigration') !== undefined)
+    return migrationIn(plan, undo, !hasNotRun(verdict));
+  // Without the option, a single release that is the confirmed cause needs only approval.
   if (verdict.verdict === 'Cause' && skippedBy(plan).length === 0) return undefined;
   // This is `migrationIn` without `upgradedMember`. That the last image has converted its files is only a guess, so it
   // leads to a warning and not to a refusal.
-  const undo = undoOf(plan, facts);
   return migrationStep(plan, undo, !hasNotRun(verdict)) ?? skippedUpgrade(earlierReleases(undo));
 };
 

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The options of a `rollback` step, and the checks that must pass before it writes, in order. A check returns `null`,
+ * The checks that must pass before a rollback writes, in order. A check returns `null`,
  * or why it refuses as a clause that follows the name of the workload.
  *
  * In a `RollbackPlan`, `from` is the present revision, `to` is the revision to return to, and `holder` is the object
  * that contains the template. The "other half" is what the same deploy changed outside the template.
  */
 
-import { z } from 'zod';
-import { durationFrom } from '../../../../api/scalars.ts';
 import {
   because,
   type Clause,
+  type Clauses,
   named,
   note,
   present,
@@ -40,17 +39,17 @@ import {
   wasRolledBack,
 } from '../../diagnose/release/revisions.ts';
 import { heldVolume, onlyOnNewNodes } from '../../diagnose/release/surroundings.ts';
-import { timingParams, whyMistimed } from '../../diagnose/release/timing.ts';
+import { whyMistimed } from '../../diagnose/release/timing.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { dataPreconditions, dataWarnings } from '../../execute/shared/data-safety.ts';
 import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { awaitedHook, hookWarning } from '../../execute/shared/deploy/hooks.ts';
 import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
 import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
 import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
-import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
-import { baselineMissing, SUSPEND_FOR, suspensionChanged } from '../../execute/shared/suspend.ts';
+import { baselineMissing, suspensionChanged } from '../../execute/shared/suspend.ts';
 import { holderBlocked } from './argo.ts';
 import { manualRollback } from './by-hand.ts';
 import { maskedPatch } from './masked-patch.ts';
@@ -62,67 +61,16 @@ import {
   possibleMigration,
   stepOfOwner,
 } from './other-half.ts';
+import type { RollbackParams } from './params.ts';
 import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
 import { cameBack, isMadeByRevert, isReleasedAgain } from './repeated.ts';
 import { clearedRelease, mayBeFix, skipWarning } from './skipped.ts';
-import { mayYetStart } from './starting.ts';
+import { mayYetStart, riskOfWaiting } from './starting.ts';
 import { cannotSuspend, fluxChanges, suspendable, unrecognizable } from './suspend.ts';
 
 /** The longest request body that a HealingAction stores. */
 const MAX_PATCH = 8192;
 
-/** Schema of `rollback` in a step. */
-export const rollbackParams = z
-  .object({
-    ...timingParams.shape,
-    git: z
-      .enum(['Advise', 'Override', 'Suspend'])
-      .optional()
-      .describe(
-        'What to do when Argo CD or Flux owns the template. Advise (the default): report what to revert. Override: roll back anyway, which lasts until the next sync. Suspend: suspend reconciliation, roll back, and resume when Git changes the pod template or its configuration. Without a listed repository only a plain revert is recognized.',
-      ),
-    suspendFor: durationFrom('1s')
-      .optional()
-      .describe(
-        `With \`git: Suspend\`: the Incident is escalated if Git still holds the bad template after this long. Reconciliation stays suspended. Defaults to ${SUSPEND_FOR}.`,
-      ),
-    requireRecognizableFix: z
-      .boolean()
-      .optional()
-      .describe(
-        'With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false.',
-      ),
-    unreadConfigMaps: z
-      .enum(['RequireApproval', 'Allow'])
-      .optional()
-      .describe(
-        'What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval: it asks first. Defaults to Allow.',
-      ),
-    afterMigration: z
-      .enum(['Refuse', 'Allow'])
-      .optional()
-      .describe(
-        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback needs approval; after a Job or an init container, it is refused unless the verdict on the release is `Cause`. A migration in the log of a new pod needs approval unless this is Allow.',
-      ),
-    criticalDaemonSets,
-    argoRollouts: z
-      .enum(['RequireApproval', 'Allow'])
-      .optional()
-      .describe(
-        'What mode Auto does with an Argo Rollout whose bad update is already promoted. RequireApproval (the default): the rollback waits for approval. Allow: it is rolled back like a Deployment. With either value, an abort asks while the analysis of the Rollout runs.',
-      ),
-    pullRequest: z
-      .boolean()
-      .optional()
-      .describe(
-        'Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.',
-      ),
-  })
-  .describe(
-    'Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.',
-  );
-
-export type RollbackParams = z.output<typeof rollbackParams>;
 type Facts = ActionFacts<RollbackParams>;
 
 const aboutWorkload = ({ workload: { ref } }: Facts, clause: string | null): string | null =>
@@ -215,7 +163,8 @@ const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
       `has persistent data that revision ${from.number} may have changed${slowStartNote}`,
     );
   const migration = possibleMigration(plan, facts);
-  if (migration)
+  // `outageRisks` words the warning about a hook.
+  if (migration && hookWarning(undoOf(plan, facts), facts) === null)
     return because(
       'Migration',
       `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`,
@@ -271,12 +220,13 @@ const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): 
  */
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
   const { check, text: why } = verdictOn(facts);
-  if (facts.needsApproval === true || check !== 'SlowStart') return null;
+  if (facts.needsApproval === true || check !== 'SlowStart' || riskOfWaiting(facts)) return null;
   const obstacle =
     missingDependencies(neededByPrevious(facts), facts) ??
     optedOut(plan) ??
     otherHalf(plan, facts) ??
-    notRestored(plan, facts)?.text;
+    notRestored(plan, facts)?.text ??
+    (possibleMigration(plan, facts) && 'was released with a Job that may have migrated its data');
   const next = obstacle === undefined ? manualRollback(plan, facts.workload.ref) : `It ${obstacle}`;
   return `still serves, and is not rolled back yet: ${why}. ${next}`;
 };
@@ -288,7 +238,7 @@ const awaitedEvidence = (facts: Facts): string | null => {
   // A step with its own triggers (`rule`) waits for the verdict only while some pod is not Ready.
   if (facts.rule && facts.peers.every(({ ready, deleting }) => ready || deleting)) return null;
   const { verdict, text } = verdictOn(facts);
-  return verdict === 'Pending' && facts.needsApproval !== true
+  return verdict === 'Pending' && facts.needsApproval !== true && !riskOfWaiting(facts)
     ? `is not rolled back yet: ${text}`
     : null;
 };
@@ -301,6 +251,11 @@ const controllerObjection = ({ read }: Facts): string | null => {
     : `is controlled by ${owner.kind} ${owner.name} (${owner.apiVersion}), which would overwrite a rollback: revert the release there`;
 };
 
+const plannedUndo = (facts: Facts) => {
+  const plan = planRollback(facts);
+  return typeof plan === 'string' ? undefined : undoOf(plan, facts);
+};
+
 /** The pods that the rollback would stop. */
 const replacedPods = (facts: Facts) => {
   const plan = writtenPlan(facts);
@@ -309,6 +264,16 @@ const replacedPods = (facts: Facts) => {
     : withTimeToUpgrade(undoOf(plan, facts)).filter(
         ({ templateHash }) => templateHash !== plan.to.hash,
       );
+};
+
+/** Warns of what would rule the rollback out, but for a total outage or the option `afterHook`. */
+export const outageRisks = (facts: Facts): Clauses => {
+  const plan = planRollback(facts);
+  if (typeof plan === 'string') return [];
+  return [
+    possibleMigration(plan, facts) ? hookWarning(undoOf(plan, facts), facts) : null,
+    ...dataWarnings(replacedPods(facts), facts),
+  ];
 };
 
 /**
@@ -405,7 +370,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
       return why && `is not rolled back, because ${why}`;
     }),
   },
-  ...dataPreconditions(replacedPods),
+  ...dataPreconditions(replacedPods, plannedUndo),
   {
     title: 'Has no migration run with the new image, or does `afterMigration` allow the rollback?',
     reason: 'NoWayBack',
@@ -422,10 +387,16 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
         facts.workload.ref.namespace,
       ),
   },
-  previousLimitSuffices((facts) => {
-    const plan = planRollback(facts);
-    return typeof plan === 'string' ? undefined : undoOf(plan, facts);
-  }),
+  {
+    title:
+      'With `afterHook`: have the Jobs of the release ended or failed, and have its pods failed since?',
+    reason: 'NotCorroborated',
+    objection: withPlan((plan, facts) => {
+      const why = possibleMigration(plan, facts) && awaitedHook(undoOf(plan, facts), facts);
+      return why ? `is not rolled back yet: ${why}` : null;
+    }),
+  },
+  previousLimitSuffices(plannedUndo),
   {
     title: 'If logins are refused: could the previous template change that?',
     reason: 'NoWayBack',

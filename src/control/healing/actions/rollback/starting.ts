@@ -6,12 +6,11 @@
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
-import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
-import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, countAt, listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { allCrash } from '../../../safety/failing-pods.ts';
 import type { VerdictFacts } from '../../diagnose/release/facts.ts';
-import type { Revision } from '../../diagnose/release/last-healthy.ts';
-import { type RollbackPlan, undoOf } from '../../diagnose/release/revisions.ts';
-import { slowStart } from '../../diagnose/release/slow-start.ts';
+import { planRollback, type RollbackPlan, undoOf } from '../../diagnose/release/revisions.ts';
+import { slowStart, startupAllowanceMs } from '../../diagnose/release/slow-start.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
@@ -20,6 +19,9 @@ type Facts = ActionFacts & VerdictFacts;
 
 /** The longest wait for a more generous startup probe, since replicas may be missing meanwhile. */
 const LONGER_START_MS = 180_000;
+
+/** Most exits that only wait for a sidecar or another pod end within this time. */
+const TRANSIENT_MS = 60_000;
 
 const newPods = ({ from }: RollbackPlan, { peers }: Facts) =>
   peers.filter(({ templateHash, deleting }) => templateHash === from.hash && !deleting);
@@ -61,9 +63,6 @@ const startedAfterExits = (plan: RollbackPlan, facts: Facts): string | null =>
     ? 'a new pod has become Ready after the same exits, and no requests are seen to fail'
     : null;
 
-const startupAllowanceMs = ({ template }: Revision): number =>
-  Math.max(0, ...listAt(template, 'spec', 'containers').map(startupMsOf));
-
 /**
  * Says that the release has a more generous startup probe, which suggests a slower start, and that its time is not up.
  */
@@ -72,10 +71,30 @@ const longerStart = (plan: RollbackPlan, facts: Facts): string | null => {
   const isStarting =
     facts.release?.kind === 'NotReady' &&
     facts.target.containers.every(({ startedAtMs }) => startedAtMs !== null) &&
-    startupAllowanceMs(from) > startupAllowanceMs(to) &&
-    facts.nowMs < from.createdAtMs + Math.min(startupAllowanceMs(from), LONGER_START_MS);
+    startupAllowanceMs(from.template) > startupAllowanceMs(to.template) &&
+    facts.nowMs < from.createdAtMs + Math.min(startupAllowanceMs(from.template), LONGER_START_MS);
   return isStarting
     ? `revision ${from.number} gives its pods more time to start than before`
+    : null;
+};
+
+/**
+ * Says why approval is requested during `startupGrace`; `null` if it is not. That wait is harmless only while the
+ * previous pods stay. But without a probe, a crashing pod is Ready whenever the kubelet happens to see it running, and
+ * the rollout then stops a previous pod.
+ */
+export const riskOfWaiting = (facts: Facts): string | null => {
+  const plan = planRollback(facts);
+  if (typeof plan === 'string' || verdictOn(facts).check !== 'SlowStart') return null;
+  const isGated =
+    countAt(plan.raw, 0, 'spec', 'minReadySeconds') > 0 ||
+    listAt(plan.from.template, 'spec', 'containers').some(
+      (each) => at(each, 'readinessProbe') ?? at(each, 'startupProbe'),
+    );
+  const keepsCrashing =
+    allCrash(newPods(plan, facts)) && facts.nowMs >= plan.from.createdAtMs + TRANSIENT_MS;
+  return !isGated && keepsCrashing && slowStart({ ...facts, params: {} }) === null
+    ? `the pods of revision ${plan.from.number} keep exiting, and have no readiness probe, so they can replace the previous pods at any restart`
     : null;
 };
 
@@ -87,7 +106,8 @@ export const mayYetStart = (plan: RollbackPlan, facts: Facts): string | null => 
   const { needsApproval, record, workload, nowMs } = facts;
   const deadlineMs = plan.from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);
   const { verdict } = verdictOn(facts);
-  const wouldAsk = verdict === 'Pending' ? needsApproval === true : verdict !== 'Cause';
+  const asksEarly = needsApproval === true || riskOfWaiting(facts) !== null;
+  const wouldAsk = verdict === 'Pending' ? asksEarly : verdict !== 'Cause';
   const isAlreadyRecorded = record.spec !== undefined;
   if (!wouldAsk || isAlreadyRecorded || nowMs >= deadlineMs) return null;
   const why =

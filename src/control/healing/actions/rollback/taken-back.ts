@@ -17,7 +17,7 @@ import {
   exchangedConfigMaps,
   type Setting,
 } from '../../execute/shared/deploy/settings.ts';
-import type { RollbackParams } from './preconditions.ts';
+import type { RollbackParams } from './params.ts';
 
 type Facts = ActionFacts<RollbackParams>;
 

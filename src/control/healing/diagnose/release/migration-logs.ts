@@ -6,15 +6,24 @@
 
 import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
+import type { SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
 import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
 import type { Clock, UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { ReadCache } from '../../../../base/domain/runtime/read-cache.ts';
-import { showsMigration } from '../../../../base/domain/telemetry/logs/migrations.ts';
+import {
+  type MigrationResult,
+  migrationResult,
+  showsBadStatements,
+  showsMigration,
+} from '../../../../base/domain/telemetry/logs/migrations.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 
 /** The first pod to start usually migrates, but any of the pods that start together may get the lock. */
 const MAX_PODS = 8;
 const MAX_LOGS = 24;
+const MAX_JOB_LOGS = 4;
+/** A hook that deletes itself takes its log with it, so the log of a Job is read often. */
+const REREAD_JOB_MS = 2_000;
 const MAX_WORKLOADS = 256;
 const MAX_CACHED_READS = 1_024;
 const REREAD_MS = 10_000;
@@ -26,6 +35,8 @@ export interface MigrationLogs {
   readonly migratedBy?: string;
   /** The name of a running pod whose log could not be read. */
   readonly unread?: string;
+  /** A pod has logged that the database rejects its statements. */
+  readonly hasBadStatements?: true;
 }
 
 interface Subject {
@@ -44,8 +55,13 @@ interface Run {
 /**
  * Lists the runs of a pod that may have a log: the current and the previous run of each container, and its init
  * containers.
+ * @param isTask its containers may have ended for good
  */
-const runsOf = (pod: PodFacts, initContainers: readonly string[]): readonly Run[] => {
+const runsOf = (
+  pod: PodFacts,
+  initContainers: readonly string[],
+  isTask = false,
+): readonly Run[] => {
   const sinceMs = pod.createdAtMs - CLOCK_SLACK_MS;
   const requestFor = (container: string, { previous = false } = {}): LogRequest => ({
     namespace: pod.namespace,
@@ -57,7 +73,7 @@ const runsOf = (pod: PodFacts, initContainers: readonly string[]): readonly Run[
   const runs: Run[] = [];
   for (const { name, startedAtMs, lastTermination, restartCount } of pod.containers) {
     const isRunning = startedAtMs !== null;
-    if (isRunning || lastTermination) runs.push({ request: requestFor(name), isRunning });
+    if (isRunning || lastTermination || isTask) runs.push({ request: requestFor(name), isRunning });
     if (restartCount > 0)
       runs.push({ request: requestFor(name, { previous: true }), isRunning: false });
   }
@@ -89,6 +105,9 @@ export class MigrationLogReader {
     MAX_WORKLOADS,
   );
 
+  /** What the log of a Job has shown, by its namespace, name and time of creation. */
+  readonly #results = new FairMap<MigrationResult>(MAX_WORKLOADS);
+
   constructor(clock: Clock, readLog: (from: LogRequest) => Promise<string>) {
     this.#readLog = readLog;
     this.#reads = new ReadCache(clock, MAX_CACHED_READS);
@@ -114,13 +133,50 @@ export class MigrationLogReader {
       return { migratedBy: pod.name };
     }
     const unread = runs.find(({ isRunning }, index) => isRunning && results[index] === 'unread');
-    return unread ? { unread: unread.request.pod } : {};
+    return {
+      ...(unread && { unread: unread.request.pod }),
+      ...(results.includes('badStatements') && { hasBadStatements: true }),
+    };
   }
 
-  #search(request: LogRequest): Promise<'migration' | 'none' | 'unread'> {
+  /** Searches the logs of a Job's pods, and remembers the result for when they are gone. Never rejects. */
+  async readJob(
+    namespace: string,
+    job: SeenJob,
+    pods: readonly PodFacts[],
+  ): Promise<MigrationResult | undefined> {
+    const key = `${namespace}/${job.name}/${job.createdMs}`;
+    if (this.#results.get(key) === 'Migrated') return 'Migrated';
+    const requests = pods
+      .toSorted((a, b) => a.createdAtMs - b.createdAtMs)
+      .flatMap((pod) => runsOf(pod, [], true))
+      .map(({ request }) => request);
+    const results = await Promise.all(
+      requests
+        .slice(0, MAX_JOB_LOGS)
+        .map((request) =>
+          this.#reads.throttle(`job ${JSON.stringify(request)}`, REREAD_JOB_MS, () =>
+            this.#readLog(request).then(migrationResult, () => undefined),
+          ),
+        ),
+    );
+    // A second attempt finds nothing to do if the first has done it, so every log must say so.
+    const hadNothingToDo =
+      requests.length > 0 &&
+      requests.every((_, index) => results[index] === 'NothingToDo') &&
+      pods.every(({ containers }) => containers.every(({ restartCount }) => restartCount < 2));
+    if (results.includes('Migrated')) this.#results.set(namespace, key, 'Migrated');
+    else if (hadNothingToDo) this.#results.set(namespace, key, 'NothingToDo');
+    return this.#results.get(key);
+  }
+
+  #search(request: LogRequest): Promise<'migration' | 'badStatements' | 'none' | 'unread'> {
     return this.#reads.throttle(JSON.stringify(request), REREAD_MS, () =>
       this.#readLog(request).then(
-        (log) => (showsMigration(log) ? 'migration' : 'none'),
+        (log) => {
+          if (showsMigration(log)) return 'migration';
+          return showsBadStatements(log) ? 'badStatements' : 'none';
+        },
         () => 'unread',
       ),
     );

@@ -65,6 +65,10 @@ const harmlessExits = (facts: VerdictFacts) => {
   return isCurrentRelease && hasCapacity(plan, facts) ? { plan, exits } : null;
 };
 
+/** The longest time that the probes of a pod template give a container to start. */
+export const startupAllowanceMs = (template: unknown): number =>
+  Math.max(0, ...listAt(template, 'spec', 'containers').map(startupMsOf));
+
 const overlap = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((each) => b.includes(each));
 
@@ -107,10 +111,7 @@ const currentAttemptEndMs = (
   lastExitMs: UnixMs,
   deadlineMs: UnixMs,
 ): UnixMs => {
-  const allowedMs = Math.max(
-    START_MS,
-    ...listAt(from.template, 'spec', 'containers').map(startupMsOf),
-  );
+  const allowedMs = Math.max(START_MS, startupAllowanceMs(from.template));
   return peers
     .filter(({ templateHash, deleting }) => templateHash === from.hash && !deleting)
     .flatMap(({ containers }) => containers.flatMap(({ startedAtMs }) => startedAtMs ?? []))

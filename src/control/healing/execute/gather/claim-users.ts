@@ -7,11 +7,49 @@ import {
   claimsOfPod,
   includesClaim,
 } from '../../../../kubernetes/objects/claims.ts';
-import { endOfJob } from '../../../../kubernetes/objects/job-facts.ts';
+import {
+  commandsOf,
+  endOfJob,
+  isHook,
+  releaseTraits,
+} from '../../../../kubernetes/objects/job-facts.ts';
 import { controllerOf, runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { bothFacts, type ReadPorts, readList } from '../../../gather/reads.ts';
 import type { Action, ActionFacts } from '../action.ts';
+
+const COPIES_DATA =
+  /back-?up|restor|recover|dump|snapshot|import|export|archiv|copy|sync|\b(tar|cp)\b/i;
+
+const repositoryOf = (image: string): string => image.replace(/(:[^/@]+)?(@.*)?$/, '');
+
+/** A chart's hooks and periodic tasks mount the claim of its workload, and run beside its pods as a matter of course. */
+const isRoutine = (job: unknown, { read }: ActionFacts): boolean => {
+  const [ofJob = [], ofWorkload = []] = [job, at(read, 'workload')].map((each) =>
+    releaseTraits(null, at(each, 'spec', 'template')).images.map(repositoryOf),
+  );
+  return (
+    (isHook(job) || controllerOf(job)?.kind === 'CronJob') &&
+    ofJob.some((each) => ofWorkload.includes(each)) &&
+    !COPIES_DATA.test(`${textAt(job, 'metadata', 'name')} ${commandsOf(job)}`)
+  );
+};
+
+/** Returns the claims to which running pods of the application's other workloads write, as a worker's do. */
+const sharedClaimsOf = (pods: readonly unknown[], { peers, read }: ActionFacts): string[] => {
+  const namesOf = (raw: unknown, template: unknown): readonly string[] => {
+    const { releases, applications } = releaseTraits(raw, template);
+    return [...releases, ...applications];
+  };
+  const workload = at(read, 'workload');
+  const names = namesOf(workload, at(workload, 'spec', 'template'));
+  return pods
+    .filter((pod) => textAt(pod, 'status', 'phase') === 'Running' && !runsToCompletion(pod))
+    .filter((pod) => peers.every(({ uid }) => uid !== textAt(pod, 'metadata', 'uid')))
+    .filter((pod) => namesOf(pod, null).some((name) => names.includes(name)))
+    .flatMap(claimsOfPod)
+    .flatMap(({ name, writes }) => (writes ? name : []));
+};
 
 const jobAsUser = (job: unknown) => ({
   ...endOfJob(job),
@@ -53,10 +91,19 @@ export const withClaimUsers = async (
   // Two users that only read a claim do not conflict.
   const conflicts = ({ name, writes }: ClaimUse): boolean =>
     wanted.some((claim) => includesClaim(claim, name) && (writes || claim.writes));
-  const users = bothFacts(...lists, (jobs, pods) =>
-    [...jobs.map(jobAsUser), ...pods.flatMap(podAsUser)].flatMap(({ claims, ...user }) =>
-      claims.filter(conflicts).map(({ name, writes }) => ({ ...user, claim: name, writes })),
-    ),
-  );
-  return bothFacts(input, users, (facts, claimUsers) => ({ ...facts, claimUsers }));
+  const found = bothFacts(...lists, (jobs, pods) => {
+    // A Job and its pods have the same name as users.
+    const routine = jobs.filter((job) => isRoutine(job, input.value)).map(jobAsUser);
+    const claimUsers = [...jobs.map(jobAsUser), ...pods.flatMap(podAsUser)].flatMap(
+      ({ claims, ...user }) =>
+        claims.filter(conflicts).map(({ name, writes }) => ({
+          ...user,
+          claim: name,
+          writes,
+          isRoutine: routine.some((each) => each.user === user.user),
+        })),
+    );
+    return { claimUsers, sharedClaims: sharedClaimsOf(pods, input.value) };
+  });
+  return bothFacts(input, found, (facts, more) => ({ ...facts, ...more }));
 };

@@ -58,6 +58,7 @@ import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
 import { faultyPodOf } from './faulty-pod.ts';
+import { withJobRuns, withServingState } from './hooks.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
 import { readRevertFacts, withOtherWorkloads } from './revert.ts';
 import { gatherSurroundings } from './surroundings.ts';
@@ -427,8 +428,9 @@ const gatherOne = async (
     ...context,
     changes: changesAround(ports.changes, facts),
   }));
-  const withReads = await withOwnReads(ports, action, withContext);
-  const input = withOtherWorkloads(await withClaimUsers(ports, action, withReads), together);
+  const withReads = await withJobRuns(ports, await withOwnReads(ports, action, withContext));
+  const withClaims = await withClaimUsers(ports, action, withReads);
+  const input = withServingState(withOtherWorkloads(withClaims, together));
 
   // Choose the variant, unless an existing record has fixed it, and check whether it needs approval.
   const hasNoRecord = request.params === undefined;

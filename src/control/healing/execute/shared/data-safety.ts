@@ -1,15 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Preconditions that refuse to stop or start a pod when that may corrupt its data. No approval overrides them. */
+/**
+ * Preconditions that refuse to stop or start a pod when that may corrupt its data. No approval overrides them. In a
+ * total outage, an undo passes in two cases that are unlikely to do harm, and asks with `dataWarnings`.
+ */
 
-import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
-import { startingWithData } from '../../../safety/pod-data.ts';
+import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
+import { type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
+import {
+  isInFirstRun,
+  startingWithData,
+  startsBadlyWithoutClaim,
+} from '../../../safety/pod-data.ts';
+import { startupAllowanceMs } from '../../diagnose/release/slow-start.ts';
+import type { Templates } from '../../diagnose/release/undo.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
+import { asksAfterHook } from './deploy/hooks.ts';
+
+/** A HealingAction that was recorded as automatic has no approver who could weigh a warning. */
+const mayWarn = ({ isTotalOutage, record }: ActionFacts): boolean =>
+  isTotalOutage === true && record.spec?.mode !== 'Auto';
+
+/** Whether an approver may stop a pod that is still starting. */
+const mayBeStopped = (pod: PodFacts, facts: ActionFacts): boolean =>
+  mayWarn(facts) &&
+  startsBadlyWithoutClaim(pod, facts.nowMs) &&
+  !facts.peers.some(serves) &&
+  facts.migrationLogs?.migratedBy === undefined;
+
+/** A release that gives its pods more time to start expects a long start, such as one with a migration. */
+const expectsLongStart = ({ from, to }: Templates): boolean =>
+  startupAllowanceMs(from) > startupAllowanceMs(to);
+
+const protectedAmong = (
+  pods: readonly PodFacts[],
+  facts: ActionFacts,
+  templates: Templates | undefined,
+): readonly PodFacts[] =>
+  pods.filter(
+    (pod) =>
+      !mayBeStopped(pod, facts) || !templates || (isInFirstRun(pod) && expectsLongStart(templates)),
+  );
+
+/** The running Jobs beside which an approver may start pods: pods of the workload have the same claim already. */
+const routineUsers = (facts: ActionFacts) =>
+  (facts.claimUsers ?? []).filter(
+    ({ claim, endMs, isRoutine }) =>
+      isRoutine &&
+      endMs === Infinity &&
+      mayWarn(facts) &&
+      asksAfterHook(facts) &&
+      facts.peers.some(({ claims }) => claims.includes(claim)),
+  );
+
+/** Warns of what the preconditions let pass in a total outage. */
+export const dataWarnings = (stopped: readonly PodFacts[], facts: ActionFacts): Clauses => {
+  const pod = stopped.find(
+    (each) => mayBeStopped(each, facts) && startingWithData([each], facts.nowMs),
+  );
+  const [job] = routineUsers(facts);
+  return [
+    because(
+      'DataAtRisk',
+      pod &&
+        `pod ${pod.name} is stopped before its time to start is over: it has no volume claim, but may be migrating a database, so check its log`,
+    ),
+    because(
+      'DataAtRisk',
+      job &&
+        `${job.user} keeps running on PersistentVolumeClaim ${job.claim} while pods start on it`,
+    ),
+  ];
+};
 
 /** Names a Job or a single pod that is using a volume claim on which the action would start a pod. */
-const claimInUse = ({ claimUsers = [], peers, workload }: ActionFacts): string | null => {
-  const blocker = claimUsers.find(({ claim, endMs, isTask, writes }) => {
+const claimInUse = (facts: ActionFacts): string | null => {
+  const { claimUsers = [], peers, workload } = facts;
+  const routine = routineUsers(facts);
+  const blocker = claimUsers.find((user) => {
+    const { claim, endMs, isTask, writes } = user;
     const isRunning = endMs === Infinity;
-    if (!isRunning) return false;
+    if (!isRunning || routine.includes(user)) return false;
     const mounting = peers.filter(({ claims, deleting }) => claims.includes(claim) && !deleting);
     // The user is a long-running pod. If pods of the workload mount the claim too, the two share it by design.
     if (!isTask) return mounting.length === 0;
@@ -19,7 +89,8 @@ const claimInUse = ({ claimUsers = [], peers, workload }: ActionFacts): string |
     return !isHarmlessBackup;
   });
   if (blocker === undefined) return null;
-  return `${blocker.user} is using PersistentVolumeClaim ${blocker.claim}, as for a restore or a backup, so no pod of ${workload.ref.name} is started on it: wait until that has ended`;
+  const purpose = blocker.isRoutine ? '' : ', as for a restore or a backup';
+  return `${blocker.user} is using PersistentVolumeClaim ${blocker.claim}${purpose}, so no pod of ${workload.ref.name} is started on it: wait until that has ended`;
 };
 
 /**
@@ -32,12 +103,13 @@ export const waitStep = (until: string, { workload: { ref } }: ActionFacts) => (
   loses: 'nothing',
 });
 
-const isInFirstRun = ({ containers }: PodFacts): boolean =>
-  containers.every(({ restartCount }) => restartCount === 0);
-
-/** @param stopped returns the pods that the action stops, by an eviction or through a rollout */
+/**
+ * @param stopped returns the pods that the action stops, by an eviction or through a rollout
+ * @param templatesOf for an undo: returns the present template and the one that it restores
+ */
 export const dataPreconditions = <Params>(
   stopped: (facts: ActionFacts<Params>) => readonly PodFacts[],
+  templatesOf?: (facts: ActionFacts<Params>) => Templates | undefined,
 ): readonly Precondition<Params>[] => [
   {
     // The two rows below only delay an action. This one comes first and ends a request that exists already, so that its
@@ -49,7 +121,10 @@ export const dataPreconditions = <Params>(
     objection: (facts) => {
       const isRecorded = facts.record.spec !== undefined;
       if (!isRecorded) return null;
-      const starting = startingWithData(stopped(facts).filter(isInFirstRun), facts.nowMs);
+      const inFirstRun = protectedAmong(stopped(facts), facts, templatesOf?.(facts)).filter(
+        isInFirstRun,
+      );
+      const starting = startingWithData(inFirstRun, facts.nowMs);
       if (starting !== null) return starting;
       return facts.workload.desiredReplicas === 0 ? claimInUse(facts) : null;
     },
@@ -58,7 +133,8 @@ export const dataPreconditions = <Params>(
     title:
       'Has each pod that may hold data, and would be stopped, had the time that its startup probe allows?',
     reason: 'TargetBusy',
-    objection: (facts) => startingWithData(stopped(facts), facts.nowMs),
+    objection: (facts) =>
+      startingWithData(protectedAmong(stopped(facts), facts, templatesOf?.(facts)), facts.nowMs),
     manualStep: (facts) => waitStep('its pods have had their time to start', facts),
   },
   {

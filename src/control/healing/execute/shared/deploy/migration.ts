@@ -6,7 +6,8 @@
 
 import {
   isNamedMigration,
-  migrationAmong,
+  migrationsAmong,
+  type SeenJob,
 } from '../../../../../base/domain/diagnosis/migration.ts';
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
@@ -21,26 +22,39 @@ export const migrates = (container: unknown): boolean =>
     JSON.stringify(['name', 'image', 'command', 'args'].map((each) => at(container, each))),
   );
 
+const imagesOf = ({ raw, from, to }: Undo) => {
+  const { images, releases } = releaseTraits(raw, from);
+  const oldImages = releaseTraits(null, to).images;
+  const newImages = images.filter((each) => !oldImages.includes(each));
+  return { newImages, oldImages, release: releases[0] };
+};
+
+const jobsOfOneDeploy = (undo: Undo): readonly SeenJob[] => {
+  const { deploy, fromMs } = undo;
+  const images = imagesOf(undo);
+  if (images.newImages.length === 0) return [];
+  const { jobs = [], migration: name } = deploy ?? {};
+  const seen = migrationsAmong(jobs, { ...images, fromMs });
+  if (name === undefined || seen.some((each) => each.name === name)) return seen;
+  // The Job may have been deleted since. Then only the Incident still has its name.
+  const forgotten = { name, images: [], releases: [], createdMs: fromMs, endedMs: fromMs };
+  return [jobs.findLast((each) => each.name === name) ?? forgotten, ...seen];
+};
+
+/** Lists the Jobs that may have migrated data, in all deploys that an action would undo. */
+export const jobsOfDeploy = (undo: Undo): readonly SeenJob[] =>
+  [...(undo.skipped ?? []).map((each) => ({ ...undo, ...each })), undo].flatMap(jobsOfOneDeploy);
+
 /**
  * Names the Job or the init container that may have migrated data in one deploy. A deploy without a new image is taken
  * to have no migration.
  * @param isSkipped the deploy lies between the previous template and the present one
  */
 const migrationInDeploy = (undo: Undo, isSkipped: boolean): string | undefined => {
-  const { from, to, fromMs, deploy, peers, raw, rawTarget } = undo;
-  const { images, releases } = releaseTraits(raw, from);
-  const oldImages = releaseTraits(null, to).images;
-  const newImages = images.filter((each) => !oldImages.includes(each));
-  if (newImages.length === 0) return undefined;
-  const seenJob = migrationAmong(deploy?.jobs ?? [], {
-    newImages,
-    oldImages,
-    fromMs,
-    release: releases[0],
-  });
-  // The Job may have been deleted since. Then only the Incident still has its name.
-  const job = seenJob?.name ?? deploy?.migration;
-  if (job !== undefined) return `Job ${job}`;
+  const { from, fromMs, peers, rawTarget, excused } = undo;
+  const job = jobsOfOneDeploy(undo).findLast((each) => !excused?.job(each));
+  if (job !== undefined) return `Job ${job.name}`;
+  const { newImages } = imagesOf(undo);
   const initContainer = listAt(from, 'spec', 'initContainers').find(
     (each) => newImages.includes(textAt(each, 'image')) && migrates(each),
   );

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The progress of the rollout that follows a write to a pod template. */
 
+import { isUndo } from '../../../../../base/domain/actions/action-traits.ts';
 import {
   type PodFacts,
   serves,
@@ -8,8 +9,8 @@ import {
 } from '../../../../../base/domain/actions/healing.ts';
 import { hasOrdinals, isUndoneByAbort } from '../../../../../base/domain/cluster/workload-kinds.ts';
 import { durationMs } from '../../../../../base/domain/text/duration.ts';
-import { revertedAtMs } from '../../../../../kubernetes/objects/healing-action.ts';
-import { startingWithData } from '../../../../safety/pod-data.ts';
+import { actionIdOf, revertedAtMs } from '../../../../../kubernetes/objects/healing-action.ts';
+import { hasNoClaim, startingWithData } from '../../../../safety/pod-data.ts';
 import { stuckPods } from '../../../diagnose/restart/pods.ts';
 import type { Intent, SettleInput, SettleResult } from '../../action.ts';
 import { evict } from '../writes.ts';
@@ -80,8 +81,16 @@ export const settleRollout = ({
   const pods = observedPods.map(({ facts }) => facts);
   // A pod with data may have begun to start since the guards ran, and must get its time. If an eviction is next, only
   // the pod to be evicted is checked, so that the pods that this action has started do not delay it.
+  // In a total outage, an approved undo does not wait for the pods of the bad release that have no claim.
+  const isApprovedInOutage =
+    spec.mode === 'Approve' && isUndo(actionIdOf(record)) && !pods.some(serves);
   const starting = startingWithData(
-    pods.filter(({ uid }) => areAllWritesDone || uid === next.preconditions.uid),
+    pods
+      .filter(({ uid }) => areAllWritesDone || uid === next.preconditions.uid)
+      .filter(
+        (pod) =>
+          !(isApprovedInOutage && hasNoClaim(pod) && pod.templateHash !== workload.update.revision),
+      ),
     nowMs,
   );
   if (starting !== null) return { kind: 'waiting', what: starting, keepWaiting: true };

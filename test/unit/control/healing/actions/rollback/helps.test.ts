@@ -4,7 +4,7 @@
 import { describe, expect, it } from 'vitest';
 import { readyReplicasIn } from '../../../../../../src/base/domain/actions/healing.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
-import type { RollbackParams } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
+import type { RollbackParams } from '../../../../../../src/control/healing/actions/rollback/params.ts';
 import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { listAt } from '../../../../../../src/kubernetes/objects/raw-json.ts';
 import { askedText } from '../why-ask.ts';

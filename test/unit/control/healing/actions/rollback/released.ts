@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import {
-  preconditions,
-  type RollbackParams,
-} from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
+import type { RollbackParams } from '../../../../../../src/control/healing/actions/rollback/params.ts';
+import { preconditions } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
 import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { ARGO_HASH, argoFacts } from '../../../../../../src/kubernetes/objects/argo-rollout.ts';
 import { contrastAgainst } from '../../../../../model/disturbances.ts';
