@@ -224,6 +224,11 @@ export class Span implements SpanIds {
     return this.#status === SPAN_STATUS.error;
   }
 
+  /** See `SpanRows.code`. */
+  get responseCode(): number {
+    return this.#rows.code?.[this.#row] ?? 0;
+  }
+
   /** Its error says that the program canceled the call. Slow. */
   get isCanceled(): boolean {
     return CANCELED.test(`${this.errorText()} ${this.exceptionText()}`);

@@ -18,6 +18,7 @@ import type { Report } from './report.ts';
 import { RouteTable } from './route-table.ts';
 import { SpanReports } from './span-reports.ts';
 import { RouteStops } from './stops/route-stops.ts';
+import { Shifts } from './stops/shifts.ts';
 
 export interface SourceOptions {
   /** The namespaces whose proxies may report on all others. */
@@ -50,6 +51,7 @@ export const proxies: Module<SourceOptions> = {
     const [ofSpans, ofMetrics] = [new SpanReports(), new MetricReports(use, routes, known)];
     const attribution = new Attribution(use, !actsOnAllSources);
     const failures = new RouteFailures(use);
+    const shifts = new Shifts(use, () => stops.witnesses());
     let batchMs: UnixMs = 0;
     let hasRelayed = false;
     const marked = (points: readonly MetricPoint[], nowMs: UnixMs) =>
@@ -67,7 +69,7 @@ export const proxies: Module<SourceOptions> = {
       return marked(metrics, nowMs);
     };
     return {
-      stores: [routes, failures],
+      stores: [routes, failures, shifts],
       objects: (_, deltas) => {
         for (const each of deltas)
           if (each.kind === 'routes') routes.set(each.namespace, each.rules);
@@ -87,6 +89,7 @@ export const proxies: Module<SourceOptions> = {
       },
       expire: (nowMs) => {
         stops.assess(nowMs);
+        shifts.assess(nowMs);
         failures.assess(nowMs);
       },
       queries: {
@@ -95,7 +98,8 @@ export const proxies: Module<SourceOptions> = {
           ...failures.read(stops.read([]).stopped, nowMs),
         }),
         'unmatched-traffic': ({ kind, nowMs }) => ({ kind, unmatched: failures.unmatched(nowMs) }),
-        'stopped-routes': ({ kind, workloadUids }) => ({ kind, ...stops.read(workloadUids) }),
+        'stopped-routes': ({ kind, workloadUids }) => ({ kind, ...stops.read(workloadUids), shifted: shifts.all }),
+        'good-shares': (query) => ({ kind: query.kind, ...shifts.goodShareOf(query) }),
       },
       // One source after the other, so that the second finds the requests counted.
       *derived(nowMs) {

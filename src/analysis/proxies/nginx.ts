@@ -14,6 +14,7 @@ import { toService } from './failures/destination.ts';
 import { RouteFailures } from './failures/route-failures.ts';
 import { onlyService, RouteTable } from './route-table.ts';
 import { byScrape, responsesOf, withoutExpected } from './scraped.ts';
+import { Shifts } from './stops/shifts.ts';
 
 const serviceOf = ({ claim }: MetricSeries, routes: RouteTable): ServiceName => {
   const { namespace = '', serviceName: name = '', polled } = claim;
@@ -34,7 +35,10 @@ export const admitNginx = (
     const [namespace = ''] = series.claim.reporter?.split('/') ?? [];
     const proxy = { namespace, workload: undefined, isTrusted: true };
     const origin = { proxy, via: 'ingress-nginx', to: toService(service) };
-    for (const each of scraped) use(RouteFailures).add(origin, responsesOf(each, nowMs));
+    for (const counted of scraped.map((each) => responsesOf(each, nowMs))) {
+      use(RouteFailures).add(origin, counted);
+      use(Shifts).addOfService(service, counted);
+    }
     const { kept, isBackendStarting } = withoutExpected(scraped, backendOf(service, use));
     const claim = { ...series.claim, serviceName: service.name };
     const named = kept.map((each) => ({ ...each, series: { ...each.series, claim } }));

@@ -14,7 +14,7 @@ import {
   wasStarting,
 } from './backend.ts';
 import { STATUS } from './report.ts';
-import type { Counted } from './stops/responses.ts';
+import type { Counted } from '../requests/responses/responses.ts';
 
 /** A new series may have the start time of its process. */
 const LONGEST_SCRAPE_MS = 120_000;

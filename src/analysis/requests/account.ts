@@ -10,6 +10,7 @@ import { Tally } from '../histograms/tally.ts';
 import { BatchLoad } from './batch-load.ts';
 import { isOnProbePath, kindOfSpan, learnRoute, type ServingPod } from './definition.ts';
 import { type Counts, KEPT_MS } from './request-counts.ts';
+import { Responses } from './responses/responses.ts';
 import { Routes } from './routes.ts';
 import { SenderClock } from './sender-clock.ts';
 import { type CountedExport, RequestSources } from './sources.ts';
@@ -21,6 +22,8 @@ export const MAX_DELAY_MS = 120_000;
 /** For this long after a demand query, a workload keeps durations in steps of {@link DEMAND_STEP_MS}. */
 const SCALED_MS = 300_000;
 const MINUTE_MS = 60_000;
+/** Spans, and the metrics of an application and of its sidecar, each under two names. */
+const MAX_WITNESSES = 5;
 const REPORT: Readonly<Counts> = { requests: 0, samples: 0, errors: 0, streams: 0, reports: 1 };
 
 /** A pod can serve requests and consume messages, and have a metric of only one of them. */
@@ -54,6 +57,19 @@ export class AccountGroup {
   };
   /** Time of the last query that needs durations in short steps. */
   scaledMs: UnixMs = Number.NEGATIVE_INFINITY;
+
+  /** The responses that the pods report themselves: by their spans, or by the program that measures them. */
+  readonly responses = new Map<string, Responses>();
+
+  /** Finds or creates the responses of one source; `undefined`: the workload has too many. */
+  responsesOf(source: string, nowMs: UnixMs): Responses | undefined {
+    const known = this.responses.get(source);
+    if (known !== undefined) return known;
+    for (const [name, { untilMs }] of this.responses)
+      if (nowMs - untilMs > KEPT_MS) this.responses.delete(name);
+    if (this.responses.size < MAX_WITNESSES) this.responses.set(source, new Responses());
+    return this.responses.get(source);
+  }
 
   /** Length of the intervals in which durations are summed. */
   durationsMs(nowMs: UnixMs): number {
@@ -160,6 +176,7 @@ export class Account implements ServingPod {
     store.hasStatus = true;
     if (counts) {
       store.addRequest(timeMs, weight, span.isFailed, isStream);
+      if (span.kind === SPAN_KIND.server) this.#addResponse(span.responseCode, timeMs);
       const durations = store.durationsAt(timeMs, this.group.durationsMs(nowMs));
       (isStream ? durations.streams : durations.work).addDuration(span.durationNs, weight);
     } else store.add(timeMs, timeMs, REPORT);
@@ -184,6 +201,14 @@ export class Account implements ServingPod {
     if (!sources.passesSpan(timeMs, nowMs)) return;
     this.#readers.trafficOf(this.facts.ref.pod.uid)?.amend(this.facts, timeMs, by, nowMs);
     if (isUsableAsLoad(sources)) this.#load?.add(stampMs, by.requests ?? 0);
+  }
+
+  /** Sampling weights are ignored, since the number of spans decides what may be chance. */
+  #addResponse(status: number, atMs: UnixMs): void {
+    if (status >= 100)
+      this.group
+        .responsesOf('spans', this.#nowMs)
+        ?.add({ status, count: 1, fromMs: atMs, toMs: atMs });
   }
 
   readonly #passOn = (exported: CountedExport, uncounted: number | null, nowMs: UnixMs): void => {

@@ -92,6 +92,24 @@ const failedProbes = (
   return failures <= account.mostProbes(startingMs) + startingMs / 1_000 + 2 ? failures : 0;
 };
 
+/** What a proxy reports for the pods is counted by its route. */
+const addResponses = (
+  account: Account,
+  store: MetricCounts,
+  points: readonly ReadPoint[],
+  { fromMs, toMs }: Pick<CountedExport, 'fromMs' | 'toMs'>,
+): void => {
+  if (store.isOfProxy || store.isShare) return;
+  const { group } = account;
+  for (const read of points) {
+    const { status, route, point } = read;
+    if (status < 100 || kindOfPoint(read, group.routes.of(route), store) === 'probe') continue;
+    group
+      .responsesOf(`metrics ${store.via ?? ''}`, toMs)
+      ?.add({ status, count: point.distribution.count, fromMs, toMs });
+  }
+};
+
 /** What one process exported at one time. */
 interface ProcessExport {
   readonly process: string;
@@ -132,6 +150,7 @@ export const countExport = (
   const excused = failedProbes(account, usable, { fromMs, toMs });
   store.hasFailedProbes = excused > 0;
   learn(account, store, usable);
+  addResponses(account, store, usable, { fromMs, toMs });
   const stepMs = account.group.durationsMs(nowMs);
   const share = store.isShare && usable[0]?.point.distribution;
   const durations = share ? new Durations(fromMs, toMs) : store.durationsAt(toMs, stepMs);

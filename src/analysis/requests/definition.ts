@@ -157,6 +157,8 @@ export interface ReadPoint<Point extends Histogram = Measured>
   /** Failures that nothing in the series tells apart from those of a health check. */
   readonly mayBeFailedProbes: boolean;
   readonly isUpgraded: boolean;
+  /** The HTTP status, or the one that stands for the gRPC status; 0: not reported. */
+  readonly status: number;
   /** The HTTP method; `GET` if not reported. */
   readonly method: string;
 }
@@ -198,6 +200,7 @@ export const readHistogram = <Point extends Histogram>(
       /^(GET|HEAD)$/i.test(method) &&
       (NO_ROUTE.test(route) || paths.some((path) => servesPath(route, path))),
     isUpgraded: code === '101',
+    status: codeOf(attributes),
     method,
   };
 };

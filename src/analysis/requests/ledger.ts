@@ -107,6 +107,10 @@ export class RequestLedger {
     return this.#groups.get(workloadUid);
   }
 
+  groups(): Iterable<AccountGroup> {
+    return this.#groups.values();
+  }
+
   /** Whether a workload's pods have lately sent spans of requests, or have a metric that passes a test. */
   hasSource(workloadUid: string, test: (metric: MetricCounts) => boolean, nowMs: UnixMs): boolean {
     return this.#sourcesOf(workloadUid).some(

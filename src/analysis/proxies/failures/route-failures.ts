@@ -19,7 +19,7 @@ import { throttle } from '../../core/throttle.ts';
 import { isServerError } from '../../requests/status-codes.ts';
 import { backendOf } from '../backend.ts';
 import type { ReverseProxy } from '../proxy.ts';
-import type { Counted } from '../stops/responses.ts';
+import type { Counted } from '../../requests/responses/responses.ts';
 import { destinationText, toService } from './destination.ts';
 import { ErrorShare, LASTING_MS, LEAST_ERRORS, type Sum, WINDOW_MS } from './error-share.ts';
 import { ProxyTotals, SHAPE } from './proxy-totals.ts';

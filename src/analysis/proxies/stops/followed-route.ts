@@ -14,7 +14,7 @@ import {
   outcomeOf,
   Responses,
   STEADY,
-} from './responses.ts';
+} from '../../requests/responses/responses.ts';
 
 /** Each of two consecutive windows must show a stop. The longer ones are for routes with few requests. */
 const WINDOWS_MS = [20_000, 40_000, 60_000];
@@ -75,8 +75,8 @@ const risenFor = (
   );
 
 export class FollowedRoute {
-  readonly #responses = new Responses();
-  readonly #address: string;
+  readonly responses = new Responses();
+  readonly address: string;
   serving: Serving;
   stop: StoppedRoute | undefined;
   goodMs: UnixMs = 0;
@@ -90,12 +90,12 @@ export class FollowedRoute {
 
   constructor(serving: Serving, address: string) {
     this.serving = serving;
-    this.#address = address;
+    this.address = address;
   }
 
   add(counted: Counted, isByProxy = false): void {
     const { status, count, fromMs, toMs } = counted;
-    this.#responses.add(counted);
+    this.responses.add(counted);
     if (count === 0) return;
     if (outcomeOf(status) === GOOD) [this.goodMs, this.#scrapeMs] = [toMs, toMs - fromMs];
     if (outcomeOf(status) !== DENIED) return;
@@ -107,13 +107,13 @@ export class FollowedRoute {
 
   isServing(nowMs: UnixMs): boolean {
     const sum = (outcome: number) =>
-      this.#responses.sum(outcome, nowMs - RECENT_MS - this.#scrapeMs);
+      this.responses.sum(outcome, nowMs - RECENT_MS - this.#scrapeMs);
     return this.stop === undefined && sum(GOOD) > SHARE.left * sum(DENIED);
   }
 
   /** @param proxyOf returns nothing if a lack of requests says nothing about this route */
   assess(nowMs: UnixMs, proxyOf: () => ProxyMetrics | undefined): void {
-    const responses = this.#responses;
+    const responses = this.responses;
     if (this.stop && this.#isBack()) [this.stop, this.#changedMs] = [undefined, responses.untilMs];
     const atMs = this.stop?.sinceMs ?? responses.fallMs(this.#changedMs);
     if (nowMs - atMs < 2 * Math.min(...WINDOWS_MS)) return;
@@ -128,7 +128,7 @@ export class FollowedRoute {
       workload,
       service,
       proxy: proxy.workload,
-      address: this.#address,
+      address: this.address,
       sinceMs: atMs,
       latestMs: atMs + SLACK_MS + this.#scrapeMs + MISSED.chance / fall.good,
       isOfAllRoutes: false,
@@ -142,17 +142,17 @@ export class FollowedRoute {
   #fallAt(atMs: UnixMs, totals: Responses | undefined): Fall | undefined {
     // A pipeline may repeat the change before the route is steady again.
     if (this.#fall && atMs - this.#changedMs < STEADY.ms) return { ...this.#fall, atMs };
-    const good = this.#responses.steadyRate(atMs);
+    const good = this.responses.steadyRate(atMs);
     if (good === 0) return undefined;
     const ofTotals = totals
       ? [DENIED, FAILED].map((each) => [each, totals.calmRate(each, atMs)] as const)
       : [];
-    return { atMs, good, ofTotals, denied: this.#responses.calmRate(DENIED, atMs) };
+    return { atMs, good, ofTotals, denied: this.responses.calmRate(DENIED, atMs) };
   }
 
   /** Server errors are left to the trigger `errorRate`. */
   #ofDenials(fall: Fall): Sighting | undefined {
-    const [responses, { status, isByProxy }] = [this.#responses, this.#denial];
+    const [responses, { status, isByProxy }] = [this.responses, this.#denial];
     const ms = risenFor(responses, [DENIED, fall.denied], fall, SHARE.denied);
     if (ms === undefined) return undefined;
     const sum = (outcome: number) => responses.sum(outcome, responses.untilMs - 2 * ms);
@@ -169,7 +169,7 @@ export class FollowedRoute {
     const isSilent =
       seenMs > fall.atMs &&
       (reportedMs - fall.atMs) * fall.good >= MISSED.certain &&
-      [GOOD, DENIED, FAILED, LIMITED].every((each) => this.#responses.sum(each, seenMs) === 0);
+      [GOOD, DENIED, FAILED, LIMITED].every((each) => this.responses.sum(each, seenMs) === 0);
     if (!isSilent) return undefined;
     if (totals && fall.ofTotals.some((each) => risenFor(totals, each, fall, SHARE.ofTotals)))
       return ['totals', Math.min(seenMs, totals.untilMs)];
@@ -180,7 +180,7 @@ export class FollowedRoute {
   }
 
   #isBack(): boolean {
-    const responses = this.#responses;
+    const responses = this.responses;
     const fromMs = Math.max(this.#changedMs, responses.untilMs - RECENT_MS);
     const usual = (this.#fall?.good ?? 0) * RECENT_MS;
     return (

@@ -19,7 +19,8 @@ import type { ReverseProxy } from '../proxy.ts';
 import { hostPatterns, type RouteTable } from '../route-table.ts';
 import { backendNameOf, responsesOf } from '../scraped.ts';
 import { FollowedRoute, type ProxyMetrics, type Serving } from './followed-route.ts';
-import { type Counted, DENIED, FAILED, GOOD, outcomeOf, Responses, STEADY } from './responses.ts';
+import { type Counted, DENIED, FAILED, GOOD, outcomeOf, Responses, STEADY } from '../../requests/responses/responses.ts';
+import type { Witness } from './witness.ts';
 
 const INTERVAL_MS = 5_000;
 /** A route without a sign of requests is forgotten after this time. */
@@ -60,6 +61,7 @@ export class RouteStops {
   /** By the uid of a workload or proxy. */
   readonly #servedMs = new Map<string, UnixMs>();
   #stopped: readonly StoppedRoute[] = [];
+  #moved: ReadonlySet<StoppedRoute> = new Set();
   #assessedMs: UnixMs = 0;
 
   constructor(use: Use, table: RouteTable, proxies: Proxies) {
@@ -77,6 +79,14 @@ export class RouteStops {
       stopped: this.#stopped,
       serving: workloadUids.filter((uid) => this.#servedMs.has(uid)),
     };
+  }
+
+  /** The responses of each route. A route that has moved is left out. */
+  *witnesses(): Iterable<Witness> {
+    for (const routes of this.#routes.values())
+      for (const { serving, address, responses, stop } of routes.values())
+        if (!stop || !this.#moved.has(stop))
+          yield { workload: serving.workload, service: serving.service, address, responses };
   }
 
   addSpan({ proxy, target, status, atMs, backend, isByProxy }: Exchange): void {
@@ -144,7 +154,9 @@ export class RouteStops {
     const hasMoved = (stop: StoppedRoute) =>
       isRedirect(stop) &&
       serving.get(stop.workload.uid)?.some(({ goodMs }) => goodMs > stop.latestMs);
-    this.#stopped = all.flatMap(({ stop }) => (stop && !hasMoved(stop) ? stop : []));
+    const stops = all.flatMap(({ stop }) => stop ?? []);
+    this.#moved = new Set(stops.filter(hasMoved));
+    this.#stopped = stops.filter((each) => !this.#moved.has(each));
   }
 
   #addForService(

@@ -32,3 +32,39 @@ export interface StoppedRoute {
   /** Most routes of the same proxy have stopped too. */
   readonly isOfAllRoutes: boolean;
 }
+
+/**
+ * Some or all good responses of a route or workload have turned into another status. Any client can cause that, so
+ * this alone is only worth a warning.
+ */
+export interface Shift
+  extends Pick<StoppedRoute, 'workload' | 'address' | 'sinceMs' | 'latestMs' | 'seenMs'> {
+  /** Missing if the pods report it themselves. */
+  readonly service?: string | undefined;
+  /** The HTTP status that has risen most. */
+  readonly status: number;
+  /** The share of good responses among all, before the shift and since. */
+  readonly formerShare: number;
+  readonly share: number;
+}
+
+export interface GoodShareQuery {
+  readonly workloadUid: string;
+  /** When the fault began. */
+  readonly beforeMs: UnixMs;
+  /** Only later responses count for the present share, such as those after a fix. */
+  readonly afterMs?: UnixMs | undefined;
+  readonly nowMs: UnixMs;
+}
+
+/** The share of 2xx and 304 among the responses of a workload, by the source that shows it worst. `null`: not known. */
+export interface GoodShare {
+  readonly former: number | null;
+  readonly share: number | null;
+  readonly isBack: boolean | null;
+  /** The status that has risen most, apart from server errors; 0: none. */
+  readonly status: number;
+}
+
+/** Good responses are back if they lack no more than this part of their former share. */
+export const SHARE_TOLERANCE = 0.08;

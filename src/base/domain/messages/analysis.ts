@@ -18,7 +18,7 @@ import type { ComparedRelease, WatchedRelease } from '../diagnosis/release.ts';
 import type { Evidence, TriggerRef } from '../evidence/evidence.ts';
 import type { FailingRoute, UnmatchedTraffic } from '../evidence/failing-route.ts';
 import type { FieldRevert, Livelock } from '../evidence/livelock.ts';
-import type { StoppedRoute } from '../evidence/stopped-route.ts';
+import type { GoodShare, GoodShareQuery, Shift, StoppedRoute } from '../evidence/stopped-route.ts';
 import type { UnixMs } from '../runtime/clock.ts';
 import type { OtherCluster } from '../telemetry/cluster-labels.ts';
 import type { ConcurrencyCoverage } from '../telemetry/concurrency-coverage.ts';
@@ -297,13 +297,19 @@ export interface Queries {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly unmatched: readonly UnmatchedTraffic[] };
   };
-  /** All routes whose good responses have stopped, and which of the given workloads still have a working route. */
+  /** All routes whose good responses have stopped or shifted, and which of the given workloads still have a working route. */
   readonly 'stopped-routes': {
     readonly asks: { readonly workloadUids: readonly string[] };
     readonly answer: {
       readonly stopped: readonly StoppedRoute[];
+      readonly shifted: readonly Shift[];
       readonly serving: readonly string[];
     };
+  };
+  /** Whether the good responses of a workload are back at the share that they had before a fault. */
+  readonly 'good-shares': {
+    readonly asks: GoodShareQuery;
+    readonly answer: GoodShare;
   };
   /** Tells the worker about fields that one controller has just reverted after another changed them. */
   readonly reverted: {

@@ -174,6 +174,8 @@ export interface SpanRows {
    * server fails with 5xx; a call fails with 5xx, 408, 429, or without a response.
    */
   readonly status: Uint8Array;
+  /** The HTTP status of the response, or the one that stands for its gRPC status; 0: none. */
+  readonly code?: Uint16Array;
   /** Bits of {@link SPAN_TRAIT}. */
   readonly traits: Uint16Array;
   /** Row in {@link senders}. */

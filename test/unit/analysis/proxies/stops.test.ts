@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { ReverseProxy } from '../../../../src/analysis/proxies/proxy.ts';
 import { FollowedRoute } from '../../../../src/analysis/proxies/stops/followed-route.ts';
-import { Responses } from '../../../../src/analysis/proxies/stops/responses.ts';
+import { Responses } from '../../../../src/analysis/requests/responses/responses.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 import { Edge } from './edge.ts';
 

@@ -75,6 +75,7 @@ export class SpanBatch implements SpanRows {
   startHi: Uint32Array = NO_WORDS;
   durationNs: Float64Array = new Float64Array(0);
   status = new Uint8Array(FIRST_ROWS);
+  code = new Uint16Array(FIRST_ROWS);
   traits = new Uint16Array(FIRST_ROWS);
   sender = new Uint32Array(FIRST_ROWS);
   senders: SpanSender[] = [];
@@ -147,6 +148,7 @@ export class SpanBatch implements SpanRows {
     this.#outcome.read(kind, spans.statusCode[row]!);
     this.kind[row] = kind;
     this.status[row] = this.#outcome.status;
+    this.code[row] = this.#outcome.code;
     this.traits[row] = this.#outcome.traits;
     this.peerKind[row] = peer.kind;
     this.peer[row] = peer.name;
@@ -236,6 +238,7 @@ export class SpanBatch implements SpanRows {
     this.isUsable = new Uint8Array(size);
     this.kind = new Uint8Array(size);
     this.status = new Uint8Array(size);
+    this.code = new Uint16Array(size);
     this.traits = new Uint16Array(size);
     this.sender = new Uint32Array(size);
     this.peerKind = new Uint8Array(size);

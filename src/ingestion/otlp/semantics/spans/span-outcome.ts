@@ -50,6 +50,8 @@ const clientTraits = (isError: boolean, code: number, grpc: number): number => {
 export class SpanOutcomeReader {
   /** One of {@link SPAN_STATUS}. */
   status = 0;
+  /** See `SpanRows.code`. */
+  code = 0;
   /** Bits of {@link SPAN_TRAIT}. */
   traits = 0;
   readonly #span: SpanAttributes;
@@ -69,6 +71,7 @@ export class SpanOutcomeReader {
     const grpc = hasCode ? this.#grpcCode() : -1;
     const code = responseCode(Math.max(0, http), grpc);
     let isError: boolean;
+    this.code = code < 600 ? code : 0;
     this.traits = 0;
     if (kind === SPAN_KIND.client) {
       // An error beside a 2xx broke the body off.
