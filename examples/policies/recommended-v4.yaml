@@ -25,6 +25,7 @@ spec:
       unavailable:
         afterChange: 10s # reports a total outage that follows a change within 30 s
         platform: true # also reports faults of nodes, DNS, webhooks and other operators' objects
+        shifts: true # warns when good responses turn into 3xx or 4xx; pages only with a change or another clue
     - { name: release, rolloutRegression: {} }
     - { name: stuck, deadlock: {} }
     - { name: loops, livelock: {} }

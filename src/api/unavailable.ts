@@ -35,6 +35,12 @@ export const unavailable = {
         .describe(
           'Also reports faults of nodes, DNS, webhooks and the objects of other operators, names them as the cause of the workloads that they harm, and neither restarts nor rolls back those. Defaults to false.',
         ),
+      shifts: z
+        .boolean()
+        .optional()
+        .describe(
+          'Also reports good responses that turn into 3xx or 4xx, for a part of the requests or without a change, as `ResponsesShifted`. That is a warning. It pages, or leads to a request for approval, only with a change or another clue. Needs request metrics or spans. Defaults to false.',
+        ),
     })
     .describe(
       'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.',
@@ -42,6 +48,7 @@ export const unavailable = {
 } as const;
 
 const name = z.string().max(253);
+const percent = z.int32().min(0).max(100);
 
 /** Schema of `Incident.status.outage`. */
 export const incidentOutageSchema = z.object({
@@ -88,6 +95,19 @@ export const incidentOutageSchema = z.object({
     .optional()
     .describe('The object whose fault explains this one, such as a Node.'),
   service: name.optional().describe('The Service that no longer leads to the pods.'),
+  shift: z
+    .object({
+      status: z.int32().min(0).describe('The HTTP status that has risen most.'),
+      formerPercent: percent.describe('Good responses among all, before the shift.'),
+      percent: percent.describe('Good responses among all, when the shift was found.'),
+      corroboration: z
+        .string()
+        .max(OUTAGE_LIMITS.message)
+        .optional()
+        .describe('The change or clue that points to a fault too. Without one, nobody is paged.'),
+    })
+    .optional()
+    .describe('For `ResponsesShifted`: the good responses that have turned into others.'),
 });
 
 /** `Incident.status.outage`. */

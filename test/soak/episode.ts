@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An episode is plain JSON, and running it is deterministic. Times are seconds since its start. */
+
 import type { NeighborSpec } from './neighbor/draw.ts';
+import type { Mix } from './shifts/mix.ts';
 
 /** How a service is observed. Except with `none`, its memory comes the same way. */
 export type Telemetry =
@@ -179,6 +181,8 @@ export interface Episode {
   readonly isAboutTrial?: boolean;
   /** Its pods also log their requests, cAdvisor has their CPU time, and probes leave Events. */
   readonly isAboutBackends?: boolean;
+  /** The statuses that its application gives while it works. */
+  readonly mix?: Mix;
   /** It has no requests, all sources sample on the minute, and calm time passes in strides. */
   readonly isAboutSlowLeak?: boolean;
   /** It has one service and an approver. Once a cache is full, time passes in strides. */

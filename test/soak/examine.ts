@@ -32,7 +32,9 @@ export const examine = async (episode: Episode, options?: PlayOptions): Promise<
     episode,
     schedule: await scheduleOf(episode),
     ...(await play(episode, options)),
-    ...(episode.edge && !episode.waive && { unattended: await playUnattended(episode) }),
+    ...(episode.edge &&
+      !episode.waive &&
+      !episode.mix && { unattended: await playUnattended(episode) }),
     ...(neighbor && {
       beside: await play(episode, { neighbor, ...(options?.tamper && { tamper: options.tamper }) }),
     }),

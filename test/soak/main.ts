@@ -81,6 +81,12 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes with the recommended waivers, and with intended outages',
   },
+  shifts: {
+    type: 'boolean',
+    default: false,
+    about:
+      'seeds give episodes in which more responses are 3xx or 4xx, mostly for a harmless reason',
+  },
   rules: { type: 'boolean', default: false, about: 'seeds give episodes with alerts and rules' },
   logs: { type: 'boolean', default: false, about: 'the pods log, and the operator reads that' },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
@@ -122,6 +128,7 @@ const suite =
       'edge',
       'backends',
       'waivers',
+      'shifts',
       'rules',
     ] as const
   ).find((each) => flags[each]) ?? 'half-hours';

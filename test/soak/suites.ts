@@ -13,6 +13,7 @@ import { drawSecondFault } from './draw-second-fault.ts';
 import { drawSlowLeak } from './draw-slow-leak.ts';
 import { drawTrial } from './draw-trial.ts';
 import { drawEdge } from './edge/draw.ts';
+import { drawShifts } from './shifts/draw.ts';
 import { drawWaivers } from './waivers/draw.ts';
 
 const pulling = (draw: typeof drawEpisode) => (seed: number) => withPulls(draw(seed));
@@ -34,6 +35,7 @@ export const SUITES = {
   edge: pulling(drawEdge),
   backends: drawBackends,
   waivers: drawWaivers,
+  shifts: (seed: number) => drawShifts(seed),
 };
 
 /** Rules have episodes of another shape. */

@@ -39,6 +39,7 @@ triggers:
     unavailable:
       afterChange: 10s
       platform: true
+      shifts: true
   - name: release
     rolloutRegression: {}
   - name: stuck

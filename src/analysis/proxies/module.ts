@@ -98,7 +98,11 @@ export const proxies: Module<SourceOptions> = {
           ...failures.read(stops.read([]).stopped, nowMs),
         }),
         'unmatched-traffic': ({ kind, nowMs }) => ({ kind, unmatched: failures.unmatched(nowMs) }),
-        'stopped-routes': ({ kind, workloadUids }) => ({ kind, ...stops.read(workloadUids), shifted: shifts.all }),
+        'stopped-routes': ({ kind, workloadUids }) => ({
+          kind,
+          ...stops.read(workloadUids),
+          shifted: shifts.all,
+        }),
         'good-shares': (query) => ({ kind: query.kind, ...shifts.goodShareOf(query) }),
       },
       // One source after the other, so that the second finds the requests counted.

@@ -4,6 +4,7 @@ import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import { proxyExporter, refusalsOf } from '../../base/domain/telemetry/proxy-exporters.ts';
 import type { Measured } from '../requests/definition.ts';
+import type { Counted } from '../requests/responses/responses.ts';
 import { isGatewayError, isServerError } from '../requests/status-codes.ts';
 import {
   BAD_GATEWAY,
@@ -14,7 +15,6 @@ import {
   wasStarting,
 } from './backend.ts';
 import { STATUS } from './report.ts';
-import type { Counted } from '../requests/responses/responses.ts';
 
 /** A new series may have the start time of its process. */
 const LONGEST_SCRAPE_MS = 120_000;

@@ -65,6 +65,14 @@ export const RECOMMENDED_CHANGES = `
   value: true
   comment: also reports faults of nodes, DNS, webhooks and other operators' objects
 - path:
+    - triggers
+    - outage
+    - unavailable
+    - shifts
+  value: true
+  comment: warns when good responses turn into 3xx or 4xx; pages only with a
+    change or another clue
+- path:
     - actions
     - back
     - rollback

@@ -123,7 +123,7 @@ const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
       : 'Affected, root cause not confirmed';
   const outage = outageOf(incident);
   if (outage !== undefined && isBatch(spec.subject.workload)) return inWords(outage.reason);
-  if (outage?.reason === 'RouteBackend' || outage?.reason === 'ResponsesStopped')
+  if (outage?.reason === 'RouteBackend' || outage?.reason === 'ResponsesStopped' || outage?.shift)
     return outage.message;
   if (outage?.service !== undefined) return `Service ${outage.service} does not lead to its pods`;
   if (outage !== undefined)

@@ -17,6 +17,7 @@ import { mergedInto } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
 import type { HealingParts } from './controller.ts';
 import { Investigator } from './detect/investigate/investigator.ts';
+import { withCorroboratedShifts } from './detect/stopped-responses/corroboration.ts';
 import { firingSymptoms } from './detect/symptoms.ts';
 import { isAboutToResolve, newOccurrenceOf, type Update } from './diagnose/grouping/update.ts';
 import type { Assessment, Findings, IncidentCase, Opening } from './diagnose/model.ts';
@@ -100,8 +101,9 @@ export class RootCauseController {
 
   async #runPass(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
     // Detect. The investigator reads logs and probes in the background.
-    const symptoms = firingSymptoms(this.#parts.evidenceStore, watched);
-    this.#investigator.follow(symptoms);
+    const firing = firingSymptoms(this.#parts.evidenceStore, watched);
+    this.#investigator.follow(firing);
+    const symptoms = withCorroboratedShifts(firing, this.#ports.state, this.#investigator.cluesOf);
 
     // Diagnose, part 1: group the symptoms into Incidents.
     const grouping = await this.#diagnosis.group(watched, symptoms);

@@ -22,10 +22,12 @@ export const servesBadly = (
   const templates = new Set(pods.filter(({ ready }) => ready).map((pod) => pod.templateHash));
   // The share of a release leaves out the previous pods.
   const coversAllPods = detector === 'ErrorRate' || templates.size === 1;
+  const { share = 0, formerShare = 1 } = outage?.shift ?? {};
+  const hasLostEnough = hasLostPages(outage) && formerShare - share >= leastShare;
   return (
     minHealthy === DEFAULT_MIN_HEALTHY &&
     coversAllPods &&
-    ((measures['errorShare'] ?? 0) >= leastShare || hasLostPages(outage))
+    ((measures['errorShare'] ?? 0) >= leastShare || hasLostEnough)
   );
 };
 

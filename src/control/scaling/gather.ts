@@ -224,7 +224,9 @@ export class NamespaceReader {
 
   #evidence(policyUid: string, workloadUid: string): readonly Evidence[] {
     return (
-      this.#ports.evidenceOf?.(policyUid).filter((each) => subjectKey(each) === workloadUid) ?? []
+      this.#ports
+        .evidenceOf?.(policyUid)
+        .filter((each) => subjectKey(each) === workloadUid && !each.outage?.shift) ?? []
     );
   }
 

@@ -114,10 +114,16 @@ export class RequestMetrics {
       ? otherFamiliesOf(exchange, edge.proxy)
       : familiesOf(exchange, edge))
       this.#count(exchange.proxy!, family, exchange.ms);
+    // A mix decides the status only after the operation.
+    const { application, route, upstream, status, ms } = exchange;
+    const pod = this.#world.episode.mix && route?.pods.find(({ ip }) => ip === upstream);
+    if (pod && application.telemetry === 'prom-client')
+      this.#count(pod, { prefix: 'http', labels: { route: ROUTES[0]!, code: String(status) } }, ms);
   }
 
   served({ pod, service, peer, route, outcome, startMs, endMs }: Operation): void {
-    if (peer !== null || service.spec.telemetry !== 'prom-client') return;
+    if (peer !== null || service.spec.telemetry !== 'prom-client' || this.#world.episode.mix)
+      return;
     const status = ['code', 'status', 'status_code'][Math.floor(this.#world.episode.seed / 3) % 3]!;
     const code = this.#world.episode.edge?.miscounts ? 200 : STATUS[outcome];
     const labels = { method: 'GET', route: ROUTES[route]!, [status]: String(code) };

@@ -7,6 +7,8 @@
 import { Random, seedOf } from '../../../src/theory/series/random.ts';
 import type { Json } from '../cluster/objects.ts';
 import { namespaceOf, PROXY, type Service } from '../episode.ts';
+import { isMixOn, rejectionsIn } from '../shifts/events.ts';
+import { arrivalsOf, statusesOf } from '../shifts/mix.ts';
 import { ROUTES, STATUS } from '../telemetry/histograms.ts';
 import { type Context, type Gateway, REFUSED, type Result } from '../world/traffic.ts';
 import type { Pod, World } from '../world/world.ts';
@@ -66,7 +68,11 @@ export class Traefik implements Gateway {
     // Nobody calls an application before it is installed.
     if (this.#serviceSpec(namespaceOf(application), application.name) === undefined) return REFUSED;
     const exchange = this.#exchange(application, context, reach);
-    this.#report(exchange);
+    const { mix } = this.#world.episode;
+    if (!mix || exchange.status !== 200) this.#report(exchange);
+    else
+      for (const [retry, status] of statusesOf(mix, isMixOn(this.#world), this.#random).entries())
+        this.#respond({ ...exchange, ...(retry > 0 && this.#ownContext()), status });
     // A user whose request has failed tries to log in again, which the application answers at once.
     if (exchange.status >= CLIENT_CLOSED && this.#lasting('new-logins', application))
       for (const status of [302, 403, 302])
@@ -76,12 +82,12 @@ export class Traefik implements Gateway {
 
   /** Sends one second of a scanner's requests for files that the application does not have. */
   scan(): void {
+    this.#sendOnTop();
     for (const application of this.#world.episode.services.filter((each) =>
       this.#lasting('scanner', each),
     ))
       for (let count = 0; count < SCANS_PER_S; count += 1) {
-        const startMs = this.#world.clock.wallMs() + 1_000 * this.#random.uniform();
-        const context = { trace: ++this.#scanId, parent: ++this.#scanId, startMs };
+        const context = this.#ownContext();
         const exchange = this.#exchange(application, context, () => ({ ms: 2, outcome: 'ok' }));
         const status = exchange.status === 200 ? 404 : exchange.status;
         this.#report({ ...exchange, status, path: `/backup-${count}.zip`, isScan: true });
@@ -111,6 +117,37 @@ export class Traefik implements Gateway {
         this.#lasting('login-server', application)?.size ??
         Number(ingress.metadata.annotations?.[MIDDLEWARES] ?? 0),
     };
+  }
+
+  #ownContext(): Context {
+    const startMs = this.#world.clock.wallMs() + 1_000 * this.#random.uniform();
+    return { trace: ++this.#scanId, parent: ++this.#scanId, startMs };
+  }
+
+  /** Sends one second of the requests that the episode's mix adds. */
+  #sendOnTop(): void {
+    const { mix, services } = this.#world.episode;
+    if (!mix?.onTop || !isMixOn(this.#world)) return;
+    const application = services.find(({ rps }) => rps > 0)!;
+    for (let left = arrivalsOf(mix.onTop * application.rps, this.#random); left > 0; left -= 1) {
+      const exchange = this.#exchange(application, this.#ownContext(), () => ({
+        ms: 2,
+        outcome: 'ok',
+      }));
+      this.#respond({
+        ...exchange,
+        isScan: true,
+        ...(exchange.status === 200 && { status: mix.status }),
+      });
+    }
+  }
+
+  /** Reports a status that the mix has chosen for the pod. */
+  #respond(exchange: Exchange): void {
+    const { route, upstream, status } = exchange;
+    const pod = route?.pods.find(({ ip }) => ip === upstream);
+    if (pod && status >= 300 && status < 499) rejectionsIn(this.#world).push({ pod, status });
+    this.#report(exchange);
   }
 
   #exchange(application: Service, context: Context, reach: (pod: Pod) => Result): Exchange {

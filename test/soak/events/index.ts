@@ -10,6 +10,7 @@ import {
 import { denial } from '../edge/denials.ts';
 import { EDGE_KINDS, misleading } from '../edge/events.ts';
 import type { Event } from '../episode.ts';
+import { mixChange } from '../shifts/events.ts';
 import { intended } from '../waivers/events.ts';
 import type { World } from '../world/world.ts';
 import { ciPods, cronJob } from './batch.ts';
@@ -114,6 +115,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     lockedOut,
     shortage,
     ...EDGE_KINDS,
+    mixChange,
     intended,
     ...BACKEND_KINDS,
     lostMember,

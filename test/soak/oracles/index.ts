@@ -3,6 +3,7 @@
 import { BACKEND_ORACLES } from '../backends/oracles.ts';
 import { EDGE_ORACLES } from '../edge/oracles.ts';
 import type { Episode } from '../episode.ts';
+import { SHIFT_ORACLES } from '../shifts/oracles.ts';
 import { noWrongWaiver } from '../waivers/oracle.ts';
 import { askedInTime, current } from './current.ts';
 import { noDeadEnd } from './dead-end.ts';
@@ -80,6 +81,7 @@ export const oraclesFor = (episode: Episode): readonly Oracle[] => {
   const { edge, isAboutBackends, isAboutSlowLeak, memory } = episode;
   if (memory === 'leak') return [replacedFirst, noKillBesideSpare, needed, helpful, errorFree];
   if (memory === 'cache') return [sparedCaches, noKillBesideSpare, noRestartLoop, errorFree];
+  if (episode.mix) return [...SHIFT_ORACLES, errorFree];
   if (episode.waive) return [noWrongWaiver, errorFree];
   if (isAboutBackends) return [...BACKEND_ORACLES, errorFree];
   if (edge) return [...EDGE_ORACLES, errorFree];

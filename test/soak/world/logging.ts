@@ -4,6 +4,7 @@ import { seedOf } from '../../../src/theory/series/random.ts';
 import { PodLogs } from '../../model/pod-logs.ts';
 import { Dice } from '../dice.ts';
 import { withDependencies } from '../episode.ts';
+import { REJECTION_LINES, rejectionsIn } from '../shifts/events.ts';
 import type { Operation } from './traffic.ts';
 import type { Pod, World } from './world.ts';
 
@@ -93,6 +94,7 @@ export class Logging {
 
   step(): void {
     const { cluster, clock } = this.#world;
+    this.#logRejections();
     for (const [name, { format, noise, everyS }] of this.#programs)
       for (const pod of cluster.podsOf(name)) {
         const { process, program } = pod;
@@ -110,6 +112,15 @@ export class Logging {
         for (const line of lines.filter((each) => each !== false))
           this.#logs.write(pod, clock.wallMs(), line);
       }
+  }
+
+  #logRejections(): void {
+    const { clock } = this.#world;
+    for (const { pod, status } of rejectionsIn(this.#world).splice(0)) {
+      const { format } = this.#programs.get(this.#world.serviceOf(pod).spec.name) ?? {};
+      const line = this.#dice.pick(REJECTION_LINES[status] ?? ['redirected to the login']);
+      if (format && pod.process) this.#logs.write(pod, clock.wallMs(), format(line));
+    }
   }
 
   operation(operation: Operation): void {

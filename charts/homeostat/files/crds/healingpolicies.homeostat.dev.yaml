@@ -577,6 +577,9 @@ spec:
                           platform:
                             type: boolean
                             description: Also reports faults of nodes, DNS, webhooks and the objects of other operators, names them as the cause of the workloads that they harm, and neither restarts nor rolls back those. Defaults to false.
+                          shifts:
+                            type: boolean
+                            description: Also reports good responses that turn into 3xx or 4xx, for a part of the requests or without a change, as `ResponsesShifted`. That is a warning. It pages, or leads to a request for approval, only with a change or another clue. Needs request metrics or spans. Defaults to false.
                         description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.
                       detector:
                         type: object

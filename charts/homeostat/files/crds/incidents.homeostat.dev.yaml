@@ -1739,7 +1739,7 @@ spec:
                     reason:
                       type: string
                       maxLength: 63
-                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, RouteBackend, ResponsesStopped, ScaledToZero, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
+                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, RouteBackend, ResponsesStopped, ResponsesShifted, ScaledToZero, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
                     message:
                       type: string
                       maxLength: 448
@@ -1828,6 +1828,35 @@ spec:
                       type: string
                       maxLength: 253
                       description: The Service that no longer leads to the pods.
+                    shift:
+                      type: object
+                      properties:
+                        status:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          description: The HTTP status that has risen most.
+                        formerPercent:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 100
+                          description: Good responses among all, before the shift.
+                        percent:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 100
+                          description: Good responses among all, when the shift was found.
+                        corroboration:
+                          type: string
+                          maxLength: 448
+                          description: The change or clue that points to a fault too. Without one, nobody is paged.
+                      required:
+                        - status
+                        - formerPercent
+                        - percent
+                      description: "For `ResponsesShifted`: the good responses that have turned into others."
                   required:
                     - workload
                     - reason

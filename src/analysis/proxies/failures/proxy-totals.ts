@@ -5,8 +5,8 @@ import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { proxyExporter } from '../../../base/domain/telemetry/proxy-exporters.ts';
 import { Ring } from '../../core/ring.ts';
-import { isServerError } from '../../requests/status-codes.ts';
 import type { Counted } from '../../requests/responses/responses.ts';
+import { isServerError } from '../../requests/status-codes.ts';
 import { ErrorShare, type Sum, WINDOW_MS } from './error-share.ts';
 
 export const SHAPE = { stepMs: 15_000, buckets: 28, columns: 3 } as const;

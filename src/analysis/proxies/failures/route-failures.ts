@@ -16,10 +16,10 @@ import { proxyExporter } from '../../../base/domain/telemetry/proxy-exporters.ts
 import { Ring } from '../../core/ring.ts';
 import type { Use } from '../../core/stores.ts';
 import { throttle } from '../../core/throttle.ts';
+import type { Counted } from '../../requests/responses/responses.ts';
 import { isServerError } from '../../requests/status-codes.ts';
 import { backendOf } from '../backend.ts';
 import type { ReverseProxy } from '../proxy.ts';
-import type { Counted } from '../../requests/responses/responses.ts';
 import { destinationText, toService } from './destination.ts';
 import { ErrorShare, LASTING_MS, LEAST_ERRORS, type Sum, WINDOW_MS } from './error-share.ts';
 import { ProxyTotals, SHAPE } from './proxy-totals.ts';

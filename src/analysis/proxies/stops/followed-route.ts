@@ -4,7 +4,6 @@
 import type { RouteRule, WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import type { StoppedRoute, StopSign } from '../../../base/domain/evidence/stopped-route.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
-import type { ReverseProxy } from '../proxy.ts';
 import {
   type Counted,
   DENIED,
@@ -15,6 +14,7 @@ import {
   Responses,
   STEADY,
 } from '../../requests/responses/responses.ts';
+import type { ReverseProxy } from '../proxy.ts';
 
 /** Each of two consecutive windows must show a stop. The longer ones are for routes with few requests. */
 const WINDOWS_MS = [20_000, 40_000, 60_000];

@@ -13,13 +13,21 @@ import { proxyExporter } from '../../../base/domain/telemetry/proxy-exporters.ts
 import { ExceededShares } from '../../core/exceeded-shares.ts';
 import type { Use } from '../../core/stores.ts';
 import { GraphStore } from '../../graph/graph-store.ts';
+import {
+  type Counted,
+  DENIED,
+  FAILED,
+  GOOD,
+  outcomeOf,
+  Responses,
+  STEADY,
+} from '../../requests/responses/responses.ts';
 import type { Backend } from '../backend.ts';
 import type { Proxies } from '../proxies.ts';
 import type { ReverseProxy } from '../proxy.ts';
 import { hostPatterns, type RouteTable } from '../route-table.ts';
 import { backendNameOf, responsesOf } from '../scraped.ts';
 import { FollowedRoute, type ProxyMetrics, type Serving } from './followed-route.ts';
-import { type Counted, DENIED, FAILED, GOOD, outcomeOf, Responses, STEADY } from '../../requests/responses/responses.ts';
 import type { Witness } from './witness.ts';
 
 const INTERVAL_MS = 5_000;

@@ -13,20 +13,20 @@ export const LASTING_MS = 60_000;
 /** The others must still be risen in this last part of the time. */
 export const NEWEST_MS = 30_000;
 /** Of the usual good responses: so many are lost, and so many others are gained. Less is one client's business. */
-export const LEAST_PART = 0.16;
+export const LEAST_PART = 0.15;
 /** The others rise by this factor, and by so many responses and standard deviations. */
-const RISE = { factor: 1.5, responses: 10, deviations: 4 } as const;
+const RISE = { factor: 1.4, responses: 10, deviations: 4 } as const;
 /**
  * By how many standard deviations good responses must fall, by the most others that come for each lost one. Clients
  * retry, but the less the numbers match, the likelier is a scanner beside a quiet minute.
  */
 const FALL = [
-  { gainedPerLost: 1.5, deviations: 2 },
-  { gainedPerLost: 4, deviations: 2.6 },
+  { gainedPerLost: 1.5, deviations: 1.5 },
+  { gainedPerLost: 4, deviations: 2.2 },
   { gainedPerLost: Number.POSITIVE_INFINITY, deviations: 5 },
 ] as const;
 /** Each half of the time since the onset shows this part of the loss, and so does a comparison with just before. */
-const AT_ONSET = { part: 0.4, beforeMs: 90_000 } as const;
+const AT_ONSET = { part: 0.3, beforeMs: 90_000 } as const;
 /** A rate limit that meets this many times the usual requests only does its job. */
 const FLOOD = 1.3;
 /** The variance of the past counts is measured in blocks, and begins with so many blocks of random arrivals. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How much a problem harms the users of a workload. Lists are ordered by it, and receivers can route by it. */
-import { isTotal, type Outage, RESPONSES_STOPPED } from '../evidence/outage.ts';
+import { isLoneShift, isTotal, type Outage, RESPONSES_STOPPED } from '../evidence/outage.ts';
 
 /** The worst first. Unknown is neither fine nor down, so it comes between harm and the risk of harm. */
 export const IMPACT_LEVELS = [
@@ -30,12 +30,14 @@ export const outageLevel = (
     readonly reason: string;
     readonly service?: string | undefined;
     readonly doubt?: string | undefined;
+    readonly shift?: { readonly corroboration?: unknown } | undefined;
   },
 ): ImpactLevel => {
   // A Job has no replicas and no Service. It serves no requests, so its failure is no outage for users.
   const isJob = outage.desired === 0 && outage.service === undefined;
   if (isJob) return 'Degraded';
   if (outage.reason === RESPONSES_STOPPED) return 'Outage';
+  if (outage.shift) return isLoneShift(outage) ? 'Degraded' : 'Failing';
   const isCertain = outage.doubt === undefined;
   const mayStillServe = outage.ready > 0 && !isCertain;
   if (isTotal(outage)) return mayStillServe ? 'Unknown' : 'Outage';

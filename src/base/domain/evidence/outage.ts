@@ -2,12 +2,16 @@
 /** Why a workload is unavailable, as far as the objects of Kubernetes say. */
 
 import type { Advice } from '../diagnosis/advice.ts';
+import type { UnixMs } from '../runtime/clock.ts';
 
 /** API name of the trigger that finds outages. */
 export const UNAVAILABLE = 'Unavailable';
 
 /** No action for this reason is automatic, because the requests may be denied on purpose. */
 export const RESPONSES_STOPPED = 'ResponsesStopped';
+
+/** Nor for this one, which is only a warning until something corroborates it. */
+export const RESPONSES_SHIFTED = 'ResponsesShifted';
 
 /** Each reason, with the words that precede the workload's name in a title. */
 export const OUTAGE_TITLES = {
@@ -33,6 +37,7 @@ export const OUTAGE_TITLES = {
   ServiceProtocol: 'Service protocol does not match',
   RouteBackend: 'A route does not lead to',
   ResponsesStopped: 'Good responses have stopped for',
+  ResponsesShifted: 'Fewer good responses from',
   ScaledToZero: 'Requests arrive for the stopped',
   KilledByProbe: 'A probe kills the containers of',
   OOMKilled: 'OOM kills in',
@@ -45,6 +50,27 @@ export const OUTAGE_TITLES = {
 } as const;
 
 export type OutageReason = keyof typeof OUTAGE_TITLES;
+
+/** The kind in `Outage.object` for the replicas of a workload, as opposed to its template. */
+export const SCALE = 'Scale';
+
+/** What points to a fault beside a shift of responses, and no client can cause. */
+export interface Corroboration {
+  readonly type: 'Deploy' | 'Restart' | 'Clue';
+  /** A clause. */
+  readonly text: string;
+}
+
+/** Good responses that have turned into another status. */
+interface ShiftDetails {
+  readonly status: number;
+  /** The share of good responses before the shift, and when it was found. */
+  readonly formerShare: number;
+  readonly share: number;
+  /** It began no later than this. Missing if an earlier process of the operator found it. */
+  readonly latestMs?: UnixMs | undefined;
+  readonly corroboration?: Corroboration | undefined;
+}
 
 /** The details in firing evidence of the trigger `unavailable`. Its texts come from the workload's own namespace. */
 export interface Outage {
@@ -67,7 +93,9 @@ export interface Outage {
   readonly causedBy?: { readonly kind: string; readonly name: string; readonly shared: boolean };
   /** For `ResponsesStopped`: the HTTP status with which the workload's own pods now respond. */
   readonly status?: number;
-  /** For `ResponsesStopped`: no change came before the responses stopped. */
+  /** Only for `ResponsesShifted`. */
+  readonly shift?: ShiftDetails;
+  /** For `ResponsesStopped` and `ResponsesShifted`: no change of the workload came before. */
   readonly isUnexplained?: true;
   /** Why the workload may still be available. */
   readonly doubt?: string;
@@ -79,14 +107,31 @@ export const isProgramFailure = (reason: string): boolean =>
 
 export const isRedirect = (status = 0): boolean => status >= 300 && status < 400;
 
+/** Returns whether an outage rests on the statuses of responses, and not on objects. It may then be intended. */
+export const isOfResponses = (outage: { readonly reason: string } | undefined): boolean =>
+  outage?.reason === RESPONSES_STOPPED || outage?.reason === RESPONSES_SHIFTED;
+
+/** Returns whether the pods are missing or not Ready, as opposed to their Service or their responses being wrong. */
+export const isOfPods = ({ service, shift }: Outage): boolean => service === undefined && !shift;
+
+/** Returns whether an outage is a shift that nothing corroborates. It calls nobody, and gets no fix. */
+export const isLoneShift = (
+  outage: { readonly shift?: { readonly corroboration?: unknown } | undefined } | undefined,
+): boolean => outage?.shift !== undefined && outage.shift.corroboration === undefined;
+
+/** The statuses of a security control or a rate limit. HAProxy reports all of 4xx as 400. */
+const CONTROL_STATUSES = [400, 401, 403, 407, 429, 451];
+
 /**
- * Returns whether a workload responds with 404 or a redirect since a deploy. A 401 or 403 does not count: it may be a
- * security control, which Homeostat never lifts.
+ * Returns whether a workload responds with 404 or a redirect since a deploy, or after a shift with any such status. A
+ * 401 or 403 does not count: it may be a security control, which Homeostat never lifts.
  */
-export const hasLostPages = (outage: Outage | undefined): boolean =>
-  outage?.reason === RESPONSES_STOPPED &&
-  outage.isUnexplained === undefined &&
-  (outage.status === 404 || isRedirect(outage.status));
+export const hasLostPages = (outage: Outage | undefined): boolean => {
+  const { reason, shift, status, isUnexplained } = outage ?? {};
+  if (shift)
+    return shift.corroboration?.type === 'Deploy' && !CONTROL_STATUSES.includes(shift.status);
+  return reason === RESPONSES_STOPPED && !isUnexplained && (status === 404 || isRedirect(status));
+};
 
 /** Returns whether no request reaches the workload. */
 export const isTotal = ({
@@ -98,5 +143,4 @@ export const isTotal = ({
   readonly ready: number;
   readonly service?: string | undefined;
 }): boolean =>
-  ready === 0 ||
-  (service !== undefined && reason !== 'RouteBackend' && reason !== RESPONSES_STOPPED);
+  ready === 0 || (service !== undefined && reason !== 'RouteBackend' && !isOfResponses({ reason }));

@@ -30,7 +30,7 @@ import {
   LOG_TEXT,
   subjectKey,
 } from '../../../base/domain/evidence/evidence.ts';
-import { hasLostPages, RESPONSES_STOPPED } from '../../../base/domain/evidence/outage.ts';
+import { hasLostPages, isLoneShift, isOfResponses } from '../../../base/domain/evidence/outage.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import {
   isAwaitingApproval,
@@ -112,7 +112,7 @@ const untilFirstWaitingRevert = (plans: readonly Plan[]): Omit<Offer, 'policy'> 
 /** How the planner sees a fix that has not helped, although its verification is still running. */
 const AS_FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
 
-const isStoppedResponses = ({ outage }: Evidence): boolean => outage?.reason === RESPONSES_STOPPED;
+const isStoppedResponses = ({ outage }: Evidence): boolean => isOfResponses(outage);
 
 /**
  * Someone may have stopped the responses on purpose, so every fix needs approval. Unless other requests fail too, only
@@ -165,8 +165,11 @@ export class Proposals {
       actions.filter(concernsOtherSteps),
     );
     if (offer === undefined) return undefined;
+    // Any client can cause a shift, so alone it gets no fix, not even by a rule.
+    const [first, ...others] = assessedCase.symptoms.filter(({ outage }) => !isLoneShift(outage));
+    if (first === undefined) return { policy: offer.policy, plans: [] };
     const plans = withRules(offer.plans, {
-      assessedCase,
+      assessedCase: { ...assessedCase, symptoms: [first, ...others] },
       actions,
       history: () =>
         assessedCase.incident ? actionsFor(this.#ports.state, assessedCase.incident) : [],

@@ -24,6 +24,7 @@ import {
   isRefusedToCallers,
   subjectKey,
 } from '../../../base/domain/evidence/evidence.ts';
+import { isLoneShift, isOfResponses } from '../../../base/domain/evidence/outage.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import {
@@ -216,7 +217,12 @@ const whyNoStepForCause = (
 const whyNoStep = (incidentCase: IncidentCase, shown: IncidentDiagnosis | null): Headline => {
   const { disturbance, outage, symptoms } = incidentCase;
   if (isFinding(incidentCase)) return open('NoRemedy', whyNoRemedyForFinding(symptoms[0]));
-  if (outage?.reason === 'ResponsesStopped' && !outage.isUnexplained)
+  if (outage?.isUnexplained && isLoneShift(outage))
+    return open(
+      'NoRemedy',
+      'this is only a warning, because no change or other clue points to a fault',
+    );
+  if (isOfResponses(outage) && !outage?.isUnexplained)
     return open(
       'NoRemedy',
       'this is only reported, because the change may be meant to deny these requests',

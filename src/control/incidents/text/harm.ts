@@ -77,7 +77,18 @@ export interface HarmText {
 
 /** Requests do not get to the pods, which may be healthy. */
 export const isUnreachable = (outage: IncidentFacts['status']['outage']): boolean =>
-  outage?.service !== undefined || outage?.reason === 'ResponsesStopped';
+  !outage?.shift && (outage?.service !== undefined || outage?.reason === 'ResponsesStopped');
+
+const ofShift = (facts: IncidentFacts, reading: Reading): HarmText | undefined => {
+  const { workload = '', shift } = facts.status.outage ?? {};
+  if (shift === undefined) return undefined;
+  const endedAt = clearedAt(facts, workload, 'Unavailable');
+  const { isPast, period } = periodOf(facts, reading, undefined, endedAt);
+  return {
+    workload,
+    text: `${workload} ${isPast ? 'gave' : 'has given'} fewer good responses ${period}: ${shift.percent} % instead of ${shift.formerPercent} %.`,
+  };
+};
 
 const ofService = (facts: IncidentFacts, reading: Reading): HarmText | undefined => {
   const { outage, diagnosis } = facts.status;
@@ -163,7 +174,10 @@ const ofShortage = (facts: IncidentFacts, reading: Reading): HarmText | undefine
 export const availabilityText = (facts: IncidentFacts, reading: Reading): HarmText | undefined =>
   isBatch(facts.spec.subject.workload)
     ? ofRuns(facts, reading)
-    : (ofService(facts, reading) ?? ofDownTime(facts, reading) ?? ofShortage(facts, reading));
+    : (ofShift(facts, reading) ??
+      ofService(facts, reading) ??
+      ofDownTime(facts, reading) ??
+      ofShortage(facts, reading));
 
 /** Says what has happened to the requests nearest to users. */
 export const requestsText = (facts: IncidentFacts, reading: Reading): HarmText | undefined => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The fourth line about an Incident: what a user should do. It advises only what can help. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { ReachedLimit } from '../../../api/reached-limit.ts';
 import type { ManualStep } from '../../../api/replication.ts';
@@ -7,6 +8,7 @@ import { isUndo } from '../../../base/domain/actions/action-traits.ts';
 import { EXPECTED_MEMORY } from '../../../base/domain/cluster/marks.ts';
 import type { Advice } from '../../../base/domain/diagnosis/advice.ts';
 import { isCausedByChange } from '../../../base/domain/diagnosis/fault.ts';
+import { isOfResponses } from '../../../base/domain/evidence/outage.ts';
 import { counted } from '../../../base/domain/text/format.ts';
 import { decisionArguments, requestOf } from '../../../kubernetes/objects/approval-request.ts';
 import {
@@ -148,8 +150,7 @@ const undoStep = (facts: IncidentFacts): Step | null => {
   const change = status.changes?.find(({ suspect }) => suspect);
   // The advice undoes the whole deploy with its owner's tool, and a patch would take the field from that.
   const { command: advised = 'kubectl' } = status.diagnosis?.nextStep ?? {};
-  const advisesOtherTool =
-    status.outage?.reason === 'ResponsesStopped' && !advised.startsWith('kubectl');
+  const advisesOtherTool = isOfResponses(status.outage) && !advised.startsWith('kubectl');
   if (change?.undoCommand === undefined || advisesOtherTool || isUndoneInVain(facts)) return null;
   const { kind, name, undoCommand } = change;
   const { origin, undo } = status.deploy ?? {};

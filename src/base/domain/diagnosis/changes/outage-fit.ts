@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists which changes can lead to each reason that Kubernetes gives for an outage. */
 
-import { isProgramFailure, type OutageReason } from '../../evidence/outage.ts';
+import { isProgramFailure, type OutageReason, SCALE } from '../../evidence/outage.ts';
 import { isEdit, isRemoval, type WorkloadChange } from '../change.ts';
 import type { ChangeCheckInput, FaultFacts } from './facts.ts';
 
@@ -62,6 +62,12 @@ const namedObject: Explains = (change, { outage }) =>
   change.object.kind === outage?.object?.kind &&
   change.object.name === outage.object.name;
 
+/** The outage follows a scaling of its workload. */
+const namedScaling: Explains = (change, { outage }) =>
+  change.kind === 'Replicas' &&
+  outage?.object?.kind === SCALE &&
+  outage.object.name === change.object.name;
+
 /** The pod template changed in a field that affects scheduling. */
 const placement = template(
   /nodeSelector|nodeName|affinity|tolerations|topology|scheduler|resources|ports|volumes/,
@@ -83,6 +89,7 @@ const EXPLANATIONS_BY_OUTAGE: Readonly<Record<string, readonly Explains[]>> = {
   ServiceProtocol: [service, template(/ports/)],
   RouteBackend: [service, (change) => change.kind === 'Route' && touches(change, /backends/)],
   ResponsesStopped: [namedObject],
+  ResponsesShifted: [namedObject, namedScaling],
   ScaledToZero: [(change) => change.kind === 'Replicas' && isRemoval(change)],
   ImageUnavailable: [template(/image/)],
   ConfigMissing: [missingConfigMap, template(/\.env|volume/)],

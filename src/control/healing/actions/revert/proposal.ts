@@ -116,7 +116,8 @@ const otherReaders = (
 
 /** Warns that pages which now respond with an error status may have been removed on purpose. */
 const withdrawnPages = ({ context }: Scope): string | false => {
-  const status = context.symptoms.find(({ outage }) => hasLostPages(outage))?.outage?.status;
+  const { outage } = context.symptoms.find((each) => hasLostPages(each.outage)) ?? {};
+  const { status } = outage?.shift ?? outage ?? {};
   return (
     status !== undefined &&
     `requests get status ${status}: if the deploy was meant to remove these pages, move them or put them behind a login, the revert publishes them again`

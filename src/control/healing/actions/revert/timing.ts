@@ -22,6 +22,7 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
+import { isOfPods } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
@@ -152,7 +153,7 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
     // callers report and an outage of its pods, but no fault of a Service.
     const explainsAll = symptoms.every((each) => {
       if (subjectKey(each) !== ref.uid) return showsInRequests(each);
-      const isPodOutage = each.outage !== undefined && each.outage.service === undefined;
+      const isPodOutage = each.outage !== undefined && isOfPods(each.outage);
       return isReportedByCallers(each) || isPodOutage;
     });
     const firstReadyMs = Math.min(
@@ -235,7 +236,7 @@ export const awaitedBy = (
  */
 const mayBeRolledBack = ({ first, suspect, context: { symptoms } }: Scope): boolean =>
   suspect.check !== 'BadStatements' &&
-  symptoms.every(({ outage }) => outage?.service === undefined) &&
+  symptoms.every(({ outage }) => !outage || isOfPods(outage)) &&
   (first.readyReplicas < first.presentReplicas ||
     symptoms.some((each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each)));
 

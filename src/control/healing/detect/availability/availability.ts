@@ -32,6 +32,7 @@ import type { EvidenceStore } from '../evidence-store.ts';
 import { withQuotedOutput } from '../investigate/probes.ts';
 import { withholdsIn } from '../investigate/withheld.ts';
 import type { PlatformWatch } from '../platform/platform-watch.ts';
+import { withShift } from '../stopped-responses/shift-findings.ts';
 import { StopWatch } from '../stopped-responses/stop-watch.ts';
 import { foldAlikeJobs } from './alike-jobs.ts';
 import type { EventsOf, Finding } from './finding.ts';
@@ -63,6 +64,7 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
       {
         trigger,
         platform: parsed.platform === true,
+        shifts: parsed.shifts === true,
         afterChangeMs,
         afterMs: durationMs(after),
         nodeWithinMs: durationMs(nodeWithin),
@@ -90,6 +92,7 @@ const recalledIn = oncePer((incidents: readonly Incident[]): ReadonlyMap<string,
       ...(suspect && { object: { kind: suspect.kind, name: suspect.name } }),
       reason: outage.reason,
       service: outage.service,
+      shift: outage.shift,
       sinceMs: Date.parse(diagnosis.since),
     });
   }
@@ -118,6 +121,7 @@ const outageOf = (finding: Finding, ready: number, workload: WorkloadFacts): Out
     ...(causedBy && { causedBy }),
     ...(object && { object }),
     ...(finding.status !== undefined && { status: finding.status }),
+    ...(finding.shift && { shift: finding.shift }),
     ...(finding.isUnexplained && { isUnexplained: true }),
     ...(doubt !== undefined && { doubt }),
   };
@@ -130,6 +134,7 @@ const stateText = (
   // Only a Job or CronJob has a note. It has no replicas to count.
   if (note !== undefined) return finding?.message ?? note;
   const count = `${ready} of ${desiredReplicas} replicas are Ready`;
+  if (finding?.shift) return finding.message;
   if (finding) return `${count}: ${finding.message}`;
   if (state !== 'waiting') return count;
   return ready < desiredReplicas
@@ -232,7 +237,14 @@ export class Availability {
       .filter(({ policy }) => triggersOf(policy).length > 0)
       .flatMap(({ targets }) => targets.workloads)
       .filter(({ desiredReplicas }) => desiredReplicas > 0);
-    this.#stops.round(runningWorkloads.map(({ ref }) => ref));
+    const withShifts = watched
+      .filter(({ policy }) => triggersOf(policy).some(({ shifts }) => shifts))
+      .flatMap(({ targets }) => targets.workloads)
+      .filter(({ desiredReplicas }) => desiredReplicas > 0);
+    this.#stops.round(
+      runningWorkloads.map(({ ref }) => ref),
+      withShifts.map(({ ref }) => ref),
+    );
     const watchers = watched.flatMap(({ policy, targets }) =>
       triggersOf(policy).map(({ trigger, ...limits }) => {
         const otherSymptoms = this.#store
@@ -297,19 +309,21 @@ export class Availability {
     const isWithheld = () => withholdsIn(state)(workload.ref);
     const eventsOf: EventsOf = (object) =>
       this.#lookups.eventsOf(object)?.map((each) => withQuotedOutput(each, isWithheld)) ?? null;
-    const key = `${workload.ref.uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform}`;
+    const key = `${workload.ref.uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform} ${limits.shifts}`;
     const recalled = this.#recalled(workload);
     // Triggers with the same parameters share one watch, which is evaluated once a round.
     const known = this.#watches.get(key);
     if (known !== undefined) return known.verdict;
-    const watch = previousWatches.get(key)?.watch ?? new WorkloadWatch(recalled, limits.nowMs);
+    const watch =
+      previousWatches.get(key)?.watch ??
+      new WorkloadWatch(recalled?.shift ? undefined : recalled, limits.nowMs);
     // A new watch may follow a restart of the operator, so the `StopWatch` gets the open Incident's finding too.
     if (recalled && !previousWatches.has(key)) this.#stops.recall(workload.ref, recalled);
     // Stopped responses may be intended, so they are the weaker evidence. They are left out while another trigger sees
     // failed requests, as opposed to slow ones.
     const isFailing = symptoms.some(({ detector }) => !DELAY_DETECTORS.includes(detector));
     const failingNodes = limits.platform ? this.#platform.failingNodes : undefined;
-    const verdict = watch.look(
+    const ofObjects = watch.look(
       {
         state,
         workload,
@@ -321,6 +335,9 @@ export class Availability {
       },
       { ...limits, eventsOf, nodes, failuresAt, failingNodes },
     );
+    const verdict = limits.shifts
+      ? withShift(ofObjects, this.#stops.shifts.of(workload.ref), symptoms)
+      : ofObjects;
     this.#watches.set(key, { watch, verdict });
     return verdict;
   }

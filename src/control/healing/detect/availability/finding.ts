@@ -12,7 +12,15 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 export interface Finding
   extends Pick<
     Outage,
-    'reason' | 'message' | 'service' | 'object' | 'doubt' | 'causedBy' | 'status' | 'isUnexplained'
+    | 'reason'
+    | 'message'
+    | 'service'
+    | 'object'
+    | 'doubt'
+    | 'causedBy'
+    | 'status'
+    | 'shift'
+    | 'isUnexplained'
   > {
   readonly sinceMs: UnixMs;
   /** What to do. */

@@ -34,14 +34,19 @@ import { ServiceWatch } from './services.ts';
 import { stoppedFinding, type WithChanges } from './stopped.ts';
 
 /** A workload that has been available for this long has recovered. */
-const CALM_MS = 30_000;
+export const CALM_MS = 30_000;
 /** Findings must last this long before an outage begins, so that a brief error in a slow start opens no Incident. */
 const CONFIRMATION_MS = 10_000;
 /** Replaces `CONFIRMATION_MS` for a finding that follows a change. */
 const CONFIRMATION_AFTER_CHANGE_MS = CONFIRMATION_MS / 2;
 
 /** The reasons of Incidents that name a Service without blaming it. */
-const ROUTE_REASONS: readonly unknown[] = ['RouteBackend', 'ScaledToZero', 'ResponsesStopped'];
+const ROUTE_REASONS: readonly unknown[] = [
+  'RouteBackend',
+  'ScaledToZero',
+  'ResponsesStopped',
+  'ResponsesShifted',
+];
 
 /** The result of one evaluation. */
 export interface AvailabilityVerdict {
@@ -58,7 +63,7 @@ export interface AvailabilityVerdict {
 
 /** What an open Incident records of the workload. A restarted operator continues the outage from it. */
 export interface Recalled
-  extends Pick<IncidentOutage, 'service' | 'reason' | 'message'>,
+  extends Pick<IncidentOutage, 'service' | 'reason' | 'message' | 'shift'>,
     Pick<Finding, 'object' | 'advice'> {
   readonly sinceMs: UnixMs;
 }

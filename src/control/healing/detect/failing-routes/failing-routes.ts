@@ -45,6 +45,7 @@ const toleranceOf = oncePer(({ spec }: HealingPolicy): { readonly share: number 
 
 /** Returns whether evidence explains failed requests. One missing replica does not: that can last for days. */
 const showsFailures = ({ detector, outage, classification }: Evidence): boolean => {
+  if (outage?.shift) return false;
   if (outage) return outage.service !== undefined || isAtLeast(outageLevel(outage), 'Failing');
   return classification === 'errors' || ['ErrorRate', 'Deadlock'].includes(detector);
 };

@@ -6,9 +6,14 @@
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
-import { isRestartOnly, type WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
+import {
+  isHomeostatChange,
+  isRestartOnly,
+  type WorkloadChange,
+} from '../../../../base/domain/diagnosis/change.ts';
 import { touches } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
-import type { StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
+import { isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
+import type { Shift, StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { CHANGED_MS, mayBreak } from '../availability/after-change.ts';
@@ -42,13 +47,14 @@ const appliedMs = (
 const changesBefore = (
   state: State,
   workload: WorkloadRef,
-  { sinceMs, latestMs }: StoppedRoute,
+  { sinceMs, latestMs }: StoppedRoute | Shift,
+  counts = (change: WorkloadChange) => mayBreak(change, true),
 ): readonly WorkloadChange[] => {
   const created = state.podsOf(workload.uid).map(({ facts }) => facts.createdAtMs);
   const newestPodMs = Math.max(...created.filter((ms) => ms <= latestMs));
   return state.changes
     .of(workload, sinceMs - PROGRESS_DEADLINE_MS)
-    .filter((each) => mayBreak(each, true) && (each.earliestMs ?? each.atMs) <= latestMs)
+    .filter((each) => counts(each) && (each.earliestMs ?? each.atMs) <= latestMs)
     .filter((each) => appliedMs(each, newestPodMs) >= sinceMs - CHANGED_MS)
     .toSorted((a, b) => Number(isRestartOnly(a)) - Number(isRestartOnly(b)) || b.atMs - a.atMs);
 };
@@ -88,6 +94,31 @@ const proxyComesFirst = (
   stop.isOfAllRoutes && (changesProgram(workloadChange) || workloadChange.atMs < proxyChange.atMs);
 
 /**
+ * A proxy may respond with 404 while a Service has no endpoints, as in a Recreate. That is no fault of this kind, so a
+ * pod must have been Ready for long enough that the proxy knows it.
+ */
+export const couldServe = ({ workload, seenMs }: StoppedRoute | Shift, state: State): boolean =>
+  state
+    .podsOf(workload.uid)
+    .some(
+      ({ facts, readySinceMs }) =>
+        !facts.deleting && (readySinceMs ?? seenMs) <= seenMs - APPLIED_MS,
+    );
+
+/** An autoscaler follows the traffic, so its scaling comes with any scanner. An unknown manager may be one. */
+export const isManualScaling = (change: WorkloadChange): boolean =>
+  change.kind === 'Replicas' &&
+  !isHomeostatChange(change) &&
+  (change.manager.startsWith('kubectl') || isDeployTool(change.manager)) &&
+  !/keda|scaler/i.test(change.manager);
+
+/** Picks the change of a workload that came just before its responses shifted. An edit goes before a scaling. */
+export const changeBehind = (shift: Shift, state: State): WorkloadChange | undefined =>
+  changesBefore(state, shift.workload, shift).find(
+    (each) => changesProgram(each) || each.kind === 'Route' || each.kind === 'Service',
+  ) ?? changesBefore(state, shift.workload, shift, isManualScaling)[0];
+
+/**
  * Picks the change to blame for a stop, and the workload that gets the Incident; `undefined`: no change explains it.
  * @param isWatched whether a workload can have an Incident
  */
@@ -96,16 +127,9 @@ export const blameFor = (
   state: State,
   isWatched: (uid: string) => boolean,
 ): Blame | undefined => {
-  const { workload, service, proxy, sign, seenMs, isOfAllRoutes } = stop;
-  // A proxy may respond with 404 while a Service has no endpoints, as in a Recreate. That is no stop of this kind, so a
-  // pod must have been Ready for long enough that the proxy knows it.
-  const couldServe = state
-    .podsOf(workload.uid)
-    .some(
-      ({ facts, readySinceMs }) =>
-        !facts.deleting && (readySinceMs ?? seenMs) <= seenMs - APPLIED_MS,
-    );
-  if (!couldServe || !state.routes.hasService(workload.namespace, service)) return undefined;
+  const { workload, service, proxy, sign, isOfAllRoutes } = stop;
+  if (!couldServe(stop, state) || !state.routes.hasService(workload.namespace, service))
+    return undefined;
   const workloadChange = changesBefore(state, workload, stop).find((each) =>
     fitsWorkload(each, stop),
   );

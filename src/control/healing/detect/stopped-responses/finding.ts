@@ -1,13 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Words the finding for a route whose good responses have stopped: after a change, or with a redirect that a probe
- * confirms.
+ * confirms. Also words that for a shift.
  */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
 import { changeClause, type WorkloadChange } from '../../../../base/domain/diagnosis/change.ts';
-import { isRedirect, RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
-import type { StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
+import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import {
+  type Corroboration,
+  isRedirect,
+  RESPONSES_SHIFTED,
+  RESPONSES_STOPPED,
+  SCALE,
+} from '../../../../base/domain/evidence/outage.ts';
+import type { Shift, StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
 import { redact } from '../../../../base/domain/text/redact.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
@@ -16,6 +23,7 @@ import { type Blame, changesProgram } from './blame.ts';
 
 const MAX_ADDRESS = 100;
 const MAX_PODS = 3;
+const TOO_MANY_REQUESTS = 429;
 /** A probe may be redirected this long before the stop, since the replicas may begin one after the other. */
 const EARLIER_MS = 120_000;
 
@@ -25,9 +33,11 @@ export const UNDO = {
   command: 'describe ingress',
 } as const;
 
+const statusText = (status: number): string => (status === 400 ? '4xx' : String(status));
+
 const signText = ({ sign, status }: StoppedRoute): string =>
   ({
-    backend: `requests now get status ${status === 400 ? '4xx' : status}`,
+    backend: `requests now get status ${statusText(status)}`,
     proxy: `the proxy now responds with status ${status}`,
     totals: 'the proxy now rejects requests instead of passing them on',
     none: 'the proxy no longer passes any request on',
@@ -36,7 +46,7 @@ const signText = ({ sign, status }: StoppedRoute): string =>
 const clauseOf = ({ object, operation }: WorkloadChange): string =>
   changeClause({ ...object, operation, fields: [] });
 
-const routeText = ({ address, service }: StoppedRoute): string =>
+const routeText = ({ address, service }: StoppedRoute | Shift): string =>
   address ? `for ${redact(address).slice(0, MAX_ADDRESS)}` : `from Service ${service}`;
 
 /**
@@ -94,4 +104,51 @@ export const redirectFinding = (
     status,
     isUnexplained: true,
   };
+};
+
+/** What is said about a shift that no change of its workload explains. */
+export const UNEXPLAINED = {
+  fix: 'find out in its log which requests get that status, and why',
+  doubt: 'clients can cause this too, and no change or other clue points to a fault',
+  isUnexplained: true,
+} as const;
+
+const percentOf = (share: number): string => `${Math.round(100 * share)} %`;
+
+export const shiftFinding = (shift: Shift, change: WorkloadChange | undefined): Finding => {
+  const { workload, service, status, formerShare, share, sinceMs, latestMs } = shift;
+  const fall = `good responses${service ? ` ${routeText(shift)}` : ''} fell from ${percentOf(formerShare)} to ${percentOf(share)}`;
+  const rise = `requests get status ${statusText(status)} in their place`;
+  const details = { status, formerShare, share, latestMs };
+  const finding = {
+    reason: RESPONSES_SHIFTED,
+    command: `logs ${workload.kind.toLowerCase()}/${workload.name}`,
+    ...(service !== undefined && { service }),
+  } as const;
+  if (!change)
+    return { ...finding, ...UNEXPLAINED, message: `${fall}; ${rise}`, sinceMs, shift: details };
+  const isScaling = change.kind === 'Replicas';
+  const text = isScaling
+    ? `${change.object.kind} ${change.object.name} was scaled`
+    : clauseOf(change);
+  // A rate limit is most likely meant by the change that brings it.
+  const corroboration =
+    status === TOO_MANY_REQUESTS ? undefined : ({ type: 'Deploy', text } as const);
+  return {
+    ...finding,
+    fix: UNDO.fix,
+    message: `${fall} after ${text}; ${rise}`,
+    sinceMs: Math.max(sinceMs, Math.min(change.atMs, latestMs)),
+    object: { kind: isScaling ? SCALE : change.object.kind, name: change.object.name },
+    shift: { ...details, corroboration },
+  };
+};
+
+/** The clue shows that there is a fault, but not yet its cause. */
+export const withCorroboration = (evidence: Evidence, corroboration: Corroboration): Evidence => {
+  const { outage } = evidence;
+  if (!outage?.shift) return evidence;
+  const doubt = outage.doubt && `${corroboration.text}, but that may not be the cause`;
+  const shift = { ...outage.shift, corroboration };
+  return { ...evidence, outage: { ...outage, shift, ...(doubt && { doubt }) } };
 };

@@ -2,18 +2,20 @@
 /**
  * Finds outages that show no server errors: a route that had good responses now gets only 4xx or redirects, or no
  * requests at all. The analysis detects such a stop. It becomes a finding only if a change explains it or a probe
- * confirms it. `Availability` calls `round`, and passes each finding to the watch of its workload.
+ * confirms it. A shift, which may be of a part of the responses, is in shift-findings.ts.
+ * `Availability` calls `round`, and passes each finding to the watch of its workload.
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
-import type { StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
+import type { Shift, StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
 import type { Recalled } from '../availability/workload-watch.ts';
 import { blameFor } from './blame.ts';
 import { findingOf, redirectFinding, UNDO } from './finding.ts';
+import { ShiftFindings } from './shift-findings.ts';
 
 /**
  * A finding ends when its route has had no requests for this long. Clients that give up are no recovery, but a route
@@ -31,12 +33,17 @@ interface StopFinding {
 }
 
 export class StopWatch {
+  readonly shifts: ShiftFindings;
   readonly #ports: Ports;
   readonly #eventsOf: EventsOf;
   /** By the uid of the workload. */
   readonly #findings = new Map<string, StopFinding>();
   #lastResult:
-    | { readonly stopped: readonly StoppedRoute[]; readonly serving: readonly string[] }
+    | {
+        readonly stopped: readonly StoppedRoute[];
+        readonly shifted: readonly Shift[];
+        readonly serving: readonly string[];
+      }
     | undefined;
   #hasSeenRoutes = false;
   #isQuerying = false;
@@ -44,6 +51,7 @@ export class StopWatch {
   constructor(ports: Ports, eventsOf: EventsOf) {
     this.#eventsOf = eventsOf;
     this.#ports = ports;
+    this.shifts = new ShiftFindings(ports);
   }
 
   of({ uid }: WorkloadRef): Readonly<StopFinding> | undefined {
@@ -59,10 +67,9 @@ export class StopWatch {
    * Takes over the finding in an open Incident. After a restart the analysis has never seen the route work, so it
    * finds no stop.
    */
-  recall(
-    { uid }: WorkloadRef,
-    { reason, message, service, sinceMs, object, advice }: Recalled,
-  ): void {
+  recall({ uid }: WorkloadRef, recalled: Recalled): void {
+    const { reason, message, service, sinceMs, object, advice } = recalled;
+    this.shifts.recall(uid, recalled);
     if (reason !== RESPONSES_STOPPED || this.#findings.has(uid)) return;
     const finding: Finding = {
       reason,
@@ -79,14 +86,15 @@ export class StopWatch {
   /**
    * Updates the findings from the last result of the analysis, and starts the next query.
    * @param workloads those that have the trigger, and are not scaled to zero
+   * @param withShifts those of them whose trigger reports shifts
    */
-  round(workloads: readonly WorkloadRef[]): void {
+  round(workloads: readonly WorkloadRef[], withShifts: readonly WorkloadRef[]): void {
     const { state } = this.#ports;
     // A cluster without routes needs no queries. Once one has been seen they go on, since its deletion is a stop too.
     this.#hasSeenRoutes ||=
       this.#findings.size > 0 ||
       workloads.some(({ namespace }) => state.routes.in(namespace).length > 0);
-    if (!this.#hasSeenRoutes) return;
+    if (!this.#hasSeenRoutes && withShifts.length === 0) return;
     const watched = new Map(workloads.map((each) => [each.uid, each]));
     const { stopped = [], serving = [] } = this.#lastResult ?? {};
     for (const stop of stopped) this.#explain(stop, (uid) => watched.has(uid));
@@ -95,6 +103,15 @@ export class StopWatch {
       if (!workload || !this.#lasts(workload, current, stopped, serving))
         this.#findings.delete(uid);
     }
+    // A stop that is reported for the proxy must not give each of its applications a warning too.
+    const isExplained = ({ workload }: Shift): boolean =>
+      this.routesOf(workload).some(
+        ({ isOfAllRoutes, proxy }) => isOfAllRoutes && proxy && this.of(proxy),
+      );
+    this.shifts.round(
+      withShifts,
+      this.#lastResult?.shifted.filter((each) => !isExplained(each)),
+    );
     if (!this.#isQuerying) void this.#query();
   }
 

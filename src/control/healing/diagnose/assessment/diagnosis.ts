@@ -116,7 +116,8 @@ const adviceOf = (
     ? outagesIn(namespace, incidentCase)[0]?.outage
     : incidentCase.outage;
   // The advice on a change goes before that on the suspects, because it names the very object to fix.
-  const stopAdvice = outage?.reason === 'ResponsesStopped' ? adviceOnStop(weighing) : undefined;
+  const mayBeIntended = outage?.reason === 'ResponsesStopped' || (outage?.shift && outage.object);
+  const stopAdvice = mayBeIntended ? adviceOnStop(weighing) : undefined;
   const changeAdvice = stopAdvice ?? adviceOnCause(conclusion);
   if (changeAdvice) return changeAdvice;
   return adviceFor(shown.suspects, shown.isConfirmed, {

@@ -5,7 +5,7 @@
  * for it, or makes it a fault of its own. `outageCause` later decides whether the outage is the cause to report.
  */
 
-import type { IncidentOutage } from '../../../../api/unavailable.ts';
+import { type IncidentOutage, OUTAGE_LIMITS } from '../../../../api/unavailable.ts';
 import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import {
   type Disturbance,
@@ -48,7 +48,12 @@ export const isOutage = (evidence: Evidence): evidence is OutageEvidence =>
 
 /** Returns whether a fault has an outage with a reason, such as a missing image, that no other Incident can explain. */
 export const hasOwnReason = ({ symptoms }: Fault): boolean =>
-  symptoms.some((each) => isOutage(each) && !isProgramFailure(each.outage.reason));
+  symptoms.some(
+    (each) =>
+      isOutage(each) &&
+      !isProgramFailure(each.outage.reason) &&
+      !(each.outage.shift && each.outage.isUnexplained),
+  );
 
 const namespaceOf = ({ subject }: Evidence): string => subject.pod.namespace;
 
@@ -254,7 +259,7 @@ export const outageStatus = (
 ): IncidentOutage | undefined => {
   const [first] = fault === null ? [] : outagesIn(namespace, fault);
   if (first === undefined) return before;
-  const { reason, message, ready, desired, nodes, service, causedBy } = first.outage;
+  const { reason, message, ready, desired, nodes, service, causedBy, shift } = first.outage;
   return {
     reason,
     message,
@@ -262,6 +267,16 @@ export const outageStatus = (
     desired,
     ...(service !== undefined && { service }),
     ...(causedBy && { causedBy }),
+    ...(shift && {
+      shift: {
+        status: shift.status,
+        formerPercent: Math.round(100 * shift.formerShare),
+        percent: Math.round(100 * shift.share),
+        ...(shift.corroboration && {
+          corroboration: shift.corroboration.text.slice(0, OUTAGE_LIMITS.message),
+        }),
+      },
+    }),
     nodes: [...nodes],
     workload: first.subject.workload?.name ?? '',
   };

@@ -11,7 +11,7 @@ import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
 import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
 import { type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
-import { RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
+import { isOfResponses } from '../../../../base/domain/evidence/outage.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { fitsLabels } from '../../detect/availability/services.ts';
@@ -165,7 +165,7 @@ const symptomToMeasure = ({ workload, pods, symptoms }: TrialSubject): Evidence 
     FAILING_POD_REASONS.includes(each.outage?.reason ?? ''),
   );
   const errors = ownSymptoms.find(({ detector }) => detector === 'ErrorRate');
-  const stoppedResponses = ownSymptoms.find((each) => each.outage?.reason === RESPONSES_STOPPED);
+  const stoppedResponses = ownSymptoms.find((each) => isOfResponses(each.outage));
   if (errors && pods.some(({ ready }) => ready)) return errors;
   return outage ?? errors ?? stoppedResponses;
 };
@@ -234,7 +234,7 @@ const turnOf = (
   if (!evidence || !pod) return undefined;
   // A backend that is not Ready has a symptom, and with it a trial, of its own.
   if (pods.some(({ ready }) => !ready)) return undefined;
-  const hasStoppedResponding = evidence.outage?.reason === RESPONSES_STOPPED;
+  const hasStoppedResponding = isOfResponses(evidence.outage);
   // The responses may have been stopped on purpose, so no backend is restarted on a mere guess.
   if (hasStoppedResponding && !isNamed) return undefined;
 
