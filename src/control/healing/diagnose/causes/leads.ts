@@ -24,6 +24,7 @@ import { rankOfClass } from '../../../../base/domain/telemetry/logs/error-classe
 import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { shareProtocol } from '../../../../base/domain/telemetry/logs/protocols.ts';
 import { isLeftOver } from '../../../incidents/text/diagnosis.ts';
+import { mayBeOfRejection } from '../../detect/stopped-responses/corroboration.ts';
 import { detectsDelay } from '../faults/cases.ts';
 import type { Backend, Decision, Fault, Leads, Surroundings } from '../model.ts';
 import { mustLastUntilMs } from './backends.ts';
@@ -162,6 +163,18 @@ const possibleBackends = (
   );
 };
 
+/** If the only symptom is a shift of responses, what the rejected requests leave in the logs on their way is no lead. */
+const isOfShiftedRequests = (
+  error: ErrorClue,
+  { symptoms }: Fault,
+  client: WorkloadRef,
+  around: Surroundings,
+): boolean =>
+  symptoms.every(({ outage }) => outage?.shift && mayBeOfRejection(error, outage.shift.status)) &&
+  [client, ...backendsOf(around, client.uid).map(({ server }) => server)].some(
+    ({ uid }) => uid === error.workload.uid,
+  );
+
 export const leadsOf = (
   fault: Fault,
   client: WorkloadRef,
@@ -178,7 +191,8 @@ export const leadsOf = (
   );
   const errors = clues
     .filter((each) => each.type === 'Error')
-    .filter((each) => (each.continues || each.lastMs >= lastedUntilMs) && isSignificant(each));
+    .filter((each) => (each.continues || each.lastMs >= lastedUntilMs) && isSignificant(each))
+    .filter((each) => !isOfShiftedRequests(each, fault, client, around));
   const hangs =
     ['Silent', 'Slow'].includes(fault.disturbance?.suspects[0].kind ?? '') ||
     fault.symptoms.some(detectsDelay) ||
