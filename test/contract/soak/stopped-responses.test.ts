@@ -60,9 +60,6 @@ const CONTROLS: [string, Event[], Partial<Service>?, string?][] = [
   ],
   ['a move to another controller', [event('bad-route class'), NIGHT]],
   ['a scaling to zero for the night', [STOPPED, NIGHT]],
-  ['a rate limit', [event('denial middleware', 429)]],
-  ['denials without a change', [event('denial expired-token', 403)], {}, 'spans'],
-  ['redirects that no probe confirms', [event('denial expired-token', 302)]],
   ['an uninstall', [event('denial uninstall')]],
   [
     'a Recreate that also edits the Ingress',
@@ -70,6 +67,13 @@ const CONTROLS: [string, Event[], Partial<Service>?, string?][] = [
     RECREATE,
     'spans',
   ],
+];
+
+/** These are no stop, but a shift. */
+const WARNINGS: [string, Event[], undefined?, string?][] = [
+  ['a rate limit', [event('denial middleware', 429)]],
+  ['denials without a change', [event('denial expired-token', 403)], undefined, 'spans'],
+  ['redirects that no probe confirms', [event('denial expired-token', 302)]],
 ];
 
 describe.each([
@@ -153,6 +157,17 @@ describe.each([
     const { incidents } = await recordOf([STOPPED], AT_S + FOR_S - 10);
     expect(incidents.at(-1)?.object.status?.outage).toMatchObject({ reason: 'ScaledToZero' });
   });
+
+  for (const [name, events] of WARNINGS.filter(isRun))
+    it(`at most warns of ${name}`, async () => {
+      const { incidents, records, pages } = await recordOf(events, AT_S + FOR_S);
+      const reasons = incidents.flatMap(({ object }) => object.status?.outage?.reason ?? []);
+      expect([reasons.filter((each) => each !== 'ResponsesShifted'), records, pages]).toEqual([
+        [],
+        [],
+        [],
+      ]);
+    });
 
   for (const [name, events, wiki] of CONTROLS.filter(isRun))
     it(`opens nothing for ${name}`, async () => {
