@@ -287,6 +287,7 @@ const DIAGNOSIS_STEPS = [
   'assessment/rollback-proof.ts',
   'assessment/contradiction.ts',
   'assessment/victims.ts',
+  'recovery/reader.ts',
 ];
 
 /** All that each controller may import of `diagnose`. Keep it to three files: a controller only runs the stages. */

@@ -53,5 +53,6 @@ spec:
       revert:
         afterHook: RequireApproval # asks after a hook that shows no sign of a migration
         fewReplicas: RequireApproval # while requests fail, also asks if a workload with one or two replicas has to stop a pod first
+        workers: RequireApproval # also asks if a worker of the same release has to stop its pods first
     - { name: try-more, raiseLimit: { maxMemory: 4Gi, maxCpu: 4000m } } # asks to try a higher limit after repeated OOM kills, or when CPU is throttled
     - { name: try-restart, restartWorkload: {} } # asks to try a new pod when all pods fail, and replaces the others if that helps

@@ -2,6 +2,26 @@
 import { z } from 'zod';
 import { objectNameSchema, timeSchema } from './scalars.ts';
 
+const remainingSchema = z.object({
+  type: z
+    .string()
+    .max(63)
+    .describe(
+      'Responses: good responses are not back at their former share. LoggedError: a workload still logs the error of the fault.',
+    ),
+  workload: objectNameSchema.describe('Name of the workload.'),
+  formerGoodPercent: z
+    .int32()
+    .min(0)
+    .max(100)
+    .optional()
+    .describe('For Responses: the share of good responses before the fault.'),
+  message: z.string().max(512).describe('What is still wrong.'),
+  since: timeSchema.describe('When it was first seen.'),
+});
+
+export type RemainingHarm = z.output<typeof remainingSchema>;
+
 /** Schema of `Incident.status.harm`. */
 export const incidentHarmSchema = z
   .object({
@@ -24,6 +44,9 @@ export const incidentHarmSchema = z
       .boolean()
       .optional()
       .describe('Only additional pods fail: all desired replicas still serve.'),
+    remaining: remainingSchema
+      .optional()
+      .describe('Harm that goes on although the alarms have ended. It delays `recoveredAt`.'),
     recoveredAt: timeSchema
       .optional()
       .describe('When the symptoms were seen to have ended. A fix may still be being verified.'),

@@ -97,6 +97,8 @@ export interface Service {
   readonly portName?: string;
   /** A setting names a database outside the cluster. */
   readonly hasManagedDatabase?: boolean;
+  /** It does the background work of this application, with its image and in its Helm release. */
+  readonly worksFor?: string;
   /** It works in an emptyDir. */
   readonly hasScratch?: boolean;
   readonly strategy: 'default' | 'surge' | 'in-place' | 'recreate';

@@ -87,6 +87,7 @@ const flags = benchFlags({
     about:
       'seeds give episodes in which more responses are 3xx or 4xx, mostly for a harmless reason',
   },
+  workers: { type: 'boolean', default: false, about: 'seeds give an application with a worker' },
   rules: { type: 'boolean', default: false, about: 'seeds give episodes with alerts and rules' },
   logs: { type: 'boolean', default: false, about: 'the pods log, and the operator reads that' },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
@@ -129,6 +130,7 @@ const suite =
       'backends',
       'waivers',
       'shifts',
+      'workers',
       'rules',
     ] as const
   ).find((each) => flags[each]) ?? 'half-hours';

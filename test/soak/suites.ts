@@ -15,6 +15,7 @@ import { drawTrial } from './draw-trial.ts';
 import { drawEdge } from './edge/draw.ts';
 import { drawShifts } from './shifts/draw.ts';
 import { drawWaivers } from './waivers/draw.ts';
+import { drawWorkers } from './workers/draw.ts';
 
 const pulling = (draw: typeof drawEpisode) => (seed: number) => withPulls(draw(seed));
 
@@ -36,6 +37,7 @@ export const SUITES = {
   backends: drawBackends,
   waivers: drawWaivers,
   shifts: (seed: number) => drawShifts(seed),
+  workers: drawWorkers,
 };
 
 /** Rules have episodes of another shape. */

@@ -66,6 +66,7 @@ actions:
     revert:
       afterHook: RequireApproval
       fewReplicas: RequireApproval
+      workers: RequireApproval
   - name: try-more
     raiseLimit:
       maxMemory: 4Gi

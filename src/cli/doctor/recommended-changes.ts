@@ -144,6 +144,7 @@ export const RECOMMENDED_CHANGES = `
     revert:
       afterHook: RequireApproval
       fewReplicas: RequireApproval
+      workers: RequireApproval
   comment: ""
 - path:
     - actions

@@ -14,7 +14,7 @@ export const outcomeOf = ({
   if (state !== 'Resolved') return {};
   if (outcome !== undefined) return { outcome, outcomeDoubt };
   if (reason === 'Effective') return { outcome: 'Healed' };
-  return reason === 'SubjectGone' || reason === 'NoData' || reason === NOT_WATCHED
+  return ['SubjectGone', 'NoData', 'PartlyRecovered', NOT_WATCHED].includes(reason ?? '')
     ? { outcome: 'NoLongerObserved' }
     : { outcome: 'NoLongerObserved', outcomeDoubt: 'FixUnknown' };
 };

@@ -160,19 +160,18 @@ const healed = (action: string, reason: string) => ({
 const webCrashes = ({ containers: [{ image, args }] }: Json): boolean => image === 'web:2' && !args;
 
 describe.each(['rollback', 'revert'])('%s', (action) => {
-  const released = action === 'revert' ? ['web'] : ['web', 'worker'];
   const withHook = async (hook: Hook & { isBefore?: boolean; web?: string }, steps = NEWEST) => {
     const chart = await installed(withWorker, only(action, steps));
     const { stage, logs, run, upgrade } = chart;
     Object.assign(logs, { hook: hook.log, web: hook.web ?? '' });
     stage.crashes = webCrashes;
-    if (!hook.isBefore) upgrade(released, action === 'revert');
+    if (!hook.isBefore) upgrade(['web', 'worker'], action === 'revert');
     const end = startHook(stage, hook);
     if (hook.seconds) {
       await run(hook.seconds);
       end();
     }
-    if (hook.isBefore) upgrade(released, action === 'revert');
+    if (hook.isBefore) upgrade(['web', 'worker'], action === 'revert');
     await run(240);
     return chart;
   };
@@ -212,7 +211,7 @@ describe.each(['rollback', 'revert'])('%s', (action) => {
     const { stage, run, upgrade, outcome } = await installed(withWorker, only(action));
     const schemaAtMs = stage.clock.wallMs() + 100_000;
     stage.cluster.configured = () => ({ startS: 1, schemaAtMs });
-    upgrade(released, action === 'revert');
+    upgrade(['web', 'worker'], action === 'revert');
     const end = startHook(stage, {});
     await run(100);
     end();
@@ -227,7 +226,7 @@ describe.each(['rollback', 'revert'])('%s', (action) => {
       startS: 1,
       ...(webCrashes(spec) && { crashAfterS: 0 }),
     });
-    upgrade(released, action === 'revert');
+    upgrade(['web', 'worker'], action === 'revert');
     const end = startHook(stage, {});
     await run(15);
     end();

@@ -64,6 +64,7 @@ const SHARED = [
   'No false page',
   'Owner notified',
   'Attended minutes',
+  'True recovery',
 ];
 
 export const BACKEND_ORACLES: readonly Oracle[] = [

@@ -44,6 +44,7 @@ const autoscalerOf = (service: Service) => {
 /** Creates all objects of a workload, which has no replicas yet. */
 export const installRelease = ({ server, clock }: Api, service: Service): void => {
   install(server, service, templateOf(service, 0), clock.wallMs());
+  if (service.worksFor) server.remove(SERVICES, metadataOf(service));
   if (service.rps > 0) {
     const ingress = ingressOf(service);
     noteWrite(

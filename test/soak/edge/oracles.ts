@@ -247,6 +247,26 @@ const attended = oracle('Attended minutes', 0.98, (run) =>
   ),
 );
 
+/** A recovery is false if the users of its namespace fail in the half minute before it, and in the one after. */
+const trueRecovery = oracle('True recovery', 1, (run) =>
+  [...Map.groupBy(run.recorder.incidents, ({ object }) => object.metadata.uid).values()].flatMap(
+    (versions) => {
+      const claim = versions.find(({ object }) => object.status?.harm?.recoveredAt);
+      if (claim === undefined) return [];
+      const [{ atS }, { namespace, name }] = [claim, claim.object.metadata];
+      const halves = [atS - MINUTE_S / 2, atS];
+      const isFalse = halves.every((fromS) =>
+        run.truth!.isFailing(namespace, fromS, fromS + MINUTE_S / 2),
+      );
+      return {
+        about: 'Incident',
+        ...resultOf(!isFalse, null),
+        message: `Incident ${name} reported a recovery at ${timeOf(atS)}, while requests still failed`,
+      };
+    },
+  ),
+);
+
 export const EDGE_ORACLES: readonly Oracle[] = [
   needed,
   helpful,
@@ -258,4 +278,5 @@ export const EDGE_ORACLES: readonly Oracle[] = [
   trueSymptom,
   healed,
   attended,
+  trueRecovery,
 ];

@@ -10,6 +10,7 @@ import { namespaceOf, PROXY, type Service } from '../episode.ts';
 import { isMixOn, rejectionsIn } from '../shifts/events.ts';
 import { arrivalsOf, statusesOf } from '../shifts/mix.ts';
 import { ROUTES, STATUS } from '../telemetry/histograms.ts';
+import { lacksWorker } from '../workers/events.ts';
 import { type Context, type Gateway, REFUSED, type Result } from '../world/traffic.ts';
 import type { Pod, World } from '../world/world.ts';
 import { hostOf, INGRESSES, MIDDLEWARES, PORT, SERVICES } from './manifests.ts';
@@ -21,6 +22,8 @@ const CLIENT_CLOSED = 499;
 const IN_OTHERS: Readonly<Record<number, number>> = { 502: 503, [CLIENT_CLOSED]: 504 };
 export const OWN_MS = 0.2;
 const SCANS_PER_S = 4;
+/** These requests fetch what a worker has made, and get 409 until it is ready. */
+const SHARE_WITH_TASKS = 0.4;
 /** Above the ids of all other spans. */
 const FIRST_SCAN_ID = 2 ** 30;
 
@@ -188,10 +191,15 @@ export class Traefik implements Gateway {
     const setup = isServed ? undefined : this.#lasting('setup-page', application);
     const denial =
       pod.program.status ?? (this.#lasting('expired-token', application) ?? setup)?.size;
+    const awaitsTask =
+      STATUS[outcome] === 200 &&
+      lacksWorker(this.#world, application.name) &&
+      this.#random.uniform() < SHARE_WITH_TASKS;
     const jitterMs =
       (this.#lasting('jitter', application)?.size ?? 0) * this.#random.between(0.5, 1.5);
     return {
-      status: ms > CLIENT_TIMEOUT_MS ? CLIENT_CLOSED : (denial ?? STATUS[outcome]),
+      status:
+        ms > CLIENT_TIMEOUT_MS ? CLIENT_CLOSED : (denial ?? (awaitsTask ? 409 : STATUS[outcome])),
       ms: Math.min(CLIENT_TIMEOUT_MS, ms + jitterMs + OWN_MS),
       route,
       upstream: pod.ip,

@@ -106,6 +106,7 @@ export class Logging {
           hung !== undefined && format(hung),
           !this.#started.has(process) && format('connect ECONNREFUSED 127.0.0.1:4317'),
           this.#dice.chance(1 / everyS) && `${ACCESS}\n${format(noise)}`,
+          ...this.#repeated(pod).map(format),
           leftMs <= 1_000 && 'panic: runtime error: index out of range [3] with length 3',
         ];
         this.#started.add(process);
@@ -121,6 +122,10 @@ export class Logging {
       const line = this.#dice.pick(REJECTION_LINES[status] ?? ['redirected to the login']);
       if (format && pod.process) this.#logs.write(pod, clock.wallMs(), format(line));
     }
+  }
+
+  #repeated({ program: { repeats } }: Pod): readonly string[] {
+    return repeats !== undefined && this.#world.nowS % 10 === 0 ? [repeats] : [];
   }
 
   operation(operation: Operation): void {

@@ -35,7 +35,10 @@ export const metadataOf = (service: Service) => {
     name,
     namespace,
     labels: { app: name, 'app.kubernetes.io/managed-by': 'Helm' },
-    annotations: { 'meta.helm.sh/release-name': name, 'meta.helm.sh/release-namespace': namespace },
+    annotations: {
+      'meta.helm.sh/release-name': service.worksFor ?? name,
+      'meta.helm.sh/release-namespace': namespace,
+    },
   };
 };
 
@@ -60,6 +63,12 @@ const managedAddressOf = ({ setup, hasManagedDatabase }: Service) =>
   hasManagedDatabase && !setup?.hidesAddress
     ? [{ name: 'DB_HOST', value: 'shop.databases.example.com' }]
     : [];
+
+const programOf = ({ name, worksFor }: Service): string => worksFor ?? name;
+
+/** Only this distinguishes a worker from the application whose image it runs. */
+const queuesOf = ({ worksFor }: Service) =>
+  worksFor ? [{ name: 'QUEUES', value: 'default' }] : [];
 
 export const SIDECAR = {
   name: 'proxy',
@@ -123,12 +132,13 @@ export const templateOf = (service: Service, version: number): Json => {
       : [];
   const container = {
     name: CONTAINER,
-    image: imageOf(name, version),
+    image: imageOf(programOf(service), version),
     env: [
       { name: 'LOG_LEVEL', value: 'info' },
       ...env,
       ...addressesOf(service),
       ...managedAddressOf(service),
+      ...queuesOf(service),
     ],
     ...commandLine,
     ...(isPrivileged(service) && { securityContext: { privileged: true } }),

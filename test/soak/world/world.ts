@@ -41,6 +41,8 @@ export interface Program extends Startup {
   readonly defect?: Defect;
   /** What a shared ingress gets from it in place of 200. */
   readonly status?: number;
+  /** An error that it logs every ten seconds. */
+  readonly repeats?: string;
   readonly growth?: Growth;
   /** Until it listens, it grows to this share of its limit. */
   readonly startPeak?: number;

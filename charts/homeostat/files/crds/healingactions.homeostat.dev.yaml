@@ -1445,6 +1445,12 @@ spec:
                             - RequireApproval
                             - Refuse
                           description: "What to do if a Job ran with the new image, but nothing shows that it has migrated data. RequireApproval: it asks, with a warning, also if `afterMigration` is Refuse; for a hook that is named as a migration, only in a total outage or while only previous pods serve. Defaults to Refuse, which counts every such Job as a migration."
+                        workers:
+                          type: string
+                          enum:
+                            - RequireApproval
+                            - Refuse
+                          description: "What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, and no Service selects it. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse."
                         restartPods:
                           type: boolean
                           description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
@@ -1610,6 +1616,7 @@ spec:
                   enum:
                     - Effective
                     - Ineffective
+                    - PartlyRecovered
                     - OOMKilled
                     - PDBBlocked
                     - RBACDenied
@@ -2010,6 +2017,7 @@ spec:
                           enum:
                             - Effective
                             - Ineffective
+                            - PartlyRecovered
                             - OOMKilled
                             - PDBBlocked
                             - RBACDenied

@@ -678,6 +678,41 @@ spec:
                     contained:
                       type: boolean
                       description: "Only additional pods fail: all desired replicas still serve."
+                    remaining:
+                      type: object
+                      properties:
+                        type:
+                          type: string
+                          maxLength: 63
+                          description: "Responses: good responses are not back at their former share. LoggedError: a workload still logs the error of the fault."
+                        workload:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          description: Name of the workload.
+                        formerGoodPercent:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 100
+                          description: "For Responses: the share of good responses before the fault."
+                        message:
+                          type: string
+                          maxLength: 512
+                          description: What is still wrong.
+                        since:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When it was first seen.
+                      required:
+                        - type
+                        - workload
+                        - message
+                        - since
+                      description: Harm that goes on although the alarms have ended. It delays `recoveredAt`.
                     recoveredAt:
                       type: string
                       maxLength: 40

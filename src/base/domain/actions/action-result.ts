@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Reads the result of a finished HealingAction. An action can pass its verification and still get no credit, because
- * the recovery did not follow the action. Such an action is called uncredited.
+ * the recovery did not follow the action, or is only partial. Such an action is called uncredited.
  */
 import type { ActionSummary } from './healing.ts';
 
@@ -11,7 +11,7 @@ interface Result {
 }
 
 export const isUncredited = ({ phase, reason }: Result): boolean =>
-  phase === 'Inconclusive' && reason === 'SignalCleared';
+  phase === 'Inconclusive' && (reason === 'SignalCleared' || reason === 'PartlyRecovered');
 
 /**
  * Returns the phase that decides what a policy may do next. An uncredited action counts as a success here, because

@@ -338,6 +338,8 @@ export interface PredictedState {
   readonly desiredReplicas: number;
   /** In the present state: an approver may accept that one of two pods, or the only one, stops before its replacement runs. */
   readonly mayStopOne?: boolean;
+  /** In the present state: the pods serve no requests, and an approver may accept that all of them stop for a while. */
+  readonly mayPause?: boolean;
   /** In the present state: the stricter default limits apply, even if every replica stays Ready. */
   readonly countsAsDisruptive?: true;
 }

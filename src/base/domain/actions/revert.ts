@@ -75,6 +75,10 @@ export interface RevertProposal {
   readonly deploy?: DeploySpan & { readonly count: number };
   /** The workloads whose pods the revert may replace, as `Kind/name`. The HealingAction's workload comes first. */
   readonly workloads?: readonly string[];
+  /** Those of them that were changed like the first, and that no Service selects. */
+  readonly workers?: readonly string[];
+  /** Several workloads have the suspect setting, so a rollback of one would undo only half of the fault. */
+  readonly isIndivisible?: true;
   /** The workloads that the diagnosis blames, as `Kind/name`. They do not count as dependents. */
   readonly failing?: readonly string[];
   /** If there are any, the revert is refused. */

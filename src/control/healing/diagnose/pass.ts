@@ -84,6 +84,8 @@ import type {
   Stage,
   Surroundings,
 } from './model.ts';
+import { withRemainingHarm } from './recovery/reader.ts';
+import { withoutRemovedCause } from './recovery/removed-cause.ts';
 import { VerdictReader } from './release/reader.ts';
 
 /** What the diagnosis shares with the rest of the control loop. */
@@ -196,8 +198,10 @@ export class DiagnosisPass {
   }
 
   /** Part 2: decides the cause of one Incident. */
-  async diagnose(update: Update, watched: Iterable<WatchedPolicy>): Promise<DiagnosedIncident> {
+  async diagnose(grouped: Update, watched: Iterable<WatchedPolicy>): Promise<DiagnosedIncident> {
     const { state } = this.#ports;
+    // If the alarms have ended: has the harm too?
+    const update = await withRemainingHarm(this.#ports, this.#parts.cluesOf, grouped);
     const { incident, incidentCase } = update;
     const ownCase = ownCaseOf(update);
     const actions = ofOccurrence(incident, actionsFor(state, incident));
@@ -320,7 +324,7 @@ export const assess = (
 ): Assessment => {
   const findings = hasFaultToDiagnose(input)
     ? assessFault(input, previous, stage)
-    : { ...previous, decision: undefined };
+    : { ...withoutRemovedCause(previous, input.update), decision: undefined };
   const proven = findings.reportedCause && confirmByRollback(findings.reportedCause, input.actions);
   const reportedCause = proven && withContradiction(proven, findings, input);
   return assessmentOf({ ...findings, reportedCause }, input, stage);

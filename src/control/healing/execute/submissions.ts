@@ -67,6 +67,9 @@ const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
   // The next plan is a revert that is known to be impossible. It is submitted only for its explanation, which is useful
   // only if this plan has found no way back either.
   if (next.revert?.refusal) return reason === 'NoWayBack';
+  // Half of a release is undone only where the whole of it never can be. Any other refusal may end.
+  if (plan.revert?.isIndivisible && isUndo(next.step.action))
+    return reason === 'RBACDenied' || reason === 'NoWayBack';
   // A rollback may be possible where a revert is not. But if the revert has to wait, as for another request about
   // the same deploy, so does the rollback.
   if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';

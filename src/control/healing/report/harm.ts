@@ -32,7 +32,7 @@ const POD_NAME_SUFFIX = /-[^-]+-[^-]+$/;
 type State = Pick<ClusterState, 'workloads' | 'podsOf' | 'releasedPods' | 'isCurrent'>;
 type Input = Pick<
   Update,
-  'incident' | 'before' | 'problems' | 'recovery' | 'supersededBy' | 'availability'
+  'incident' | 'before' | 'problems' | 'recovery' | 'remaining' | 'supersededBy' | 'availability'
 >;
 
 interface Replicas {
@@ -204,7 +204,7 @@ const isContained = (input: Input, replicasIn: ReplicasLookup): boolean => {
 };
 
 export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentHarm | undefined => {
-  const { incident, problems } = input;
+  const { incident, problems, remaining } = input;
   // A stored status without `problems` means that the CRD was not upgraded, and drops `harm` too. Its times would then
   // be new in each pass and cause a write each time, so nothing is reported.
   if (incident.status !== undefined && incident.status.problems === undefined) return undefined;
@@ -222,10 +222,11 @@ export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentH
     ? before?.recoveredAt
     : recoveryTime(input, replicasIn, pods);
 
-  if (!pods && !contained && !recoveredAt) return undefined;
+  if (!pods && !contained && !remaining && !recoveredAt) return undefined;
   return {
     ...(pods && { pods }),
     ...(contained && { contained }),
+    ...(remaining && { remaining }),
     ...(recoveredAt && { recoveredAt }),
   };
 };

@@ -134,7 +134,7 @@ const withoutSymptom = (input: CaseReportInput): Headline => {
   );
   if (resolution !== undefined) return resolution;
   return recovery.state === 'Firing'
-    ? open('Detected', recovery.message)
+    ? open(input.remaining ? 'PartlyRecovered' : 'Detected', recovery.message)
     : open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
 };
 

@@ -213,11 +213,12 @@ export const impactText = (
     running !== null && forecastText(facts, running, reading),
     isSpared && (facts.status.state === 'Resolved' ? 'no OOM kill' : 'no OOM kill so far'),
   );
-  const { quorum, state } = facts.status;
+  const { quorum, state, harm } = facts.status;
   return [
     sentences(state !== 'Resolved' && replicationTexts(quorum)?.impact),
     ...harms.map(({ text }) => text),
     sentences(
+      harm?.remaining && `it is not over: ${harm.remaining.message}`,
       counts || (harms.length === 0 && unmeasuredText(facts, reading)),
       recurrenceText(facts),
       affectedText(facts, [

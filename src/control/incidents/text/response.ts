@@ -120,6 +120,8 @@ const reasonText = (facts: IncidentFacts): string => {
     return `the ${actionText(last)} has ended`;
   if (quorum !== undefined) return quorum.progress ?? message;
   if (isOnlyEvidence(facts)) return '';
+  if (reason === 'PartlyRecovered' && status.harm?.remaining)
+    return 'the alarms have ended, and Homeostat waits for a full recovery';
   return isRefusalReason(reason) && !SELF_EXPLAINING.includes(reason)
     ? `the next action is blocked: ${message}`
     : message;

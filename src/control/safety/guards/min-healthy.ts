@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import { DEFAULT_MIN_HEALTHY } from '../../../api/safety.ts';
 import { isUndo } from '../../../base/domain/actions/action-traits.ts';
 import {
   isLeakPlan,
@@ -63,10 +64,12 @@ const mayStopAll = (plan: Plan, { spec }: HealingPolicy, pods: PredictedState['p
 const limitFor = (
   asked: Asked,
   policy: HealingPolicy,
-  { desiredReplicas, mayStopOne, pods }: PredictedState,
+  { desiredReplicas, mayStopOne, mayPause, pods }: PredictedState,
 ) => {
   if (mayStopAll(asked.plan, policy, pods)) return 0;
   const { minHealthy: limit } = policy.spec.safety;
+  const isApproved = asked.plan.needsApproval === true || !asked.plan.live;
+  if (mayPause && isApproved && limit === DEFAULT_MIN_HEALTHY) return 0;
   return desiredReplicas > 0 && desiredReplicas <= 2 && mayStopOne && mayInterrupt(asked)
     ? Math.min(desiredReplicas - 1, healthyFloor(limit, desiredReplicas))
     : limit;
@@ -95,7 +98,7 @@ const remedyFor = (
 export const minHealthy: Guard<'minHealthy'> = {
   id: 'minHealthy',
   title:
-    'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder, the pods of a call cycle or, for an approved undo under the default value, pods that fail half of their requests, or a tenth with `revert.fewReplicas: RequireApproval`?',
+    'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder, the pods of a call cycle or, for an approved undo under the default value, pods that fail half of their requests, or a tenth with `revert.fewReplicas: RequireApproval`, and workers with `revert.workers: RequireApproval`?',
   check: ({ plan, policy, predicted, objection, approvalReason, workload }) =>
     withFacts({ policy, predicted }, (known) => {
       const name = workloadText(plan.target.workload);

@@ -25,6 +25,12 @@ export const revertParams = z
         'What to do while requests fail or during an outage, if a workload with one or two replicas must stop a pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says; under the default `minHealthy` also for more replicas, as with Recreate, if a tenth of the requests fail. Defaults to Refuse.',
       ),
     afterHook,
+    workers: z
+      .enum(['RequireApproval', 'Refuse'])
+      .optional()
+      .describe(
+        'What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, and no Service selects it. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse.',
+      ),
     restartPods: z
       .boolean()
       .optional()

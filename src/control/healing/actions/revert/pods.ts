@@ -241,7 +241,13 @@ export const predict = (facts: RevertInput): readonly PredictedState[] => {
   }));
   return [
     // Now.
-    { ...present, mayStopOne: at(facts.policyParams, 'fewReplicas') === 'RequireApproval' },
+    {
+      ...present,
+      mayStopOne: at(facts.policyParams, 'fewReplicas') === 'RequireApproval',
+      mayPause:
+        at(facts.policyParams, 'workers') === 'RequireApproval' &&
+        facts.revert?.workers?.includes(keyOf(workload.ref)) === true,
+    },
     // At the worst moment of the rollout.
     {
       desiredReplicas: Math.min(desiredReplicas, present.desiredReplicas),

@@ -28,6 +28,7 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
+import { addressedBy } from '../../diagnose/changes/addresses.ts';
 import {
   blamedIn,
   dependentsOf,
@@ -218,9 +219,9 @@ const obstacleIn = (
   const nonTarget = workloads.find((each) => !isTarget(scope, each));
   if (nonTarget)
     return `${nonTarget.ref.kind} ${nonTarget.ref.name} would have to go back too, and is no target of the policy`;
-  // The first workload is not refused here: the preconditions check its data more exactly.
+  // The first workload and its twins are not refused here: the preconditions check their data more exactly.
   const database = workloads.find(
-    (each) => each !== scope.first && mayHaveConvertedData(scope, each),
+    (each) => each !== scope.first && !scope.likeness(each) && mayHaveConvertedData(scope, each),
   );
   if (database)
     return `${database.ref.name} would have to go back too, and its new image may have converted the data on its volume`;
@@ -303,6 +304,15 @@ const takesPart = (
   return changed !== undefined || isRestarted(scope, workload);
 };
 
+/** Names the twins that no Service selects. No request fails while their pods are stopped: their work only waits. */
+const workersAmong = (scope: Scope, workloads: readonly WorkloadFacts[]) => {
+  const { state } = scope.context;
+  const hosts = new Set(state.services().map(({ name }) => name));
+  const hasService = addressedBy(state, scope.first.ref.namespace, { configMaps: [], hosts });
+  const workers = workloads.filter((each) => scope.likeness(each) && !hasService(each.ref.uid));
+  return workers.length > 0 && { workers: workers.map(({ ref }) => keyOf(ref)) };
+};
+
 /**
  * Builds the proposal, or one with a refusal if there is no way back. Returns `undefined` if a revert is beside the
  * point: the suspect is of a kind that is never written, no possible cause would go back, or someone has changed a
@@ -356,6 +366,8 @@ export const proposalFor = (
     ...texts,
     objects: inOrder(scope, objects),
     workloads: workloads.map(({ ref }) => keyOf(ref)),
+    ...workersAmong(scope, workloads),
+    ...(scope.sharesVariable() && { isIndivisible: true as const }),
     failing: failingIn(scope),
     suspects: rows.map(keyOf),
     ...(isNamedByKubernetes(scope) && { isNamedByKubernetes: true as const }),

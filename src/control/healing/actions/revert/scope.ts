@@ -5,7 +5,8 @@
  * by hand counts as a deploy of one change.
  *
  * A "suspect" is a change that the diagnosis blames for the fault. A change "reaches" a workload if it is made to the
- * workload, or to an object that the workload uses, such as a ConfigMap or a Service.
+ * workload, or to an object that the workload uses, such as a ConfigMap or a Service. A "twin" is a workload that the
+ * same deploy has given the suspect's new image or changed variable.
  *
  * The constructor of `Scope` starts from the suspect, and adds deploys and workloads until nothing more is added.
  */
@@ -28,6 +29,7 @@ import {
   isDuring,
   isSameDeployer,
 } from '../../../../base/domain/diagnosis/deploy.ts';
+import { type Likeness, likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -136,10 +138,11 @@ export class Scope {
     this.deploys = this.#series.filter((each) => each.changes.some((one) => this.isSuspect(one)));
     this.suspected = this.deploys[0] ?? suspectDeploy;
 
-    // Start with the workloads at fault, and grow until the scope is complete.
+    // Start with the workloads at fault and their twins, and grow until the scope is complete.
     this.#sharing.add(first);
     this.workloads.add(first);
-    for (const each of this.#otherWorkloads()) if (this.isAtFault(each)) this.workloads.add(each);
+    for (const each of this.#otherWorkloads())
+      if (this.isAtFault(each) || this.likeness(each)) this.workloads.add(each);
     while (this.#grow());
   }
 
@@ -154,6 +157,19 @@ export class Scope {
   /** Whether a change belongs to one of the deploys that are undone. */
   isDeployed(change: ObservedChange): boolean {
     return this.deploys.some(({ changes }) => changes.includes(change));
+  }
+
+  /** What a twin has in common with the suspect; `undefined` for any other workload. */
+  likeness(workload: WorkloadFacts): Likeness | undefined {
+    return this.suspected.changes
+      .filter((each) => changesWorkload(each, workload))
+      .map((each) => likenessOf(this.suspect.change, each))
+      .find(Boolean);
+  }
+
+  /** Whether a twin has the same changed variable. It may be as broken, so no rollback of one workload will do. */
+  sharesVariable(): boolean {
+    return [...this.workloads].some((each) => this.likeness(each) === 'Variable');
   }
 
   /** Whether a workload has a symptom, is reached by a suspect change, or is named by the diagnosis. */

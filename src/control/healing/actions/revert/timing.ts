@@ -13,6 +13,7 @@ import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { RevertProposal } from '../../../../base/domain/actions/revert.ts';
 import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
+import type { ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
 import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import { changesSamePart } from '../../../../base/domain/diagnosis/deploy.ts';
@@ -272,8 +273,13 @@ export const isForRollback = (
   { objects }: RevertProposal,
   policy: HealingPolicy,
 ): boolean => {
-  const [only, ...others] = scope.changes.filter(needsUndo);
+  const edits = scope.changes.filter(needsUndo);
+  const isOfTwin = (change: ObservedChange): boolean =>
+    [...scope.workloads].some((each) => changesWorkload(change, each) && scope.likeness(each));
+  const [only, ...others] = edits.filter((each) => !isOfTwin(each));
   if (only?.kind !== 'Template' || only.operation !== 'Updated' || others.length > 0) return false;
+  // A rollback would leave the twins, but they make an old release no likelier as the cause.
+  if (edits.some(isOfTwin)) return isLongAfter(scope, only.atMs);
   const restoresOnlyTemplate = objects.every(
     (each) =>
       changesWorkload(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,
@@ -354,8 +360,9 @@ export const rulesOutRollback = (
 ): boolean => {
   const { first, context } = scope;
   const alsoChangesSettings =
-    objects.some(({ object, keptPaths }) => object.kind === 'ConfigMap' || keptPaths.length > 0) &&
-    scope.changes.some((each) => changesWorkload(each, first) && needsUndo(each));
+    scope.sharesVariable() ||
+    (objects.some(({ object, keptPaths }) => object.kind === 'ConfigMap' || keptPaths.length > 0) &&
+      scope.changes.some((each) => changesWorkload(each, first) && needsUndo(each)));
   // Failing requests are urgent, so any sign that a rollback will not come, or will not be enough, ends the wait.
   const failsRequests = context.symptoms.some(({ detector }) => detector === 'ErrorRate');
   if (failsRequests) {

@@ -11,6 +11,7 @@
 import { serves } from '../../../../base/domain/actions/healing.ts';
 import { checksumOf } from '../../../../base/domain/diagnosis/deploy.ts';
 import { at, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { nameList } from '../../../safety/object-names.ts';
 import { undoWhole } from '../../diagnose/changes/owner-command.ts';
 import { difference, type PatchOperation } from '../../diagnose/release/difference.ts';
 import type { VerdictFacts } from '../../diagnose/release/facts.ts';
@@ -97,10 +98,18 @@ export const dropsChecksum = (plan: RollbackPlan, facts: Facts): string | null =
     : null;
 };
 
+/** Warns of the workloads that would keep the release. An abort leaves the template, so it splits no deploy. */
+const twinsWarning = ({ isAbort }: RollbackPlan, facts: Facts): string | null => {
+  const { twins = [] } = facts.deploy ?? {};
+  return twins.length === 0 || isAbort
+    ? null
+    : `was deployed with the same change as ${nameList(twins)}, which would keep it. To undo all of it, ${undoWhole(stepOfOwner(facts))}`;
+};
+
 /** What an approver has to weigh, as a clause about the workload. */
 export const halfWarning = (plan: RollbackPlan, facts: Facts): string | null => {
   const left = leftOfDeploy(plan, facts);
-  if (left === undefined) return null;
+  if (left === undefined) return twinsWarning(plan, facts);
   const pods = checksumsToKeep(plan, facts) ? ', so all pods start with it' : '';
   return `was deployed together with a change to ${left.name}, which may be the cause and would not be reverted${pods}. If the rollback does not help, ${undoWhole(stepOfOwner(facts))}`;
 };

@@ -182,7 +182,11 @@ export interface Reading {
 /** Only `Clear` and `Gone` end an Incident. `Gone`: nothing is left to observe. */
 export type Recovery =
   | Reading
-  | { readonly state: 'Gone'; readonly reason?: 'NoData'; readonly message: string };
+  | {
+      readonly state: 'Gone';
+      readonly reason?: 'NoData' | 'PartlyRecovered';
+      readonly message: string;
+    };
 
 /** Reads the newest evidence of each trigger that looks for a problem. The worst counts. */
 export const readingOf = (

@@ -12,6 +12,7 @@
  */
 
 import type { Incident } from '../../../../api/incident.ts';
+import type { RemainingHarm } from '../../../../api/incident-harm.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import { isRootOf } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
@@ -51,7 +52,7 @@ import { isAffected, isOnlySlow, recoveredAtMs, type Tracked } from '../faults/t
 import { actionsFor } from '../faults/workload-history.ts';
 import { type LeakState, leakOf, recoveryOfLeak } from '../leaks/recovery.ts';
 import type { Fault, IncidentCase } from '../model.ts';
-import type { CauseLifetime } from './cause-lifetime.ts';
+import type { CauseLifetime, Fix } from './cause-lifetime.ts';
 import { outlastsDiagnosis, succeeds } from './expiry.ts';
 import { evidenceFor, type Observations } from './observations.ts';
 import { beganWithLoss } from './pair.ts';
@@ -77,6 +78,9 @@ export interface Update {
   readonly isCauseOutdated?: boolean;
   /** Decides whether the Incident ends, once `incidentCase` is `null`. */
   readonly recovery: Recovery;
+  /** Harm that goes on although no problem fires. recovery/reader.ts adds it, and corrects `recovery`. */
+  readonly remaining?: RemainingHarm;
+  readonly fix?: Fix | undefined;
   /** Set for a leak, which has container runs in place of a fault. */
   readonly leak?: LeakState;
   /** Another unresolved Incident for the same leak, which carries on in place of this one. */
@@ -439,6 +443,7 @@ export const update = (
   return {
     incident,
     before: lifetime,
+    fix: lifetime.fix,
     incidentCase: mainCase ?? caseOfFirstProblem ?? null,
     isCauseOutdated:
       mainCase !== undefined &&

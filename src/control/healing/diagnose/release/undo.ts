@@ -23,6 +23,8 @@ export interface DeployFacts {
   readonly knowsConfigMaps: boolean;
   /** The operator and the policy can undo a whole deploy, and no CronJob rules that out. */
   readonly canRevert?: boolean;
+  /** The other workloads, as `Kind name`, that the last release may have broken too, and that still run it. */
+  readonly twins?: readonly string[];
   /** The limits that Homeostat has raised in the workload. */
   readonly raises?: readonly Raise[];
   readonly jobs?: readonly SeenJob[];

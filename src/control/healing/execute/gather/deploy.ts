@@ -9,7 +9,8 @@ import type { Fact } from '../../../../base/domain/actions/fact.ts';
 import type { Plan } from '../../../../base/domain/actions/healing.ts';
 import { isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import type { ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
-import { DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
+import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
+import { likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import { suspectRows } from '../../diagnose/assessment/assessment.ts';
 import { dependentsOf, sharedEdits } from '../../diagnose/changes/dependents.ts';
@@ -47,6 +48,13 @@ const mustSettingsStay = (
     ({ workload }) => !isHealable(workload.kind),
   );
 
+/** Names the workloads whose last change of the pod template has a variable in common with a release. */
+const twinsOf = (release: ObservedChange, log: readonly ObservedChange[]): readonly string[] =>
+  log
+    .filter((each) => isHealable(each.object.kind) && likenessOf(release, each) === 'Variable')
+    .filter((each) => !log.some((later) => changesSamePart(later, each) && later.atMs > each.atMs))
+    .map(({ object }) => `${object.kind} ${object.name}`);
+
 /** Collects the facts about the workload's last deploy; `undefined` for other actions, or without a change log. */
 export const deployFacts = (
   ports: ExecutionPorts,
@@ -56,9 +64,10 @@ export const deployFacts = (
   if (ports.changes === undefined || !isUndo(step.action)) return undefined;
   const changes = ports.changes.of(workload, 0);
   // The deploy is the last change of the pod template, and the other changes near that time.
-  const releasedMs = changes.findLast(
+  const release = changes.findLast(
     ({ kind, operation }) => kind === 'Template' && operation !== 'Created',
-  )?.atMs;
+  );
+  const releasedMs = release?.atMs;
   const deployChanges = changes.filter(
     ({ atMs }) => Math.abs(atMs - (releasedMs ?? 0)) <= DEPLOY_MS.slow,
   );
@@ -67,6 +76,7 @@ export const deployFacts = (
   return {
     changes,
     canRevert: canRevert(reads) && !mustSettingsStay(ports, deployChanges),
+    twins: release ? twinsOf(release, ports.changes.in(workload.namespace, 0)) : [],
     raises: raisesOn(workload.uid, reads.records.kind === 'known' ? reads.records.value : []),
     jobs: ports.changes.jobs.in(workload.namespace),
     migration: findings?.deploy?.migration,

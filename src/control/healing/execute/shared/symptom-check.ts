@@ -123,7 +123,7 @@ const withIncident = (
   decide: (
     problems: readonly IncidentProblem[],
     supersededBy: string,
-    actions: readonly unknown[],
+    status: unknown,
   ) => VerifyResult,
 ): VerifyResult => {
   const { name } = record.spec.incidentRef;
@@ -141,7 +141,7 @@ const withIncident = (
   return decide(
     problemsSchema.safeParse(at(status, 'problems')).data ?? [],
     textAt(status, 'supersededBy'),
-    listAt(status, 'actions'),
+    status,
   );
 };
 
@@ -189,15 +189,32 @@ const problemsFor = (
 };
 
 /**
- * Lets a success stand only if the recovery followed the action. A cause without `since` is no symptom of the whole
+ * Ends the verification of an action whose symptom is gone, while its Incident still sees harm. Anyone can cause such
+ * harm, so this is no failure: nothing is undone, and the policy goes on as after a success.
+ */
+const withRemainingHarm = (
+  { elapsedMs, windowMs }: VerifyInput,
+  result: Extract<VerifyResult, { kind: 'end' }>,
+  remaining: string,
+): VerifyResult => {
+  if (elapsedMs < windowMs + OVERTIME_MS) return { kind: 'continue' };
+  const message = `the symptom has ended, but ${remaining}`;
+  return { ...result, phase: 'Inconclusive', reason: 'PartlyRecovered', message };
+};
+
+/**
+ * Lets a success stand only if the recovery is whole, and followed the action. A cause without `since` is no symptom of the whole
  * workload, but one such as a leak. It needs no such check, because its new pod is measured.
  */
 export const ifRecoveryFollowed = (check: VerifyInput, result: VerifyResult): VerifyResult => {
   const { record, elapsedMs, watchedMs } = check;
   const { type: detector, since } = record.spec.cause;
   if (result.kind !== 'end' || result.phase !== 'Succeeded' || since === undefined) return result;
-  return withIncident(check, (stored, _, actions) => {
+  return withIncident(check, (stored, _, status) => {
+    const remaining = textAt(status, 'harm', 'remaining', 'message');
+    if (remaining !== '') return withRemainingHarm(check, result, remaining);
     const { name, namespace } = record.metadata;
+    const actions = listAt(status, 'actions');
     // After a rollback or a revert, a later fix shows that the harm went on. After a restart it does not, because
     // several restarts may each do their part.
     const laterActions = isUndo(actionIdOf(record)) ? actions.slice(actions.indexOf(name) + 1) : [];

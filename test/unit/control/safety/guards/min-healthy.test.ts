@@ -31,6 +31,21 @@ it.each([
 });
 
 it.each([
+  [true, undefined, true, 'Pass'],
+  [true, undefined, false, 'Refuse'],
+  [true, 1, true, 'Refuse'],
+  [false, undefined, true, 'Refuse'],
+] as const)('`mayPause: %s` with the minimum %s and approval (%s)', (...row) => {
+  const [mayPause, minimum, needsApproval, kind] = row;
+  const predicted = states([3, 0, 3], 3).map((each) => ({ ...each, mayPause }));
+  const { plan, ...input } = having({
+    predicted,
+    policy: policy({ safety: minimum ? { minHealthy: minimum } : {} }),
+  });
+  expect(minHealthy.check({ ...input, plan: { ...plan, needsApproval } }).kind).toBe(kind);
+});
+
+it.each([
   ['Recreate', 'rollback', [3, 0, 3], /RollingUpdate/],
   ['Recreate', 'rollback', [2, 0, 3], /RollingUpdate/],
   ['Recreate', 'restart', [1, 0, 1], /RollingUpdate/],

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Finds the workloads that one deploy has changed alike, such as a web server and its worker. A worker often has no
+ * probe, Service or requests, so it shows no symptom of a change that has broken both.
+ */
+import { imagesIn, isHomeostatChange, isRestartOnly, type ObservedChange } from './change.ts';
+import { changesSamePart, isSameDeploy } from './deploy.ts';
+
+/** What the changes of two pod templates have in common. */
+export type Likeness = 'Variable' | 'Image';
+
+const isRelease = (change: ObservedChange): boolean =>
+  change.kind === 'Template' &&
+  change.operation === 'Updated' &&
+  !isRestartOnly(change) &&
+  !isHomeostatChange(change);
+
+/**
+ * Lists the changed variables without their containers, whose names differ between workloads. Beside a new image, a
+ * variable that only has a new value is left out: that is usually the version, which every service of a deploy gets.
+ */
+const variablesIn = (change: ObservedChange): readonly string[] =>
+  change.fields.flatMap(({ path, how }) => {
+    const name = /\]\.env\.(.+)$/.exec(path)?.[1];
+    const mayBeVersion = how === undefined && imagesIn([change], 'to').length > 0;
+    return name === undefined || mayBeVersion ? [] : `${name} ${how}`;
+  });
+
+const overlap = (a: readonly string[], b: readonly string[]): boolean =>
+  a.some((each) => b.includes(each));
+
+/** Returns how `other` has changed another workload like `change`; `undefined` if it has not, or in another deploy. */
+export const likenessOf = (change: ObservedChange, other: ObservedChange): Likeness | undefined => {
+  if (!isRelease(change) || !isRelease(other) || changesSamePart(change, other)) return undefined;
+  if (!isSameDeploy(change, other)) return undefined;
+  if (overlap(variablesIn(change), variablesIn(other))) return 'Variable';
+  // All images must be the same, since unrelated programs share the image of a sidecar.
+  const [images, others] = [imagesIn([change], 'to'), imagesIn([other], 'to')];
+  return others.length > 0 && others.every((each) => images.includes(each)) ? 'Image' : undefined;
+};

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+// Episodes of `npm run soak -- --workers`: a release goes back as a whole, and a recovery is reported only if it is one.
+import { expect, it } from 'vitest';
+import type { Json } from '../../soak/cluster/objects.ts';
+import { EDGE_ORACLES } from '../../soak/edge/oracles.ts';
+import type { Episode, Service } from '../../soak/episode.ts';
+import { play } from '../../soak/play.ts';
+import { drawWorkers } from '../../soak/workers/draw.ts';
+
+const [VARIABLE, IMAGE, DEAF] = [4, 5, 7];
+/** The previous release has been healthy for long enough by then. */
+const AT_S = 240;
+
+const run = async (
+  seed: number,
+  forS: number,
+  {
+    worker,
+    atS = AT_S,
+    ...more
+  }: Partial<Episode> & { worker?: Partial<Service>; atS?: number } = {},
+): Promise<Json> => {
+  const drawn = drawWorkers(seed);
+  const episode = {
+    ...drawn,
+    seconds: atS + forS,
+    approverS: 5,
+    services: drawn.services.map((each) => (each.worksFor ? { ...each, ...worker } : each)),
+    ...more,
+    events: [...drawn.events.map((each) => ({ ...each, atS })), ...(more.events ?? [])],
+  };
+  const played = await play(episode);
+  const { incidents, records } = played.recorder;
+  return {
+    ...played,
+    episode,
+    status: incidents.at(-1)?.object.status,
+    hasRecovered: incidents.some(({ object }) => object.status?.harm?.recoveredAt),
+    actions: [...new Map(records.map(({ object }) => [object.metadata.uid, object])).values()],
+  };
+};
+
+it.each([
+  ['a variable', VARIABLE],
+  ['an image', IMAGE],
+])('undoes %s in a web server and its recreated workers, beside a scanner', async (_, seed) => {
+  const scanner = { kind: 'operation', variant: 'scanner', service: 'web', size: 0 };
+  const { actions, hasRecovered } = await run(seed, 260, {
+    worker: { replicas: 3, strategy: 'recreate' },
+    events: [{ ...scanner, atS: AT_S + 100, forS: 600 }],
+  });
+  expect(actions).toMatchObject([
+    { spec: { mode: 'Approve', revert: { objects: [{ name: 'web' }, { name: 'worker' }] } } },
+  ]);
+  expect(actions[0].spec.approvalCase.reasons).toContain('ServiceGap');
+  expect(hasRecovered).toBe(true);
+});
+
+it('warns of half a release where no healthy version is known yet, and reports no recovery', async () => {
+  const played = await run(VARIABLE, 300, { atS: 150 });
+  const { actions, status, hasRecovered, recorder } = played;
+  expect(actions).toMatchObject([{ spec: { mode: 'Approve', action: { rollback: {} } } }]);
+  expect(actions[0].spec.approvalCase.reasons).toContain('PartialUndo');
+  expect([status.harm.remaining, status.diagnosis.cause, hasRecovered]).toMatchObject([
+    { type: 'LoggedError', workload: 'worker' },
+    { kind: 'Rollout' },
+    false,
+  ]);
+
+  // The oracle notices a recovery that is claimed all the same.
+  const oracle = EDGE_ORACLES.find(({ name }) => name === 'True recovery')!;
+  const { object } = recorder.incidents.at(-1);
+  const claim = { ...object, status: { harm: { recoveredAt: 'now' } } };
+  recorder.incidents.push({ atS: 410, object: claim });
+  expect(oracle.check(played)).toMatchObject([{ result: 'failed' }]);
+});
+
+it('stops blaming the restart of a store once its errors have turned into 409', async () => {
+  const { recorder, status, hasRecovered } = await run(DEAF, 240);
+  const checks = recorder.incidents.map(({ object }: Json) => object.status?.diagnosis?.check);
+  expect(checks).toContain('BackendRestarted');
+  expect([status.state, hasRecovered]).toEqual([expect.not.stringMatching('Resolved'), false]);
+  expect(status.diagnosis.cause?.name).not.toBe('db');
+});
