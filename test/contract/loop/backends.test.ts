@@ -5,7 +5,8 @@ import { ofLength } from '../../length.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { backendStage } from './backend-stage.ts';
 
-const READ_ONLY = 'ERROR: cannot execute INSERT in a read-only transaction';
+const READ_ONLY =
+  'ERROR 1290 (HY000): The MySQL server is running with the --read-only option so it cannot execute INSERT';
 const REFUSED = 'Error: connect ECONNREFUSED db:5432';
 
 it('blames neither the memory of a start nor a deploy next door, and tries a restart', async () => {

@@ -210,7 +210,7 @@ it('does not restart a database that only its callers report', async () => {
     }),
   );
   failCart(world, { suspect: { kind: 'Silent' }, at: 'stock' });
-  await expectObjection(world, 'BusyDatabase');
+  await expectObjection(world, 'StoreServes');
 });
 
 it('does not restart pods that pass their probes while calls to them are refused', async () => {
@@ -229,14 +229,14 @@ it('does not restart a victim while the evidence for the confirmed cause fades',
   failCart(world, { suspect: { kind: 'SlowQuery' }, at: 'db.example.com' });
   await world.pass(50);
   failCart(world, { suspect: { kind: 'Code', probability: UNSURE } });
-  await expectObjection(world, 'OtherCause', 10);
+  await expectObjection(world, 'NoSuspicion', 10);
 });
 
 it('does not restart a workload whose possible callee crashes', async () => {
   const world = await healthyWorld();
   failCart(world, { suspect: { kind: 'Silent' } });
   alsoFailStock(world, 'Crash');
-  await expectObjection(world, 'FailingCallee');
+  await expectObjection(world, 'SharedFault');
 });
 
 it('does not restart replicas that all run into one bug', async () => {

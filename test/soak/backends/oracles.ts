@@ -2,6 +2,7 @@
 /** The oracles of episodes about backends, besides those of every episode with a shared ingress. */
 import { casesOf, endedBy, fixesOf, injectedIn } from '../edge/cases.ts';
 import { EDGE_ORACLES } from '../edge/oracles.ts';
+import { fixOrRule } from '../oracles/fix-or-rule.ts';
 import { type Oracle, resultOf } from '../oracles/oracle.ts';
 
 const oneApproval: Oracle = {
@@ -71,5 +72,6 @@ export const BACKEND_ORACLES: readonly Oracle[] = [
   oneApproval,
   workingPodsStay,
   otherStoresStay,
+  fixOrRule,
   ...EDGE_ORACLES.filter(({ name }) => SHARED.includes(name)),
 ];

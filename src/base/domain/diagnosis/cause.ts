@@ -91,7 +91,7 @@ export const RESTART_CHECKS = {
   },
   OutsideOfPods: {
     verdict: 'CannotHelp',
-    description: 'the backend or a new process confirms an error that no new pod ends',
+    description: 'the error is in data, settings or code, which a new pod gets too',
   },
   StoreRecovering: {
     verdict: 'Wait',
@@ -101,6 +101,11 @@ export const RESTART_CHECKS = {
     verdict: 'CannotHelp',
     description: 'a process that started after the onset fails too',
   },
+  StoreServes: {
+    verdict: 'CannotHelp',
+    description: 'the store still serves requests, and no known error shows that it is stuck',
+  },
+  NoTarget: { verdict: 'CannotHelp', description: 'the cause is no target of the policy' },
   DependencyDown: { verdict: 'Wait', description: 'a workload that it may depend on is down' },
   FewErrors: { verdict: 'Wait', description: 'too few requests fail for a trial to show anything' },
   Recovering: { verdict: 'Wait', description: 'it or a possible backend has only just come back' },
@@ -118,16 +123,11 @@ export const RESTART_CHECKS = {
   ServerMayBeDown: { verdict: 'Wait', description: 'the server that it cannot reach may be down' },
   BusyDatabase: {
     verdict: 'Wait',
-    description: 'to its callers, a busy database looks like one that hangs',
+    description: 'the database may only be busy, and would get the same statements again',
   },
   WrongAddress: {
     verdict: 'CannotHelp',
-    description: 'its pods respond to the kubelet, so the refused calls go elsewhere',
-  },
-  OtherCause: { verdict: 'Wait', description: 'another workload was confirmed as the cause' },
-  FailingCallee: {
-    verdict: 'Wait',
-    description: 'a workload that it may call has a fault of its own',
+    description: 'its pods respond to the kubelet, so the failing calls go elsewhere',
   },
   RecentEdit: { verdict: 'Wait', description: 'a recent edit has not been ruled out' },
   SharedInput: {
@@ -146,6 +146,12 @@ export const RESTART_CHECKS = {
     verdict: 'Wait',
     description: 'nothing points to a state that all its pods would lose in a restart',
   },
+} as const;
+
+/** The checks that only earlier versions write. Stored Incidents still have them. */
+export const FORMER_RESTART_CHECKS = {
+  OtherCause: { description: 'another workload was confirmed as the cause' },
+  FailingCallee: { description: 'a workload that it may call has a fault of its own' },
 } as const;
 
 export type RestartCheck = keyof typeof RESTART_CHECKS;

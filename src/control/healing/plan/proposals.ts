@@ -49,8 +49,8 @@ import { isAtCause, isFinding, workloadUidOf } from '../diagnose/faults/cases.ts
 import { isOutage } from '../diagnose/faults/outages.ts';
 import { actionsFor } from '../diagnose/faults/workload-history.ts';
 import type { AssessedCase } from '../diagnose/model.ts';
-import { type Restart, trialFactsOf } from '../diagnose/restart/suspicion.ts';
 import { trialContextOf } from '../diagnose/restart/trial-context.ts';
+import { type Restart, trialFactsOf } from '../diagnose/restart/verdict.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { replicaRuleState } from './added-replicas.ts';
 import { plansFor } from './planner.ts';

@@ -23,7 +23,7 @@ import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
-import type { TrialFacts } from '../diagnose/restart/suspicion.ts';
+import type { TrialFacts } from '../diagnose/restart/verdict.ts';
 
 /** The last refusal of the fix for a container run. */
 export interface Blocker {

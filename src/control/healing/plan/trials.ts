@@ -14,8 +14,13 @@ import {
   type PlanStep,
   type WorkloadFacts,
 } from '../../../base/domain/actions/healing.ts';
-import { MIN_TRIAL_SECONDS, type TrialSpec } from '../../../base/domain/actions/trial.ts';
+import {
+  comparesAfterwards,
+  MIN_TRIAL_SECONDS,
+  type TrialSpec,
+} from '../../../base/domain/actions/trial.ts';
 import { RELEASED } from '../../../base/domain/cluster/marks.ts';
+import { restsOnLead } from '../../../base/domain/diagnosis/cause.ts';
 import { beganAtMs, subjectKey } from '../../../base/domain/evidence/evidence.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
@@ -99,8 +104,9 @@ export const planTrial = (
     (each) => (isUndo(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
   );
   // A change that explains the fault should be undone instead. A trial still runs if that undo has not helped, if the
-  // trial completes it, or if the pods ran well with the change at first.
-  const runsDespiteChange = hasUndoFailed || proposal.followsFix || suspicion === OUTGROWN;
+  // trial completes it, if the pods ran well with the change at first, or if the cause is elsewhere.
+  const precedesUndo = proposal.precedesUndo === true || suspicion === OUTGROWN;
+  const runsDespiteChange = hasUndoFailed || proposal.followsFix || precedesUndo;
   if (context.isExplainedByChange && !runsDespiteChange) return [];
 
   const history = context.history.filter(
@@ -132,7 +138,7 @@ export const planTrial = (
   return planOn(problem, step, diagnosisOf(name, evidence), target).map((plan) => ({
     ...plan,
     trial,
-    ranking: { precedesUndo: suspicion === OUTGROWN },
+    ranking: { precedesUndo },
   }));
 };
 
@@ -174,10 +180,16 @@ export const isLeftToTrial = (problem: PlanInput, plan: Plan): boolean => {
     });
 };
 
-/** Returns whether the undo of a change waits, because an `OUTGROWN` trial is requested, runs or has helped. */
+/** Returns whether the undo of a change waits, because a trial that precedes it is requested, runs or has helped. */
 export const defersUndo = (problem: PlanInput): boolean =>
   trialsOf(problem).some((record) => {
-    if (record.trial?.suspicion !== OUTGROWN) return false;
+    // The Incident keeps its cause while a trial runs, whose new pods take the lead away.
+    const followsLead =
+      record.trial !== undefined &&
+      comparesAfterwards(record.trial) &&
+      restsOnLead(problem.incident?.status?.diagnosis?.check) &&
+      (record.actedAtMs !== null || problem.trial?.leadOutweighsChanges);
+    if (record.trial?.suspicion !== OUTGROWN && !followsLead) return false;
     const mayHelp = record.finishedAtMs === null || hasHelped(record);
     // The undo of a deploy that came after the trial does not wait for it.
     const hasLaterSuspect = problem.suspects?.some(

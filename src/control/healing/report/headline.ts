@@ -14,6 +14,7 @@ import type { IncidentState, IncidentStatus } from '../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import { verifiedPhase } from '../../../base/domain/actions/action-result.ts';
 import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
+import { restsOnLead } from '../../../base/domain/diagnosis/cause.ts';
 import type { ObservedChange } from '../../../base/domain/diagnosis/change.ts';
 import { isDeployedAfter } from '../../../base/domain/diagnosis/deploy.ts';
 import type { Disturbance } from '../../../base/domain/diagnosis/disturbance.ts';
@@ -37,7 +38,7 @@ import {
 import { needsUserNow } from '../../incidents/left-to-user.ts';
 import { hasActed, type PodContainer } from '../../incidents/occurrences.ts';
 import { refused } from '../../incidents/status.ts';
-import { unconfirmedText, whyRestartWaits } from '../../incidents/text/diagnosis.ts';
+import { unconfirmedText, whyNoRestart } from '../../incidents/text/diagnosis.ts';
 import { blamesEdit, doubtAbout } from '../diagnose/assessment/diagnosis.ts';
 import { isFinding, isOnlyReportedByCallers, workloadUidOf } from '../diagnose/faults/cases.ts';
 import { type Ending, resolutionOf } from '../diagnose/faults/ending.ts';
@@ -192,7 +193,7 @@ const whyNoStepForCause = (
       );
     return open(
       'NoRemedy',
-      whyRestartWaits(shown?.restart) ?? 'no action of the policy fixes this kind of fault',
+      whyNoRestart(shown?.restart) ?? 'no action of the policy fixes this kind of fault',
     );
   }
 
@@ -252,6 +253,12 @@ const whyNoUndo = (
     : open('NoRemedy', 'no action of the policy undoes this change');
 };
 
+/** A lead never confirms its cause, so the doubt does not say why no restart is even requested. */
+const withRestartRule = (headline: Headline, shown: IncidentDiagnosis | null): Headline => {
+  const rule = restsOnLead(shown?.check) ? whyNoRestart(shown?.restart) : undefined;
+  return rule ? { ...headline, message: rule } : headline;
+};
+
 const UNSUCCESSFUL_PHASES: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
 
 const isStoppedTrial = ({ spec, status }: HealingAction): boolean =>
@@ -309,7 +316,7 @@ const withSymptom = (
   const { workload } = incident.spec.subject;
   if (!last && isOnlyWatched(workload) && workload.uid === workloadUidOf(incidentCase))
     return open('NoRemedy', whyOnlyWatched(workload));
-  const noStep = whyNoUndo(input, shown) ?? whyNoStep(incidentCase, shown);
+  const noStep = withRestartRule(whyNoUndo(input, shown) ?? whyNoStep(incidentCase, shown), shown);
   if (last?.status === undefined) return noStep;
 
   // The result of the last action may say more than that.

@@ -4,6 +4,7 @@
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import {
   CAUSE_CHECKS,
+  FORMER_RESTART_CHECKS,
   RESTART_CHECKS,
   type RestartVerdict,
 } from '../../../base/domain/diagnosis/cause.ts';
@@ -76,13 +77,15 @@ const RESTART_VERDICTS = {
 };
 
 const restartCheckText = (check = ''): string | undefined =>
-  new Map(Object.entries(RESTART_CHECKS)).get(check)?.description;
+  new Map(Object.entries({ ...FORMER_RESTART_CHECKS, ...RESTART_CHECKS })).get(check)?.description;
 
-/** `undefined`: no restart is in prospect. */
-export const whyRestartWaits = (restart: RestartVerdict | undefined): string | undefined =>
-  restart?.verdict === 'Wait' && restart.check !== 'NoSuspicion'
-    ? `no restart is proposed for now: ${restartCheckText(restart.check)}`
-    : undefined;
+/** Names the rule that forbids a restart; `undefined` if none does, or if nothing points to a restart. */
+export const whyNoRestart = (restart: RestartVerdict | undefined): string | undefined => {
+  if (!restart || restart.verdict === 'MayHelp' || restart.check === 'NoSuspicion')
+    return undefined;
+  const when = restart.verdict === 'Wait' ? ' for now' : '';
+  return `no restart is proposed${when}: ${restartCheckText(restart.check)}`;
+};
 
 /** Names the checks that have decided. A newer operator may have written one that is not known here. */
 export const checkLines = ({

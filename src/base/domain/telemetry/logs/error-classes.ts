@@ -170,6 +170,8 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
   Timeout: [
     /time(?:d[ _]?)?out|deadline[ _]?exceeded|(?:execution[ _]time|statement_time) (?:of \S+ seconds? )?exceeded/,
     /canceling statement due to user request|query execution was interrupted|operation exceeded time limit/,
+    // Go's HTTP client, once the user has given up waiting for its call.
+    /\b(?:Get|Post|Put|Patch|Delete|Head) \S{1,300}: context canceled/,
   ],
 };
 

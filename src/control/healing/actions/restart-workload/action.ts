@@ -25,7 +25,7 @@ import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';
-import type { RestartSuspicion } from '../../diagnose/restart/suspicion.ts';
+import type { RestartSuspicion } from '../../diagnose/restart/proposal.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { isServer, unreadyActivity, workAtRisk } from '../../execute/shared/busy-worker.ts';
 import { dataAtRisk, emptiedStore } from '../../execute/shared/data-at-risk.ts';
@@ -112,7 +112,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
   const isAllowedByPolicy =
     at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
   const jobs = jobsAtRisk(facts);
-  const isRiskFree = risk === null && !jobs?.reason;
+  const isRiskFree = risk === null && !jobs?.reason && !loggedError;
   if (isAllowedByPolicy && isRiskFree && isReplacementFirst(facts)) return [];
 
   const isSinglePod = evidence !== undefined && replacesOnePod(trial, evidence);
@@ -136,7 +136,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
     because(
       'LogEvidence',
       loggedError &&
-        `but it logs ${loggedError}, which a restart seldom ends, although nothing else confirms that`,
+        `but it logs ${loggedError}, which a restart ends only if a new session does not get it too`,
     ),
     { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
     jobs,
@@ -209,10 +209,10 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   title: 'Replaces one pod as a trial, and then the others if that helped.',
   fits: 'A workload whose pods once served and now fail, hang or stay unready, if no deploy, overload or failing dependency explains it. Also its one bad replica, its stuck backend, and the pod that keeps a corrected StatefulSet waiting.',
   treats: 'Trial',
-  propose: (problem, [step]) =>
-    (problem.trial?.restart.proposals ?? [])
-      .flatMap((proposal) => planTrial(problem, step, proposal))
-      .slice(0, 1),
+  propose: (problem, [step]) => {
+    const proposal = problem.trial?.restart.proposal;
+    return proposal ? planTrial(problem, step, proposal) : [];
+  },
   params,
   ...replacesPods,
   ...asTrial(restartRemedy),

@@ -101,6 +101,18 @@ export const isStatementTimeout = (error: ErrorClue): boolean =>
 export const wasGivenUp = (error: ErrorClue): boolean =>
   /due to user request/.test(textOfError(error));
 
+/**
+ * Errors that an old session can have while a new one works. In the order of the alternatives:
+ * - its prepared statements are outdated or lost;
+ * - it was left read-only, or in a failed transaction;
+ * - its role has lost its privileges, as when the lease of a generated login ends.
+ */
+const SESSION_ERROR =
+  /cached plan must not|prepared statement|read[ _-]?only (?:sql )?transaction|transaction is aborted|permission denied for (?!database)|command denied to user/i;
+
+/** Returns whether an error may be about one session. Its server logs it all the same. */
+export const isSessionError = (error: ErrorClue): boolean => SESSION_ERROR.test(textOfError(error));
+
 const REPEATED_WORDS = 4;
 /** Returns the words of two letters or more. Numbers and punctuation are dropped, because drivers reformat them. */
 const wordsOf = (error: ErrorClue): readonly string[] =>

@@ -28,7 +28,7 @@ export interface DecisionFacts {
 }
 
 /** Changes that did not arrive with the fault are suspected only for lack of anything better. */
-const noSuspectCameWithFault = ({ suspects, fault }: Weighing): boolean =>
+export const noSuspectCameWithFault = ({ suspects, fault }: Weighing): boolean =>
   suspects.length > 0 &&
   suspects.every((each) => !cameWith(each.change, fault) && !beganWithPods(each, fault));
 

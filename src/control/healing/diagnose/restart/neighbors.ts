@@ -8,7 +8,7 @@ import type { Incident } from '../../../../api/incident.ts';
 import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import { isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { isEdit } from '../../../../base/domain/diagnosis/change.ts';
-import { isRootOf } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { isRootOf, type Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   type Evidence,
@@ -17,6 +17,8 @@ import {
 } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isLiving } from '../../../gather/population.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import { isStore } from '../causes/surroundings.ts';
 import { errorsIn } from '../changes/fault.ts';
 import { hasStoppedServing } from './pods.ts';
 import { TOGETHER_MS, type TrialContext, type TrialSubject } from './trial-context.ts';
@@ -25,6 +27,8 @@ import { TOGETHER_MS, type TrialContext, type TrialSubject } from './trial-conte
 export interface RestartFacts extends TrialContext {
   readonly onsetMs: UnixMs;
   readonly nowMs: UnixMs;
+  /** The cause, if a log, a probe or CPU time has decided it. */
+  readonly lead: Suspect | undefined;
 }
 
 /** Most doubts about a cause end within this time of the onset, so waiting this long can save an approval request. */
@@ -39,6 +43,10 @@ export const hasError = (
   { disturbance }: RestartFacts,
   ...classes: readonly ErrorClass[]
 ): boolean => errorsIn(disturbance).some((each) => classes.includes(each));
+
+/** Returns whether a workload is a store. Its name counts as a sign only if leads were followed; its pods always do. */
+export const holdsData = ({ decision }: RestartFacts, { workload, pods }: TrialSubject): boolean =>
+  decision?.leads ? isStore(decision.leads.around, workload.ref) : pods.some(whyStateful);
 
 const podsOf = ({ state }: RestartFacts, uid: string): readonly PodFacts[] =>
   state

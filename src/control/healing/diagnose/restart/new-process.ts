@@ -56,15 +56,22 @@ export const mayKeepBadFiles = (
 };
 
 /** Returns when the first of a pod's running containers started, or Infinity if none runs. */
-export const startedMsOf = ({ containers }: PodFacts): UnixMs =>
+const startedMsOf = ({ containers }: PodFacts): UnixMs =>
   Math.min(...containers.map(({ startedAtMs }) => startedAtMs ?? Infinity));
 
-/** Returns whether the workload has had a trial since the onset that did not end the fault. */
-export const hadUselessTrial = ({ history, onsetMs }: RestartFacts, workloadUid: string): boolean =>
-  history.some(
-    (each) =>
-      each.workloadUid === workloadUid && (each.actedAtMs ?? 0) >= onsetMs && wasInVain(each),
+export const oldestStartMs = ({ pods }: TrialSubject): number => Math.min(...pods.map(startedMsOf));
+
+/** Returns the restarts that were tried on a workload since the onset. */
+export const trialsSinceOnset = ({ history, onsetMs }: RestartFacts, { workload }: TrialSubject) =>
+  history.filter(
+    ({ workloadUid, actedAtMs, action }) =>
+      workloadUid === workload.ref.uid &&
+      (actedAtMs ?? 0) >= onsetMs &&
+      action === 'restartWorkload',
   );
+
+export const hadUselessTrial = (input: RestartFacts, subject: TrialSubject): boolean =>
+  trialsSinceOnset(input, subject).some(wasInVain);
 
 /** Returns whether a process that started after the onset fails too. */
 export const hasNewProcessFailed = (input: RestartFacts, subject: TrialSubject): boolean => {
@@ -104,3 +111,6 @@ export const hasNewProcessFailed = (input: RestartFacts, subject: TrialSubject):
         logsSameError(pod) || failsRequests(pod) || exitedAgain(pod) || neverBecameReady(pod),
     );
 };
+
+export const wasTried = (input: RestartFacts, subject: TrialSubject): boolean =>
+  hadUselessTrial(input, subject) || hasNewProcessFailed(input, subject);

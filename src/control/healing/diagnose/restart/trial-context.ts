@@ -2,7 +2,7 @@
 /**
  * Gathers what the remedies need to know about a fault before they propose a *trial*: a fix, such as a restart, that
  * is tried on one pod and then measured. The planner calls `trialContextOf`, which reads only from the watches, and
- * passes the result to suspicion.ts.
+ * passes the result to verdict.ts.
  */
 
 import type {
@@ -31,6 +31,7 @@ import { healableIn, type WatchedPolicy } from '../../../../kubernetes/cache/tar
 import { isTrial, summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { suspectRows } from '../assessment/assessment.ts';
+import { noSuspectCameWithFault } from '../causes/open-reason.ts';
 import { withFirst } from '../causes/surroundings.ts';
 import { isFinding, workloadUidOf } from '../faults/cases.ts';
 import type { Shortages } from '../limits/shortage.ts';
@@ -50,10 +51,14 @@ export interface TrialSubject {
 export interface TrialContext extends TrialSubject, Shortages {
   readonly disturbance: Disturbance | null;
   readonly decision: Decision | undefined;
+  /** The metrics show an overload. Logs may explain it as retries, but never make a restart automatic. */
+  readonly looksOverloaded: boolean;
   /** Every workload with a symptom of the fault, the nearest to the cause first. */
   readonly affected: readonly TrialSubject[];
   /** A release, a setting or a flag probably explains the fault. */
   readonly isExplainedByChange: boolean;
+  /** A lead names a pod or a workload that no suspect change has singled out, and none of them came with the fault. */
+  readonly leadOutweighsChanges: boolean;
   /** An object that may affect the workload was edited just before the fault, and that edit has not been ruled out. */
   readonly followsEdit: boolean;
   /** The Incident names another cause, which it keeps while the evidence fades. */
@@ -168,16 +173,27 @@ const isExplainedByChange = (
   return looksLikeRelease && releaseVerdict !== 'Cleared';
 };
 
+const leadOutweighsChanges = ({ assessment }: AssessedCase, subject: TrialSubject): boolean => {
+  const { decision, weighing, suspects, releaseVerdict } = assessment;
+  const { party, podUid } = decision?.fault?.suspects[0] ?? {};
+  if (!restsOnLead(decision?.check) || !weighing || !noSuspectCameWithFault(weighing)) return false;
+  if (releaseVerdict === 'Pending' || releaseVerdict === 'Cause') return false;
+  if (podUid) return true;
+  const isChanged = suspects.some(({ workload }) => workload.uid === party?.workload?.uid);
+  return !isChanged && leadBlamesBackend(decision, subject);
+};
+
 /**
- * The ranking blames any recent deploy of a failing workload. If the checks have decided otherwise, their kind of
- * fault counts.
+ * The ranking blames any recent deploy of a failing workload, and any rise of its requests. If the checks have decided
+ * otherwise, their kind of fault counts.
  */
 const withDecidedKind = (ranked: Disturbance, decision: Decision | undefined): Disturbance => {
-  const [first] = ranked.suspects;
-  const decided = decision?.fault?.suspects[0];
-  if (!decided || !isCausedByChange(first.kind)) return ranked;
-  if (decided.party.workload?.uid !== first.party.workload?.uid) return ranked;
-  return withFirst(ranked, { kind: decided.kind });
+  const [{ kind, party }] = ranked.suspects;
+  const decided = decision?.fault;
+  if (decided?.suspects[0].party.workload?.uid !== party.workload?.uid || !decided) return ranked;
+  const redecided = withFirst(ranked, { kind: decided.suspects[0].kind });
+  if (kind === 'Surge' && decided.doubt) return { ...redecided, doubt: decided.doubt };
+  return isCausedByChange(kind) ? redecided : ranked;
 };
 
 /** Returns `undefined` if the policy can heal no workload of the case, and for a concurrency finding. */
@@ -213,11 +229,13 @@ export const trialContextOf = (
     ...subject,
     disturbance: disturbance && withDecidedKind(disturbance, decision),
     decision,
+    looksOverloaded: cause?.kind === 'Surge',
     shortage: shortages.shortage,
     suspected: shortages.suspected,
     awaitsCpu: shortages.awaitsCpu === true,
     affected: [...symptomsByWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
     isExplainedByChange: isExplainedByChange(state, assessedCase, subject, { cause, symptoms }),
+    leadOutweighsChanges: leadOutweighsChanges(assessedCase, subject),
     followsEdit: followsEdit(assessedCase, subject),
     isShownAsVictim:
       confirmedCause !== undefined && confirmedCause.workloadUid !== subject.workload.ref.uid,
@@ -241,6 +259,8 @@ export interface TrialProposal
   readonly client?: WorkloadRef;
   /** The remedy completes the fix of a bad deploy. */
   readonly followsFix?: boolean;
+  /** The cause is in this place, and not in the suspect changes, so their undo waits for the trial. */
+  readonly precedesUndo?: boolean;
 }
 
 /** Failures that begin within this time of each other may be one fault. */

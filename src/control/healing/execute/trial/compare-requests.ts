@@ -60,6 +60,8 @@ export interface RequestComparison extends ComparedRequests {
   readonly warmUpMs: number;
   /** The number of Ready pods without the remedy. */
   readonly otherPods: number;
+  /** The calls of the old pods fail, and users may retry until they reach the pod that works. */
+  readonly mayBeRetried?: boolean;
 }
 
 export interface RequestResult {
@@ -208,6 +210,22 @@ const failsLikeControl = (steps: Steps, { trial, control, remaining }: Design): 
 };
 
 /**
+ * Returns whether failures have become rarer from the start of the trial on. Retries hide a cure of one pod among
+ * several: they keep the share of failures up, or end more of them than that pod serves. So this counts failures by
+ * time, and takes less evidence.
+ */
+const failsLessOften = (before: Steps, during: Steps, { remaining }: Design): boolean => {
+  const byTime = (steps: Steps): Outcomes => ({ total: lengthMs(steps), bad: allOf(steps).bad });
+  const halfway = (1 + remaining) / 2;
+  return (
+    share(allOf(during)) < FACTOR.falling * share(allOf(before)) &&
+    isBelow(byTime(during), byTime(before), halfway, EVIDENCE.hint) &&
+    share(byTime(third(before, 2))) > halfway * share(byTime(before)) &&
+    inEachThird(during, (part) => share(byTime(part)) < FACTOR.falling * share(byTime(before)))
+  );
+};
+
+/**
  * Checks in this order: too few requests, clearly worse, too early to say, better, ended by itself, and no better than
  * the control. Only `clearly worse` can decide before the minimum time is over.
  */
@@ -255,8 +273,16 @@ export const compareRequests = (input: RequestComparison): RequestResult => {
   const before = steps.filter(({ fromMs, toMs }) => toMs <= endMs && fromMs >= endMs - BEFORE_MS);
   const during = steps.filter(({ fromMs }) => fromMs >= sinceMs);
   const design = designOf(before, during, otherPods);
+  const mayHideCure =
+    input.mayBeRetried &&
+    design.basis === 'Mixed' &&
+    lengthMs(during) >= Math.max(BEFORE_MS, 2 * input.resolutionMs);
+  const verdict =
+    mayHideCure && failsLessOften(before, during, design)
+      ? 'Better'
+      : verdictOn(input, before, during, design);
   return {
-    verdict: verdictOn(input, before, during, design),
+    verdict,
     basis: design.basis,
     trial: design.trial(during),
     control: design.control(during),

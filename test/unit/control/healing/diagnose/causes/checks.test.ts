@@ -22,7 +22,7 @@ import type { Surroundings } from '../../../../../../src/control/healing/diagnos
 import { decideCause } from '../../../../../../src/control/healing/diagnose/pass.ts';
 import {
   checkLines,
-  whyRestartWaits,
+  whyNoRestart,
 } from '../../../../../../src/control/incidents/text/diagnosis.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
 
@@ -246,11 +246,13 @@ it('names and documents every check', () => {
 });
 
 it('says why a restart waits, unless none is in prospect', () => {
-  expect(whyRestartWaits({ verdict: 'Wait', check: 'SharedInput' })).toContain(
+  expect(whyNoRestart({ verdict: 'Wait', check: 'SharedInput' })).toContain(
     RESTART_CHECKS.SharedInput.description,
   );
-  expect(whyRestartWaits({ verdict: 'Wait', check: 'NoSuspicion' })).toBeUndefined();
-  expect(whyRestartWaits({ verdict: 'CannotHelp', check: 'Tried' })).toBeUndefined();
+  expect(whyNoRestart({ verdict: 'Wait', check: 'NoSuspicion' })).toBeUndefined();
+  expect(whyNoRestart({ verdict: 'CannotHelp', check: 'Tried' })).toContain(
+    RESTART_CHECKS.Tried.description,
+  );
 });
 
 it.each([

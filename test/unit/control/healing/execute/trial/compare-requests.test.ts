@@ -38,7 +38,12 @@ const stepAt = (
   return { fromMs: 1_000 * second, toMs: 1_000 * (second + 5), ...sides };
 };
 
-const verdictOf = (random: Random, fault: Fault, source: Source): TrialVerdict => {
+const verdictOf = (
+  random: Random,
+  fault: Fault,
+  source: Source,
+  mayBeRetried = false,
+): TrialVerdict => {
   const [otherPods, rate] = [1 + Math.floor(3 * random()), 2 ** Math.floor(5 * random())];
   const steps: ComparedStep[] = [];
   for (let second = -60; second < 190; second += 5) {
@@ -52,6 +57,7 @@ const verdictOf = (random: Random, fault: Fault, source: Source): TrialVerdict =
       sinceMs: 0,
       minMs: 30_000,
       warmUpMs: 0,
+      mayBeRetried,
     });
     if (verdict !== 'Unclear' && verdict !== 'NoTraffic') return verdict;
   }
@@ -120,4 +126,16 @@ it('stops a pod that does harm after its first requests', () => {
   const times = { resolutionMs: 5_000, actedMs: 0, sinceMs: 0, minMs: 30_000, warmUpMs: 0 };
   const steps = [{ fromMs: 0, toMs: 5_000, ...sides }];
   expect(compareRequests({ ...times, steps, otherPods: 2 }).verdict).toBe('NotBetter');
+});
+
+it.each<[string, Fault, number, number]>([
+  ['ends most failures', (second) => (second < 0 ? 0.5 : 0.1), 0.9, 1],
+  ['changes nothing', () => 0.5, 0, 0.03],
+  ['is followed by a late recovery', (second) => (second < 70 ? 0.5 : 0), 0, 0.1],
+])('judges a pod whose failed requests are retried, and that %s', (_, fault, least, most) => {
+  const random = seededRandom(1);
+  const verdicts = Array.from({ length: RUNS }, () => verdictOf(random, fault, 'caller', true));
+  const share = verdicts.filter((each) => each === 'Better').length / RUNS;
+  expect(share).toBeGreaterThanOrEqual(least);
+  expect(share).toBeLessThanOrEqual(most);
 });

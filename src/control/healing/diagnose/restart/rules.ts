@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The table of the checks that object to a restart, because something else explains the fault. suspicion.ts runs them
- * on each trial that it would propose. An explanation that is observed rules the trial out for as long as it is
- * observed. One that is only likely delays the trial, until it has had the time to show or to be fixed.
+ * The rules that forbid the trial of a place. A rule that rests on an observation holds for as long as that is
+ * observed. One that rests on a likelihood only delays the trial. `RESTART_CHECKS` in base/domain/diagnosis/cause.ts
+ * has the verdict of each rule, and describes it in a sentence. Start at `RULES`, near the end of this file.
  *
- * `RESTART_CHECKS` in base/domain/diagnosis/cause.ts has the verdict of each check, and describes it in a sentence.
- * Start at `CHECKS`, near the end of this file. A *lead* is a hint from logs, probes or CPU time.
+ * A trial is a *guess* if no lead names its place. A *lead* is a hint from logs, probes or CPU time.
  */
 
 import type { Incident } from '../../../../api/incident.ts';
 import {
+  comparesAfterwards,
   FAILS_ALL,
   FAILS_ALONE,
   isByRequests,
@@ -26,35 +26,33 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
-import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
+import { isSessionError, originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
-import { RESOURCES } from '../limits/resources.ts';
-import { holdsData } from './backends.ts';
+import { errorsIn } from '../changes/fault.ts';
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import {
   followsOutage,
   hasError,
+  holdsData,
   mayBeRecovering,
   type RestartFacts,
   SETTLE_MS,
-  type ServerState,
   simultaneousIncidents,
 } from './neighbors.ts';
-import { hasNewProcessFailed, loggedErrorOf } from './new-process.ts';
-import type { TrialProposal, TrialSubject } from './trial-context.ts';
+import {
+  hangs,
+  hasNewProcessFailed,
+  loggedErrorOf,
+  oldestStartMs,
+  trialsSinceOnset,
+} from './new-process.ts';
+import type { Place, RestartProposal } from './proposal.ts';
 
-/** A trial that the checks have yet to allow. */
-export interface RestartCandidate {
-  readonly subject: TrialSubject;
-  readonly proposal: TrialProposal;
-  /** The state of the server, if failed connections to it are the only reason for the trial. */
-  readonly unreached?: ServerState | undefined;
-  /** For a backend: whether the diagnosis names it. Otherwise it is only next in line. */
-  readonly isNamed?: boolean;
-}
+/** A trial that the rules have yet to allow. */
+type RestartCandidate = Place & { readonly proposal: RestartProposal };
 
 /** How long a user gets to undo a mistake before a restart is tried anyway. */
 const REPAIR_MS = 600_000;
@@ -91,73 +89,111 @@ const respondsOnlyToProbes = (input: RestartFacts): boolean =>
 const failsLessThan = (share: number, { proposal }: RestartCandidate): boolean =>
   (proposal.evidence.measures['errorShare'] ?? 1) < share;
 
-const hasSimultaneousIncident = (input: RestartFacts): boolean =>
-  simultaneousIncidents(input).length > 0;
-
 export const isCausedByEnvironment = (kind: string | undefined): boolean =>
   isShared(kind) || kind === 'Surge';
 
-/**
- * Returns whether a limit explains the fault. A trial of a higher limit counts too, because the symptom outlasts the
- * measured shortage.
- */
-export const isExplainedByLimit = ({
-  shortage,
-  history,
-  workload,
-  onsetMs,
-}: RestartFacts): boolean =>
-  shortage !== undefined ||
-  history.some(
-    ({ workloadUid, trial, actedAtMs }) =>
-      workloadUid === workload.ref.uid &&
-      (actedAtMs ?? 0) >= onsetMs &&
-      Object.values(RESOURCES).some(({ type }) => type === trial?.suspicion),
-  );
-
-/** Returns since when the subject has failed. A crash loop (`Survival`) is dated by the onset of the whole fault. */
-const downSinceMs = (input: RestartFacts, { measure, evidence }: TrialProposal): UnixMs =>
-  measure === 'Survival' ? input.onsetMs : beganAtMs(evidence);
+/** A backend may have no symptom, so it takes that of its trial. */
+const asSeenByClient = (subject: Place['subject'], { client, evidence }: RestartProposal) =>
+  client ? { ...subject, symptoms: [evidence] } : subject;
 
 type Test = (input: RestartFacts, candidate: RestartCandidate) => boolean;
 
-const everyTrial: Test = () => true;
 const isMeasuredByRequests: Test = (_, { proposal }) => isByRequests(proposal);
 /** The only reason for the trial is that connections to a server fail. */
 const suspectsUnreachedServer: Test = (_, { unreached }) => unreached !== undefined;
 /** The trial suspects the workload's own process, and no error points to a password, an address or a connection. */
 const suspectsOwnProcess: Test = (_, { proposal }) =>
-  ['Failing', 'OwnError'].includes(proposal.suspicion ?? '');
+  ['Failing', 'OwnError'].includes(proposal.suspicion);
+const restartsBackend: Test = (_, { client }) => client !== undefined;
+/** A log must not hasten a trial that may run without approval, so one with `singledOutBy` stays a guess. */
+const guessesOwnProcess: Test = (input, candidate) =>
+  suspectsOwnProcess(input, candidate) &&
+  (!candidate.isNamed || candidate.proposal.singledOutBy !== undefined);
 
-/** Only the trial of a backend has a `client`, by whose recovery it is measured. */
-const restartsBackend: Test = (_, { proposal }) => proposal.client !== undefined;
-/** The trial restarts a backend that is only next in line. For any trial of a client, `isNamed` is missing. */
-const isGuessedBackend = ({ isNamed }: RestartCandidate): boolean => isNamed === false;
+/** A process that uses no CPU time is stuck, whatever errors its clients show. */
+const isFrozen: Test = ({ decision }, { isNamed }) =>
+  isNamed === true && decision?.check === 'Frozen';
 
-/**
- * The error is one that no new pod ends. One log is not enough for that: the server must confirm it, or a new process
- * must have it too.
- */
-const isOutsideOfPods: Test = (input) => {
-  const { decision, state } = input;
-  const { errorClass, party } = decision?.fault?.suspects[0] ?? {};
-  if (!errorClass || !errorHas(errorClass, 'isOutsideOfPods')) return false;
-  const causeUid = party?.workload?.uid;
-  const survivesRestart = decision?.leads?.own?.survivesRestart === true;
+/** Returns the class of the error that the cause rests on, or else of the one that the client shows. */
+const errorClassOf = (input: RestartFacts, { client, subject }: RestartCandidate) =>
+  input.lead
+    ? input.lead.errorClass
+    : (loggedErrorOf(input, client ?? subject)?.classes[0] ?? errorsIn(input.disturbance)[0]);
 
-  // A new pod of the client gets new local files, so of the client's own errors only a full volume stays.
-  const isCauseInClient = causeUid === decision?.leads?.client.uid;
-  if (isCauseInClient) return decision?.check === 'NoSpace' && survivesRestart;
+const outlastsBackend: Test = (input, candidate) => {
+  const errorClass = errorClassOf(input, candidate);
+  // A bug or a wrong statement is in the code, and would fail against a new pod too.
+  if (errorClass === 'ProgramBug' || hasError(input, 'BadStatement', 'ProgramBug')) return true;
+  // A backend without data, such as a proxy, loses its sessions and run-time settings in a restart.
+  if (candidate.isNamed && !holdsData(input, candidate.subject)) return errorClass === 'NoSpace';
+  return errorClass !== undefined && !errorHas(errorClass, 'endsWithStoreProcess');
+};
 
-  // The cause is in a backend. One without data, such as a proxy, loses its run-time settings in a restart.
-  const backend = input.subjectOf(causeUid);
-  if (backend && !holdsData(input, backend) && errorClass !== 'NoSpace') return false;
-  if (survivesRestart) return true;
-  // No new process has been tried, so the server must confirm the error. With `BackendRejects` it has not, because that
-  // check rests on the client's log alone. The server must also have only one pod, since a new client may otherwise
-  // reach a good one.
-  const isOnlyMember = state.podsOf(causeUid ?? '').length === 1;
-  return decision?.check !== 'BackendRejects' && isOnlyMember;
+/** The client's log alone is not enough: the server must confirm the error, or a new process must have it too. */
+const outlastsClient: Test = (input, { subject }) => {
+  const { decision, state, lead } = input;
+  if (!lead || !errorHas(lead.errorClass, 'isOutsideOfPods')) return false;
+  const causeUid = lead.party.workload?.uid;
+  // A new pod gets new local files, so of the client's own errors only a full claim stays.
+  if (causeUid === subject.workload.ref.uid) return decision?.check === 'NoSpace';
+  if (decision?.leads?.own?.survivesRestart) return true;
+  // A server also logs the errors that only one old session has. And if it has several pods, a new client may reach a
+  // good one.
+  if (decision?.check === 'BackendRejects' || decision?.leads?.errors.some(isSessionError))
+    return false;
+  return state.podsOf(causeUid ?? '').length === 1;
+};
+
+const isOutsideOfPods: Test = (input, candidate) =>
+  candidate.client
+    ? !isFrozen(input, candidate) && outlastsBackend(input, candidate)
+    : outlastsClient(input, candidate);
+
+/** Pods that respond to the kubelet can be reached, so the address or the network is wrong. */
+const callsGoAstray: Test = (input, candidate) => {
+  if (!candidate.client)
+    return (
+      guessesOwnProcess(input, candidate) &&
+      respondsOnlyToProbes(input) &&
+      input.symptoms.some(isRefusedToCallers)
+    );
+  const isUnreached = hasError(input, 'Unreachable') && !hasError(input, 'StoppedListening');
+  const pods = input.state.podsOf(candidate.subject.workload.ref.uid);
+  return isUnreached && !isFrozen(input, candidate) && pods.every(({ probes }) => probes);
+};
+
+/** A restart interrupts all clients of a store, so without a known error the client must fail completely or hang. */
+const storeStillServes: Test = (input, candidate) =>
+  candidate.client !== undefined &&
+  holdsData(input, candidate.subject) &&
+  !isFrozen(input, candidate) &&
+  errorClassOf(input, candidate) === undefined &&
+  !candidate.proposal.evidence.outage &&
+  (candidate.proposal.evidence.measures['errorShare'] ?? 0) < FAILS_ALL &&
+  !hangs(input, candidate.client);
+
+const newProcessFails: Test = (input, candidate) => {
+  const { subject, client, isNamed, proposal } = candidate;
+  if (!client) return proposal.suspicion !== 'OneReplica' && hasNewProcessFailed(input, subject);
+  if (trialsSinceOnset(input, subject).length > 0) return false;
+  // If a backend started near the onset, a restart would only repeat that start. A named one without data is cheap to
+  // restart, and the onset is an estimate.
+  const slackMs = isNamed && !holdsData(input, subject) ? SETTLE_MS : -SETTLE_MS;
+  return oldestStartMs(subject) > input.onsetMs + slackMs;
+};
+
+/** A statement that keeps its server busy would be sent again. To its callers, that looks like a hang. */
+const isBusyDatabase: Test = (input, candidate) =>
+  input.lead
+    ? input.lead.kind === 'SlowQuery'
+    : suspectsOwnProcess(input, candidate) &&
+      isSeenOnlyByCallers(input) &&
+      input.pods.some(whyStateful);
+
+/** A crash loop (`Survival`) is dated by the onset of the whole fault. */
+const followsNeighborsOutage: Test = (input, { subject, proposal }) => {
+  const sinceMs = proposal.measure === 'Survival' ? input.onsetMs : beganAtMs(proposal.evidence);
+  return followsOutage(input, asSeenByClient(subject, proposal), sinceMs);
 };
 
 /**
@@ -187,25 +223,23 @@ const mayFailCallers = ({ status }: Incident): boolean => {
   );
 };
 
-const hasFailingCallee: Test = (input) => {
+/** Another workload began to fail at the same time, and may be what this one fails to call. */
+const sharesFault: Test = (input, candidate) => {
+  const isGuess = guessesOwnProcess(input, candidate);
+  const others = simultaneousIncidents(input);
+  if (suspectsUnreachedServer(input, candidate) || (isGuess && isSeenOnlyByCallers(input)))
+    return others.length > 0;
   // A confirmed cause rests on the workload's own spans, which show that it does not just pass on the fault of another.
   // A silent workload sends none, so it may be waiting for a callee even if it is confirmed.
-  if (isConfirmed(input) && !isSilent(input)) return false;
-  return simultaneousIncidents(input).some(mayFailCallers);
+  return isGuess && (!isConfirmed(input) || isSilent(input)) && others.some(mayFailCallers);
 };
 
-/** Returns whether a lead points to the workload's process, or to state that it has kept. */
-const hasLeadToProcess: Test = ({ decision }, { subject }) => {
-  const causeUid = decision?.fault?.suspects[0].party.workload?.uid;
-  const blamesProcess = restsOnLead(decision?.check) && decision?.check !== 'NoSpace';
-  if (blamesProcess && causeUid === subject.workload.ref.uid) return true;
-  const errorClasses = decision?.leads?.own?.classes ?? [];
-  return errorClasses.some((each) => errorHas(each, 'mayComeFromClientState'));
-};
-
-/** No lead points to the process, and the fault has a pattern after which a restart seldom helps. */
+/** No log points to the process or its connections, and the fault has a pattern after which a restart seldom helps. */
 const lacksLead: Test = (input, candidate) => {
-  if (hasLeadToProcess(input, candidate)) return false;
+  const error = loggedErrorOf(input, candidate.subject);
+  const mayKeepState = error?.classes.some((each) => errorHas(each, 'mayComeFromClientState'));
+  const failsCalls = error && originOf(error) === 'Call' && !candidate.proposal.singledOutBy;
+  if (candidate.isNamed || mayKeepState || failsCalls) return false;
   const { disturbance, symptoms, pods } = input;
   // Without a ranking there is no probability. The default keeps that from counting as a low one.
   const { probability = 1, kind, podUid } = disturbance?.suspects[0] ?? {};
@@ -252,7 +286,9 @@ const isInvestigating: Test = (input, candidate) => {
 const isStoreRecovering: Test = (input, candidate) => {
   const leads = input.decision?.leads;
   if (leads === undefined) return false;
-  const stateErrors = leads.errors.filter(({ classes }) => classes.includes('ServerState'));
+  const stateErrors = leads.errors.filter(
+    (each) => each.classes.includes('ServerState') && !isSessionError(each),
+  );
   if (restartsBackend(input, candidate))
     return holdsData(input, candidate.subject) && stateErrors.length > 0;
   const isBackendWithOneMember = (workload: WorkloadRef): boolean =>
@@ -281,110 +317,84 @@ const mayStopWorkingPod: Test = (input, candidate) => {
 /** Returns whether the real cause may be a callee or the network, whose faults take a while to show. */
 const mayYetShowOtherCause: Test = (input, candidate) => {
   if (suspectsUnreachedServer(input, candidate) || restartsBackend(input, candidate)) return true;
-  if (!suspectsOwnProcess(input, candidate)) return false;
+  if (!guessesOwnProcess(input, candidate)) return false;
   return !isConfirmed(input) || isSeenOnlyByCallers(input) || respondsOnlyToProbes(input);
 };
 
-interface Check {
-  /** For how long after the onset the check can delay a trial. */
-  readonly maxWaitMs: number;
-  /** Selects the trials that the check is about. */
-  readonly appliesTo: Test;
-  /** Returns whether the other explanation is there, so that the check objects. */
-  readonly holds: Test;
+interface Rule {
+  /** For how long after the onset the rule can delay a trial. Without it, the rule has no end. */
+  readonly maxWaitMs?: number;
+  /** Selects the trials that the rule is about. Without it, that is all of them. */
+  readonly appliesTo?: Test;
+  readonly forbids: Test;
 }
 
-/**
- * A trial is allowed only if no check objects, so the order decides only which objection is reported: the first.
- * `TooEarly` says the least, and comes last. A check with `maxWaitMs: Infinity` objects for as long as it holds.
- */
-const CHECKS = {
-  Investigating: { maxWaitMs: Infinity, appliesTo: everyTrial, holds: isInvestigating },
-  OutsideOfPods: { maxWaitMs: Infinity, appliesTo: everyTrial, holds: isOutsideOfPods },
-  StoreRecovering: { maxWaitMs: Infinity, appliesTo: everyTrial, holds: isStoreRecovering },
-  NewProcessFails: {
-    maxWaitMs: Infinity,
-    appliesTo: (input, candidate) =>
-      !restartsBackend(input, candidate) && candidate.proposal.suspicion !== 'OneReplica',
-    holds: (input, { subject }) => hasNewProcessFailed(input, subject),
-  },
-  DependencyDown: {
-    maxWaitMs: Infinity,
-    appliesTo: everyTrial,
-    holds: (input, { subject, proposal }) =>
-      followsOutage(input, subject, downSinceMs(input, proposal)),
-  },
+/** The first rule that forbids a trial is reported. `TooEarly` says the least, and comes last. */
+const RULES = {
+  Investigating: { forbids: isInvestigating },
+  BusyDatabase: { forbids: isBusyDatabase },
+  OutsideOfPods: { forbids: isOutsideOfPods },
+  StoreRecovering: { forbids: isStoreRecovering },
+  NewProcessFails: { forbids: newProcessFails },
+  StoreServes: { forbids: storeStillServes },
+  WrongAddress: { forbids: callsGoAstray },
+  DependencyDown: { forbids: followsNeighborsOutage },
   // Few errors may be the first timeouts behind a slow dependency, and a trial could hardly tell them from chance.
   FewErrors: {
     maxWaitMs: REPAIR_MS,
     appliesTo: isMeasuredByRequests,
-    holds: (input, candidate) => !isConfirmed(input) && failsLessThan(FEW_ERRORS, candidate),
+    forbids: (input, candidate) => !isConfirmed(input) && failsLessThan(FEW_ERRORS, candidate),
   },
   Recovering: {
-    maxWaitMs: Infinity,
     appliesTo: isMeasuredByRequests,
-    holds: (input, { subject, proposal }) => mayBeRecovering(input, subject, proposal.evidence),
+    forbids: (input, { subject, proposal }) =>
+      mayBeRecovering(input, asSeenByClient(subject, proposal), proposal.evidence),
   },
-  Starting: { maxWaitMs: Infinity, appliesTo: isMeasuredByRequests, holds: isStarting },
-  WhichReplica: { maxWaitMs: Infinity, appliesTo: suspectsOwnProcess, holds: mayStopWorkingPod },
-  SharedFault: {
-    maxWaitMs: Infinity,
+  Starting: { appliesTo: isMeasuredByRequests, forbids: isStarting },
+  WhichReplica: {
     appliesTo: (input, candidate) =>
-      suspectsUnreachedServer(input, candidate) ||
-      (suspectsOwnProcess(input, candidate) && isSeenOnlyByCallers(input)),
-    holds: hasSimultaneousIncident,
+      suspectsOwnProcess(input, candidate) ||
+      (input.lead !== undefined && !comparesAfterwards(candidate.proposal)),
+    forbids: mayStopWorkingPod,
   },
+  SharedFault: { forbids: sharesFault },
   // An outdated address does not respond. A host that refuses connections exists, so its database is not running.
   ServerStopped: {
     maxWaitMs: REPAIR_MS,
     appliesTo: suspectsUnreachedServer,
-    holds: (input, { unreached }) => unreached === 'Outside' && hasError(input, 'StoppedListening'),
+    forbids: (input, { unreached }) =>
+      unreached === 'Outside' &&
+      (hasError(input, 'StoppedListening') || input.lead?.errorClass === 'StoppedListening'),
   },
   ServerMayBeDown: {
     maxWaitMs: 2 * SETTLE_MS,
     appliesTo: suspectsUnreachedServer,
-    holds: (_, { unreached }) => unreached !== 'Ready',
+    forbids: (_, { unreached }) => unreached !== 'Ready',
   },
-  BusyDatabase: {
-    maxWaitMs: Infinity,
-    appliesTo: suspectsOwnProcess,
-    holds: (input) => isSeenOnlyByCallers(input) && input.pods.some(whyStateful),
-  },
-  WrongAddress: {
-    maxWaitMs: Infinity,
-    appliesTo: suspectsOwnProcess,
-    holds: (input) => respondsOnlyToProbes(input) && input.symptoms.some(isRefusedToCallers),
-  },
-  OtherCause: {
-    maxWaitMs: Infinity,
-    appliesTo: suspectsOwnProcess,
-    holds: (input) => !isConfirmed(input) && input.isShownAsVictim,
-  },
-  FailingCallee: { maxWaitMs: Infinity, appliesTo: suspectsOwnProcess, holds: hasFailingCallee },
   RecentEdit: {
     maxWaitMs: REPAIR_MS,
     appliesTo: (input, candidate) =>
-      suspectsOwnProcess(input, candidate) || isGuessedBackend(candidate),
-    holds: (input) =>
-      !isConfirmed(input) && input.followsEdit && !restsOnLead(input.decision?.check),
+      suspectsOwnProcess(input, candidate) ||
+      (restartsBackend(input, candidate) && !candidate.isNamed),
+    forbids: (input) => !isConfirmed(input) && input.followsEdit && !input.lead,
   },
   SharedInput: {
     maxWaitMs: REPAIR_MS,
     appliesTo: suspectsOwnProcess,
-    holds: (input) => input.pods.length > 1 && hasError(input, 'ProgramBug'),
+    forbids: (input) => input.pods.length > 1 && hasError(input, 'ProgramBug'),
   },
-  NoLead: { maxWaitMs: REPAIR_MS, appliesTo: suspectsOwnProcess, holds: lacksLead },
-  TooEarly: { maxWaitMs: SETTLE_MS, appliesTo: everyTrial, holds: mayYetShowOtherCause },
-} as const satisfies Partial<Record<RestartCheck, Check>>;
+  NoLead: { maxWaitMs: REPAIR_MS, appliesTo: suspectsOwnProcess, forbids: lacksLead },
+  TooEarly: { maxWaitMs: SETTLE_MS, forbids: mayYetShowOtherCause },
+} as const satisfies Partial<Record<RestartCheck, Rule>>;
 
-/** Returns the name of the first check that objects to a trial, or `undefined` if none does. */
-export const objectionTo = (
+/** Returns the name of the first rule that forbids a trial, or `undefined` if none does. */
+export const ruleAgainst = (
   input: RestartFacts,
   candidate: RestartCandidate,
 ): RestartCheck | undefined => {
   const sinceOnsetMs = input.nowMs - input.onsetMs;
-  return (Object.keys(CHECKS) as (keyof typeof CHECKS)[]).find((name) => {
-    const { maxWaitMs, appliesTo, holds }: Check = CHECKS[name];
-    return sinceOnsetMs < maxWaitMs && appliesTo(input, candidate) && holds(input, candidate);
+  return (Object.keys(RULES) as (keyof typeof RULES)[]).find((name) => {
+    const { maxWaitMs = Infinity, appliesTo = () => true, forbids }: Rule = RULES[name];
+    return sinceOnsetMs < maxWaitMs && appliesTo(input, candidate) && forbids(input, candidate);
   });
 };

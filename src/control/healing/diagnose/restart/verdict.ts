@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Decides whether new pods may end a fault. The planner calls `trialFactsOf`, and the remedies read the verdict in its
+ * result.
+ *
+ * The cause is not decided again here. places.ts lists where it may be ended, proposal.ts builds the trial of a place,
+ * and rules.ts may forbid that trial. The first place that is not ruled out for good gets the verdict.
+ */
+
+import {
+  RESTART_CHECKS,
+  type RestartCheck,
+  type RestartVerdict,
+  restsOnLead,
+} from '../../../../base/domain/diagnosis/cause.ts';
+import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
+import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { RESOURCES } from '../limits/resources.ts';
+import type { RestartFacts } from './neighbors.ts';
+import { hadUselessTrial, hasNewProcessFailed } from './new-process.ts';
+import { placesOf } from './places.ts';
+import { ofStuckUpdate, type Place, proposalAt, type RestartProposal } from './proposal.ts';
+import { isCausedByEnvironment, ruleAgainst } from './rules.ts';
+import type { TrialContext, TrialProposal } from './trial-context.ts';
+
+export interface Restart extends RestartVerdict {
+  readonly proposal?: TrialProposal | undefined;
+}
+
+/** A trial of a higher limit counts too, because the symptom outlasts the measured shortage. */
+const isExplainedByLimit = ({ shortage, history, workload, onsetMs }: RestartFacts): boolean =>
+  shortage !== undefined ||
+  history.some(
+    ({ workloadUid, trial, actedAtMs }) =>
+      workloadUid === workload.ref.uid &&
+      (actedAtMs ?? 0) >= onsetMs &&
+      Object.values(RESOURCES).some(({ type }) => type === trial?.suspicion),
+  );
+
+/** A place with its trial, or with the rule that forbids it. */
+interface Outcome {
+  readonly place?: Place;
+  readonly proposal?: RestartProposal;
+  readonly rule?: RestartCheck | undefined;
+}
+
+const outcomeAt = (input: RestartFacts, place: Place): Outcome | undefined => {
+  if (hadUselessTrial(input, place.subject)) return { place, rule: 'Tried' };
+  const proposal = proposalAt(input, place);
+  const mayRunAlone = proposal?.suspicion === 'NotReady' || proposal?.singledOutBy !== undefined;
+  if (input.looksOverloaded && mayRunAlone) return undefined;
+  return proposal && { place, proposal, rule: ruleAgainst(input, { ...place, proposal }) };
+};
+
+/** Says why a fault has no trial to forbid. */
+const whyNoTrial = (input: RestartFacts): RestartCheck => {
+  const named = input.lead?.party.workload;
+  const subject = input.subjectOf(named?.uid);
+  if (named && !subject) return 'NoTarget';
+  if (subject?.pods.some(({ ready }) => !ready) && subject.workload !== input.workload)
+    return 'DependencyDown';
+  return hasNewProcessFailed(input, input) ? 'NewProcessFails' : 'NoSuspicion';
+};
+
+const decide = (input: RestartFacts): Outcome => {
+  const stuckUpdate = input.looksOverloaded ? undefined : ofStuckUpdate(input);
+  if (stuckUpdate)
+    return hadUselessTrial(input, input) ? { rule: 'Tried' } : { proposal: stuckUpdate };
+  const places = isExplainedByLimit(input) ? [] : placesOf(input);
+  const outcomes = places.flatMap((place) => outcomeAt(input, place) ?? []);
+  const open = outcomes.find(({ rule }) => !rule || RESTART_CHECKS[rule].verdict === 'Wait');
+  return open ?? outcomes[0] ?? { rule: whyNoTrial(input) };
+};
+
+const verdictAgainst = (check: RestartCheck): Restart => ({
+  verdict: RESTART_CHECKS[check].verdict,
+  check,
+});
+
+const verdictOf = (input: RestartFacts, { place, proposal, rule }: Outcome): Restart => {
+  const allowed = rule ? undefined : proposal;
+  // A change reaches all replicas of its own workload, so it explains neither one bad replica nor a stuck backend.
+  const isElsewhere = allowed?.client !== undefined || allowed?.suspicion === 'OneReplica';
+  if (allowed && place?.isNamed && isElsewhere && input.leadOutweighsChanges)
+    return {
+      verdict: 'MayHelp',
+      check: allowed.suspicion,
+      proposal: { ...allowed, precedesUndo: true },
+    };
+  // A suspect change should be undone first, unless the restart itself completes the fix of a bad deploy. The proposal
+  // is still passed on, because the planner takes it once the undo has failed.
+  if (input.isExplainedByChange && !allowed?.followsFix)
+    return { ...verdictAgainst('SuspectChange'), proposal: allowed };
+  return allowed
+    ? { verdict: 'MayHelp', check: allowed.suspicion, proposal: allowed }
+    : verdictAgainst(rule ?? 'NoSuspicion');
+};
+
+/** What the remedies that are tried on one pod get: the verdict, and not the ranking behind it. */
+export type TrialFacts = Omit<TrialContext, 'disturbance' | 'decision'> & {
+  readonly restart: Restart;
+  /** The fault is in a backend, or the backends are still being investigated. */
+  readonly mayBeOfBackend: boolean;
+};
+
+export const trialFactsOf = (context: TrialContext, nowMs: UnixMs): TrialFacts => {
+  const { disturbance, decision, ...facts } = context;
+  const named = restsOnLead(decision?.check) ? decision?.fault : undefined;
+  const fault = named ?? disturbance;
+  // No new pod ends a fault of a node, a zone or the DNS, or a surge of requests.
+  if (isCausedByEnvironment(fault?.suspects[0].kind))
+    return { ...facts, restart: verdictAgainst('NoSuspicion'), mayBeOfBackend: false };
+  const onsetMs = fault?.onsetMs ?? Math.min(...facts.symptoms.map(beganAtMs));
+  const input = { ...context, nowMs, onsetMs, lead: named?.suspects[0] };
+  const outcome = decide(input);
+  const mayBeOfBackend =
+    outcome.place?.client !== undefined ||
+    input.lead?.party.workload === null ||
+    ['Investigating', 'OutsideOfPods', 'StoreRecovering'].includes(outcome.rule ?? '');
+  return { ...facts, restart: verdictOf(input, outcome), mayBeOfBackend };
+};
