@@ -91,6 +91,8 @@ export interface Service {
   readonly probes: 'none' | 'readiness' | 'all';
   /** Its probes fail with what it calls. */
   readonly probesBackend?: boolean;
+  /** Its startup probe does too, and allows five minutes. */
+  readonly awaitsBackend?: boolean;
   /** A database or its pooler: its port is named so, and its probe only opens a connection. */
   readonly role?: 'backend';
   /** With `role`: the name of its port; missing: `postgres`. */

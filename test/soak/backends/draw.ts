@@ -69,7 +69,7 @@ export const backendEpisode = (seed: number, [kind, variant, service]: Choice): 
   const { store: _, ...stateless } = supporting(POOLER);
   const asBackend = { role: 'backend', probes: 'readiness' } as const;
   // The modelled deploys write Deployments only.
-  const isDeployment = kind === badUpgrade || (kind !== databaseFault && dice.chance(0.3));
+  const isDeployment = kind === badUpgrade || variant === 'upgrade' || (kind !== databaseFault && dice.chance(0.3));
   const store: Service = {
     ...shaped(supporting(STORE), []),
     ...asBackend,
@@ -135,8 +135,7 @@ export const lostMemberEpisode = (seed: number): Episode => {
     store: { kind: 'StatefulSet', hasClaim: true },
   } as const;
   return {
-    ...episode,
-    services: episode.services.map((each) => (each.name === APP ? { ...each, ...members } : each)),
+    ...withApplication(episode, members),
     events: episode.events.map((each) => ({ ...each, size })),
   };
 };
@@ -153,14 +152,40 @@ const besides = (episode: Episode, more: Pick<Event, 'variant' | 'atS' | 'size'>
 export const afterEarlyExits = (episode: Episode, exits: number): Episode =>
   besides(episode, { variant: 'early-exits', atS: 30, size: exits });
 
+const withApplication = (episode: Episode, fields: Partial<Service>): Episode => ({
+  ...episode,
+  services: episode.services.map((each) => (each.name === APP ? { ...each, ...fields } : each)),
+});
+
+/** Once the kubelet has killed the application, its new containers wait for the backend under a startup probe. */
+export const withPatientStart = (episode: Episode): Episode =>
+  withApplication(episode, { replicas: 2, probes: 'all', probesBackend: true, awaitsBackend: true });
+
+/** An ordinary restart of the store after a sound edit of the application, one of whose pods is killed meanwhile. */
+export const restartAfterEdit = (seed: number, variant = 'restart'): Episode => {
+  const dice = new Dice(seedOf(`restart ${seed}`));
+  const drawn = afterSoundDeploy(backendEpisode(seed, [operation, variant, STORE]), 'setting');
+  const startS = dice.whole(25, 45);
+  const episode = {
+    ...drawn,
+    intervals: { ...drawn.intervals, scrapeS: dice.pick([15, 30, 30, 60]) },
+    services: drawn.services.map((each) => (each.name === STORE ? { ...each, startS } : each)),
+  };
+  const atS = drawn.events[0]!.atS + startS + dice.whole(-10, 25);
+  return besides(withApplication(episode, { replicas: 2, strategy: 'default' }), {
+    variant: 'probe-kill',
+    atS,
+    size: 0,
+  });
+};
+
 /** The calls of the application to an identity provider hang, and the new logins of its users multiply the requests. */
 export const stuckCallsEpisode = (seed: number): Episode => {
   const episode = backendEpisode(seed, [stuckCalls, 'outside', APP]);
   const { atS } = episode.events[0]!;
   return besides(
     {
-      ...episode,
-      services: episode.services.map((each) => ({ ...each, probesBackend: false })),
+      ...withApplication(episode, { probesBackend: false }),
       events: episode.events.map((each) => ({ ...each, size: 1 })),
     },
     { variant: 'new-logins', atS, size: 0 },
@@ -216,7 +241,9 @@ export const drawBackends = (seed: number): Episode => {
   if (choice[0] === badReplicas && history.chance(0.3)) return stuckCallsEpisode(seed);
   if ([stuckStore, stuckPooler].includes(choice[0]) && history.chance(0.2))
     return afterEarlyExits(episode, history.whole(1, 2));
-  if (choice[0] === operation && history.chance(0.4)) return afterSoundDeploy(episode, 'setting');
+  if (choice[0] === stuckStore && history.chance(0.2)) return withPatientStart(episode);
+  if (choice[0] === operation && choice[2] === STORE && history.chance(0.5))
+    return restartAfterEdit(seed, history.pick(['restart', 'upgrade']));
   return PLACES.has(choice[0]) && dice.chance(0.2)
     ? afterSoundDeploy(episode, dice.pick(['setting', 'upgrade'] as const))
     : episode;

@@ -57,6 +57,10 @@ const report = ({ cluster, clock }: World, pod: Pod, reason: string, message: st
 const reportFailure = (world: World, pod: Pod, result: Result, forMs: number): void => {
   const { probes } = world.serviceOf(pod).spec;
   if (probes === 'none') return;
+  if (pod.process!.isHeldAtStart) {
+    report(world, pod, 'Unhealthy', `Startup probe failed: ${RESULTS[result]}`);
+    return;
+  }
   report(world, pod, 'Unhealthy', `Readiness probe failed: ${RESULTS[result]}`);
   if (probes !== 'all') return;
   report(world, pod, 'Unhealthy', `Liveness probe failed: ${RESULTS[result]}`);
@@ -74,6 +78,7 @@ export const runProbes = (world: World): void => {
     // The kernel accepts the connections of a TCP probe for a frozen process.
     const result = spec.role === 'backend' ? undefined : resultOf(world, pod);
     process.failsProbesMs = result ? Math.min(process.failsProbesMs ?? Infinity, nowMs) : Infinity;
+    if (spec.awaitsBackend) process.isHeldAtStart = result !== undefined && process.isHeldAtStart !== false;
     if (result && world.nowS % 5 === 0)
       reportFailure(world, pod, result, nowMs - process.failsProbesMs);
   }

@@ -28,6 +28,8 @@ export interface Process {
   frozenMs: number;
   /** Since when its probes fail, if that does not follow from `frozenMs`. */
   failsProbesMs?: number;
+  /** Its startup probe has not passed, although it listens. */
+  isHeldAtStart?: boolean;
 }
 
 type Stage = 'new' | 'pulling' | 'noImage' | 'noConfig' | 'init' | 'running' | 'exited' | 'backOff';
@@ -216,7 +218,8 @@ export class RunningPod<Program extends Startup = Startup> {
     const passesMs = (probe: Json): number =>
       startedMs + Math.ceil((listensMs - startedMs) / periodMs(probe)) * periodMs(probe);
     if (nowMs >= listensMs) this.#finishMigration();
-    const isStarted = !startupProbe || nowMs >= passesMs(startupProbe);
+    const isStarted =
+      !startupProbe || (nowMs >= passesMs(startupProbe) && !this.process.isHeldAtStart);
     const silentSinceMs = nowMs < listensMs ? startedMs : failsProbesMs;
     const fatal = isStarted ? livenessProbe : startupProbe;
     if (fatal && nowMs - silentSinceMs > patienceMs(fatal)) {

@@ -159,7 +159,7 @@ export const templateOf = (service: Service, version: number): Json => {
     ...(probes !== 'none' && { readinessProbe: readinessProbeOf(service) }),
     ...(probes === 'all' && {
       livenessProbe: probe(10, 3),
-      startupProbe: probe(5, store ? 180 : 24),
+      startupProbe: probe(5, store ? 180 : service.awaitsBackend ? 60 : 24),
     }),
   };
   return {
