@@ -69,7 +69,8 @@ export const backendEpisode = (seed: number, [kind, variant, service]: Choice): 
   const { store: _, ...stateless } = supporting(POOLER);
   const asBackend = { role: 'backend', probes: 'readiness' } as const;
   // The modelled deploys write Deployments only.
-  const isDeployment = kind === badUpgrade || variant === 'upgrade' || (kind !== databaseFault && dice.chance(0.3));
+  const isDeployment =
+    kind === badUpgrade || variant === 'upgrade' || (kind !== databaseFault && dice.chance(0.3));
   const store: Service = {
     ...shaped(supporting(STORE), []),
     ...asBackend,
@@ -159,7 +160,12 @@ const withApplication = (episode: Episode, fields: Partial<Service>): Episode =>
 
 /** Once the kubelet has killed the application, its new containers wait for the backend under a startup probe. */
 export const withPatientStart = (episode: Episode): Episode =>
-  withApplication(episode, { replicas: 2, probes: 'all', probesBackend: true, awaitsBackend: true });
+  withApplication(episode, {
+    replicas: 2,
+    probes: 'all',
+    probesBackend: true,
+    awaitsBackend: true,
+  });
 
 /** An ordinary restart of the store after a sound edit of the application, one of whose pods is killed meanwhile. */
 export const restartAfterEdit = (seed: number, variant = 'restart'): Episode => {

@@ -96,7 +96,10 @@ export const badReplicas = faultKind('bad-replicas', 2, {
 export const stuckCalls = faultKind('stuck-calls', 2, {
   outside: inPods({
     kind: 'hang',
-    logs: { own: 'token exchange failed: Post "http://192.0.2.7:8443/token": context canceled', client: undefined },
+    logs: {
+      own: 'token exchange failed: Post "http://192.0.2.7:8443/token": context canceled',
+      client: undefined,
+    },
   }),
 });
 

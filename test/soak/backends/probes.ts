@@ -78,7 +78,8 @@ export const runProbes = (world: World): void => {
     // The kernel accepts the connections of a TCP probe for a frozen process.
     const result = spec.role === 'backend' ? undefined : resultOf(world, pod);
     process.failsProbesMs = result ? Math.min(process.failsProbesMs ?? Infinity, nowMs) : Infinity;
-    if (spec.awaitsBackend) process.isHeldAtStart = result !== undefined && process.isHeldAtStart !== false;
+    if (spec.awaitsBackend)
+      process.isHeldAtStart = result !== undefined && process.isHeldAtStart !== false;
     if (result && world.nowS % 5 === 0)
       reportFailure(world, pod, result, nowMs - process.failsProbesMs);
   }

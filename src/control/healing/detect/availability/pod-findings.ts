@@ -9,6 +9,7 @@ import { NODE_DELETION } from '../../../../base/domain/evidence/platform.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
+import { isProbeTimeout } from '../investigate/probes.ts';
 import { crashingContainers } from './crashing-containers.ts';
 import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, saying } from './finding.ts';
 import { schedulingFinding } from './scheduling.ts';
@@ -257,6 +258,14 @@ const notReady = (
   };
 };
 
+/**
+ * Returns whether the kubelet has killed a container for its liveness probe, and the next one hangs too. A program that
+ * only starts slowly refuses connections.
+ */
+const hangsAgain = (pod: ObservedPod, events: readonly ObjectEvent[]): boolean =>
+  events.some(({ reason, message }) => reason === 'Killing' && /failed liveness/.test(message)) &&
+  events.some((each) => isProbeTimeout(each) && each.lastMs > (startedAtMs(pod) ?? Infinity));
+
 /** Explains a running pod that is not Ready, once it has used up the time allowed for its start. */
 const runningButUnready = (
   pod: ObservedPod,
@@ -266,7 +275,8 @@ const runningButUnready = (
   const { usualStartMs, sinceMs } = context;
   // A container that started before the pod became unready is past its start, so it gets no more time.
   const hasServed = (startedAtMs(pod) ?? 0) < sinceMs;
-  if (hasServed) return notReady(pod, events);
+  // Neither does one that goes on with the hang of its predecessor, while no replica serves.
+  if (hasServed || (context.isDown && hangsAgain(pod, events))) return notReady(pod, events);
   const wrongPort = wrongProbePort(pod, context, events);
   const { startupMs = 0 } = pod;
   const { firstStartMs = UNKNOWN_START_MS, doubtfulStartMs = DOUBTFUL_START_MS } = context;

@@ -75,6 +75,9 @@ const resultOf = ({ message, lastMs }: ObjectEvent) => {
   ];
 };
 
+export const isProbeTimeout = (event: ObjectEvent): boolean =>
+  isProbeEvent(event) && resultOf(event).some(({ result }) => result === 'Timeout');
+
 /**
  * Returns whether the Event of a probe belongs to the fault. Failures during the ordinary start of a new pod do not. A
  * warning, which is about a redirect, counts only if it began with the fault in an older pod, because the probes of

@@ -26,6 +26,7 @@ import {
 import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { endOfPlannedGap } from '../faults/backend-restart.ts';
 import { detectsRequestFaults, isFinding, isLeaking } from '../faults/cases.ts';
 import type { Backend, Fault, Surroundings } from '../model.ts';
 import { failsByItself } from './own-errors.ts';
@@ -86,9 +87,10 @@ const hasProvenOwnCause = (
   around: Surroundings,
 ): boolean => {
   if (disturbance === null || !isSure(disturbance)) return false;
-  const [{ release, flag, podUid }] = disturbance.suspects;
+  const [{ release, flag, podUid, isFact }] = disturbance.suspects;
   if (release || flag) return true;
-  if (!podUid) return false;
+  // Probes strike replicas at different moments, so the state of one pod proves nothing against a backend that was away.
+  if (!podUid || isFact) return false;
   // A fault in one pod is the client's own only if another pod is Ready, since both use the same backends.
   return livingPods(around, client.uid).some(({ facts }) => facts.uid !== podUid && facts.ready);
 };
@@ -166,6 +168,10 @@ const downSinceMs = ({ server: { uid }, changes }: Backend, around: BackendFacts
   return Math.min(lastPodDownMs, ...symptomTimes);
 };
 
+/** Returns whether a change of the backend may be the cause. The gap of its rollout says nothing against it. */
+const hasSuspectChange = (server: WorkloadRef, fault: Fault, around: Surroundings): boolean =>
+  wasJustChanged(server, fault, around) && endOfPlannedGap(server, fault, around) === undefined;
+
 const wentDownAtOnset = (backend: Backend, fault: Fault, around: BackendFacts): boolean => {
   const pods = livingPods(around, backend.server.uid);
   // Without a readiness probe, a crashing pod is Ready for a moment after each start.
@@ -175,7 +181,7 @@ const wentDownAtOnset = (backend: Backend, fault: Fault, around: BackendFacts): 
   // The backend was scaled to zero, or (below) a deploy is replacing its pods. The cause is then that change, which the
   // step `changes` weighs.
   if (backend.state === 'Stopped') return false;
-  if (pods.every(({ isStarting }) => isStarting) && wasJustChanged(backend.server, fault, around))
+  if (pods.every(({ isStarting }) => isStarting) && hasSuspectChange(backend.server, fault, around))
     return false;
   return isNearOnset(downSinceMs(backend, around), fault);
 };
@@ -235,7 +241,7 @@ export const backendRestarted: Check = (fault, around) => {
   if (client === undefined) return undefined;
   const restartedAtOnset = ({ server }: Backend): boolean => {
     const [pod, secondPod] = livingPods(around, server.uid);
-    if (!pod?.readySinceMs || secondPod || wasJustChanged(server, fault, around)) return false;
+    if (!pod?.readySinceMs || secondPod || hasSuspectChange(server, fault, around)) return false;
     const restartTimes = [
       pod.facts.createdAtMs,
       ...pod.facts.containers.flatMap(({ lastTermination }) => lastTermination?.finishedAtMs ?? []),

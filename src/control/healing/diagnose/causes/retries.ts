@@ -13,12 +13,12 @@ import type { DecisionFacts } from './open-reason.ts';
 import { clientOf, withFirst } from './surroundings.ts';
 
 /** More requests cause these by themselves. */
-const OF_LOAD: readonly ErrorClass[] = ['PoolExhausted', 'TooManyConnections', 'RateLimited'];
+const LOAD_ERRORS: readonly ErrorClass[] = ['PoolExhausted', 'TooManyConnections', 'RateLimited'];
 
 const isNewCallError = (error: ErrorClue): boolean => {
   const origin = originOf(error);
   if (origin !== 'Call' && origin !== 'Server') return false;
-  return !error.perMinute.before && !error.classes.some((each) => OF_LOAD.includes(each));
+  return !error.perMinute.before && !error.classes.some((each) => LOAD_ERRORS.includes(each));
 };
 
 /**

@@ -100,13 +100,26 @@ const ranUntilReload = (
     .some((each) => reloadedSecrets(each, pods).length > 0);
 
 /**
+ * Returns whether the containers that have ended were stopped, as by a probe that checks a backend. A program that
+ * handles the signal exits without an error.
+ */
+const wereOnlyStopped = ({ pods }: Context): boolean => {
+  const ends = pods.flatMap(({ facts }) =>
+    facts.containers.flatMap(({ lastTermination }) => lastTermination ?? []),
+  );
+  return ends.length > 0 && ends.every((end) => end.isStopped || end.reason === 'Completed');
+};
+
+/**
  * Returns whether all pods ran with a setting for minutes before the fault. That clears the setting only if an
  * untraced backend may have failed instead, and the fault is not of a kind that builds up.
  */
 const hasServedInAll = (change: WorkloadChange, context: Context): boolean => {
   const { fault, cause, role, hasBackend } = context;
   if (role !== 'cause' || !hasBackend || fault.release === 'Cause') return false;
-  if (BUILD_UP_KINDS.includes(cause?.ownKind ?? fault.kind ?? '')) return false;
+  const kind = cause?.ownKind ?? fault.kind ?? '';
+  if (BUILD_UP_KINDS.includes(kind) && !(kind === 'Crash' && wereOnlyStopped(context)))
+    return false;
   if (change.kind !== 'ConfigMap' && !isRestartOnly(change)) return false;
 
   const podsWithChange = podsStartedWith(change, context);

@@ -4,6 +4,7 @@
  * outages that Kubernetes reports. `doubtSlightDelay` then withdraws a delay that cannot explain failures.
  */
 
+import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import {
   type Disturbance,
   disturbanceOf,
@@ -67,6 +68,20 @@ const groupOf = (symptom: Evidence, ranked: readonly Disturbance[]): Disturbance
   );
 };
 
+/**
+ * Probes take their time to kill a container or make it unready. So a fault that the ranking dates by its pods began
+ * with the failing requests just before.
+ */
+const datedByRequests = (fault: Disturbance, symptoms: readonly Evidence[]): Disturbance => {
+  const [{ isFact, release }] = fault.suspects;
+  if (!isFact || release) return fault;
+  const onsets = symptoms
+    .filter((each) => each.detector === 'ErrorRate' && isRootOf(fault, subjectKey(each)))
+    .map(beganAtMs)
+    .filter((ms) => ms < fault.onsetMs && ms >= fault.onsetMs - AFTER_MS.counted);
+  return onsets.length === 0 ? fault : { ...fault, onsetMs: Math.min(...onsets) };
+};
+
 /** Makes a fault of a group, with the symptoms that are nearest to the root cause first. */
 const faultOf = (disturbance: Disturbance | null, symptoms: readonly Evidence[]): Fault => {
   // With a ranking, the root comes first, and then the victims in their order. Without one, blockers come first.
@@ -84,7 +99,10 @@ const faultOf = (disturbance: Disturbance | null, symptoms: readonly Evidence[])
       sideOfCycle(a).localeCompare(sideOfCycle(b)) ||
       beganAtMs(a) - beganAtMs(b),
   );
-  return { disturbance, symptoms: sorted as [Evidence, ...Evidence[]] };
+  return {
+    disturbance: disturbance && datedByRequests(disturbance, symptoms),
+    symptoms: sorted as [Evidence, ...Evidence[]],
+  };
 };
 
 /** Puts each firing symptom into exactly one fault. Concurrency findings come first, and no outage joins them. */
