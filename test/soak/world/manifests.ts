@@ -119,6 +119,9 @@ const portOf = ({ role, portName = 'postgres' }: Service) => ({
   ...(role && { name: portName }),
 });
 
+const startupProbeOf = ({ store, awaitsBackend }: Service) =>
+  probe(5, store ? 180 : awaitsBackend ? 60 : 24);
+
 /** The pod template of a version of a service. */
 export const templateOf = (service: Service, version: number): Json => {
   const { name, probes, limitMiB, ceiling, store, sidecar, controller } = service;
@@ -159,7 +162,7 @@ export const templateOf = (service: Service, version: number): Json => {
     ...(probes !== 'none' && { readinessProbe: readinessProbeOf(service) }),
     ...(probes === 'all' && {
       livenessProbe: probe(10, 3),
-      startupProbe: probe(5, store ? 180 : service.awaitsBackend ? 60 : 24),
+      startupProbe: startupProbeOf(service),
     }),
   };
   return {
