@@ -76,7 +76,7 @@ known-part:
 .PHONY: soak
 soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm or a regression (FROM=seed repeats a run)
 	@from=$${FROM:-$$((1000000 + (RANDOM << 15 | RANDOM)))}; status=0; \
-	  echo "To repeat this run: make soak FROM=$$from. One episode: npm run soak -- [--days|--gitops|--changes|--deploys|--kinds|--second-faults|--trials|--platform|--edge|--backends|--waivers|--shifts|--workers|--rules|--leaks|--caches] --seed N"; \
+	  echo "To repeat this run: make soak FROM=$$from. One episode: npm run soak -- [--days|--gitops|--changes|--deploys|--charts|--kinds|--second-faults|--trials|--platform|--edge|--backends|--waivers|--shifts|--workers|--rules|--leaks|--caches] --seed N"; \
 	  soak() { mkdir -p "$$1"; npm run -s soak -- --from "$$from" --json "$$1/results.json" --save "$$@" || status=$$?; }; \
 	  rm -rf dist/soak; \
 	  npm run -s soak -- --saved || status=$$?; \
@@ -85,6 +85,7 @@ soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm o
 	  soak dist/soak/gitops --gitops --episodes "$${GITOPS:-30}"; \
 	  soak dist/soak/changes --changes --episodes "$${CHANGES:-100}"; \
 	  soak dist/soak/deploys --deploys --episodes "$${DEPLOYS:-50}"; \
+	  soak dist/soak/charts --charts --episodes "$${CHARTS:-20}" --no-shrink; \
 	  soak dist/soak/kinds --kinds --episodes "$${KINDS:-100}"; \
 	  soak dist/soak/second-faults --second-faults --episodes "$${SECOND_FAULTS:-50}"; \
 	  soak dist/soak/trials --trials --episodes "$${TRIALS:-300}" --no-shrink; \

@@ -6,6 +6,7 @@ import { drawStateless } from './draw.ts';
 import { type Episode, type Event, withoutService } from './episode.ts';
 import { badDeploy, soundDeploy } from './events/deploys.ts';
 import type { EventKind } from './events/event-kind.ts';
+import { hookedDeploy, statefulDeploy } from './events/hooks.ts';
 import { hpaStep } from './events/infrastructure.ts';
 import { operatorRestart } from './events/observation.ts';
 import { trafficPeak } from './events/requests.ts';
@@ -43,5 +44,24 @@ export const drawDeploys = (seed: number): Episode => {
     mode: 'Auto',
     approverS: 20,
     reverts: true,
+  };
+};
+
+const CHART_EVENTS = [hookedDeploy, statefulDeploy].flatMap((kind) =>
+  kind.variants.map((variant) => ({ kind, variant })),
+);
+
+/** One upgrade of a chart with a hook, or of a StatefulSet without volumes. Consecutive seeds go through all kinds. */
+export const drawCharts = (seed: number): Episode => {
+  const dice = new Dice(seedOf(`charts ${seed}`));
+  const base = drawDeploys(seed);
+  const { kind, variant } = CHART_EVENTS[seed % CHART_EVENTS.length]!;
+  const service = dice.pick(base.services);
+  const { forS = 0, size = 0, needs } = kind.draw(dice, variant, service);
+  return {
+    ...base,
+    services: base.services.map((each) => (each === service ? { ...each, ...needs } : each)),
+    events: [{ kind: kind.name, variant, service: service.name, atS: FIRST_S, forS, size }],
+    seconds: FIRST_S + forS,
   };
 };

@@ -46,6 +46,11 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes in which one chart deploys all services',
   },
+  charts: {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give an upgrade with a hook, or of a StatefulSet without volumes',
+  },
   kinds: {
     type: 'boolean',
     default: false,
@@ -122,6 +127,7 @@ const suite =
       'caches',
       'changes',
       'deploys',
+      'charts',
       'kinds',
       'platform',
       'second-faults',

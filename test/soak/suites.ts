@@ -4,7 +4,7 @@ import { drawBackends } from './backends/draw.ts';
 import { drawChanges, drawEpisode } from './draw.ts';
 import { withPulls } from './draw-additions.ts';
 import { drawDay } from './draw-day.ts';
-import { drawDeploys } from './draw-deploys.ts';
+import { drawCharts, drawDeploys } from './draw-deploys.ts';
 import { drawGitOps } from './draw-gitops.ts';
 import { drawKinds } from './draw-kinds.ts';
 import { drawCache, drawLeak } from './draw-memory.ts';
@@ -29,6 +29,7 @@ export const SUITES = {
   caches: drawCache,
   changes: pulling(drawChanges),
   deploys: pulling(drawDeploys),
+  charts: drawCharts,
   kinds: drawKinds,
   platform: drawPlatform,
   'second-faults': drawSecondFault,

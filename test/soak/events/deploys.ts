@@ -9,7 +9,7 @@ import { SERVICES } from './outages.ts';
 /** Until its author tries to correct it, and makes it worse. */
 const SECOND_TRY_S = 25;
 
-const upgrade = (world: World, { service }: Event, values: Values): void =>
+export const upgrade = (world: World, { service }: Event, values: Values): void =>
   chartIn(world).upgrade({
     [world.episode.services[0]!.name]: { settings: {} },
     [service]: values,

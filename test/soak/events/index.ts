@@ -19,6 +19,7 @@ import { CHANGE_KINDS } from './changes.ts';
 import { gitAgain, gitFix, gitNoise } from './commits.ts';
 import { badDeploy, oneWayDeploy, soundDeploy } from './deploys.ts';
 import type { EventKind } from './event-kind.ts';
+import { hookedDeploy, statefulDeploy } from './hooks.ts';
 import {
   badNode,
   drain,
@@ -102,6 +103,8 @@ export const kindOf = ({ kind }: Event): EventKind => {
     soundDeploy,
     badDeploy,
     oneWayDeploy,
+    hookedDeploy,
+    statefulDeploy,
     gitFix,
     gitAgain,
     gitNoise,

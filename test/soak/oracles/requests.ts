@@ -17,13 +17,16 @@ export const helpful: Oracle = {
     }),
 };
 
+const MISTAKES = ['bad-change', 'bad-deploy', 'hooked-deploy', 'stateful-deploy'];
+const SOUND = ['waiting-image', 'slow-image'];
+
 /** A mistake is undone before its author does so, whatever else happens and whichever telemetry there is. */
 export const healedChanges: Oracle = {
   name: 'Healed changes',
   share: 0.85,
   check: ({ schedule, recorder }) =>
     schedule
-      .filter(({ kind }) => kind === 'bad-change' || kind === 'bad-deploy')
+      .filter(({ kind, variant }) => MISTAKES.includes(kind) && !SOUND.includes(variant))
       .map(({ index, variant, service, atS }) => {
         const cure = recorder.actions.find(({ ends }) => ends.includes(index));
         return {

@@ -5,12 +5,13 @@ import { NAMESPACE } from '../episode.ts';
 import { JOBS } from './batch.ts';
 import type { World } from './world.ts';
 
-/** Runs a Job with the image of a service's newest release. It succeeds, whatever happens to its node. */
+/** Runs a Job with the image of a service's newest release. It succeeds, whatever happens to its node, and a hook is then deleted. */
 export const runMigrationJob = (
   world: World,
   service: string,
   image: string,
   seconds: number,
+  { isHook = false } = {},
 ): void => {
   const {
     cluster: { server },
@@ -23,7 +24,7 @@ export const runMigrationJob = (
   const job = server.put(JOBS, {
     apiVersion: 'batch/v1',
     kind: 'Job',
-    metadata,
+    metadata: { ...metadata, ...(isHook && { annotations: { 'helm.sh/hook': 'post-upgrade' } }) },
     spec: { template: { spec } },
     status: { startTime, active: 1 },
   });
@@ -48,5 +49,8 @@ export const runMigrationJob = (
       next.status = { startTime, completionTime: timestamp(nowMs), succeeded: 1 };
       setCondition(next, { type: 'Complete', status: 'True' }, nowMs);
     });
+    if (!isHook) return;
+    server.remove(PODS, pod.metadata);
+    server.remove(JOBS, metadata);
   });
 };
