@@ -26,7 +26,8 @@ export const isInFirstRun = ({ containers }: PodFacts): boolean =>
 export const startsBadlyWithoutClaim = (pod: PodFacts, nowMs: UnixMs): boolean =>
   whyStateful(pod) !== null &&
   hasNoClaim(pod) &&
-  (!isInFirstRun(pod) || pod.containers.some(({ startedAtMs }) => nowMs - (startedAtMs ?? nowMs) >= USUAL_START_MS));
+  (!isInFirstRun(pod) ||
+    pod.containers.some(({ startedAtMs }) => nowMs - (startedAtMs ?? nowMs) >= USUAL_START_MS));
 
 /** Names a pod that may be converting or recovering its files; `null`: none is. */
 export const startingWithData = (pods: readonly PodFacts[], nowMs: UnixMs): string | null => {

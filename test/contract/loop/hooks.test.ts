@@ -159,6 +159,24 @@ const healed = (action: string, reason: string) => ({
 
 const webCrashes = ({ containers: [{ image, args }] }: Json): boolean => image === 'web:2' && !args;
 
+// With both steps and only a new image, as a chart of a web server and its worker gets it.
+it.each([
+  ['has replaced the previous one', 1],
+  ['exits too fast to be Ready', 0],
+])('undoes a release with one approval if the new pod %s', async (_, crashAfterS) => {
+  const { stage, run, upgrade, outcome } = await installed(withWorker, NEWEST);
+  stage.cluster.configured = (spec) => ({ startS: 1, ...(webCrashes(spec) && { crashAfterS }) });
+  upgrade(['web', 'worker'], false);
+  const end = startHook(stage, {});
+  await run(15);
+  end();
+  await run(150);
+  expect(outcome(), stage.incident.message).toEqual({
+    ...healed('', 'Migration'),
+    phases: [expect.stringMatching(/ Succeeded$/)],
+  });
+});
+
 describe.each(['rollback', 'revert'])('%s', (action) => {
   const withHook = async (hook: Hook & { isBefore?: boolean; web?: string }, steps = NEWEST) => {
     const chart = await installed(withWorker, only(action, steps));
@@ -220,8 +238,7 @@ describe.each(['rollback', 'revert'])('%s', (action) => {
   });
 
   it('asks while the previous pod serves, if a pod without probes could replace it at any restart', async () => {
-    const steps = action === 'revert' ? NEWEST : only(action);
-    const { stage, run, upgrade, outcome } = await installed(withWorker, steps);
+    const { stage, run, upgrade, outcome } = await installed(withWorker, only(action));
     stage.cluster.configured = (spec) => ({
       startS: 1,
       ...(webCrashes(spec) && { crashAfterS: 0 }),

@@ -150,16 +150,18 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
     const { ref } = workload;
     if (!stopsPodsFirst(workload) || !templates.some((each) => changesWorkload(each, workload)))
       return false;
+    const firstReadyMs = Math.min(
+      ...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs),
+    );
     // Downtime explains failed or slow requests of other workloads. In the workload itself, it explains what its
     // callers report and an outage of its pods, but no fault of a Service.
     const explainsAll = symptoms.every((each) => {
       if (subjectKey(each) !== ref.uid) return showsInRequests(each);
       const isPodOutage = each.outage !== undefined && isOfPods(each.outage);
-      return isReportedByCallers(each) || isPodOutage;
+      // This symptom still fires for a moment after a slow pod has become Ready.
+      const hasEnded = each.classification === 'never-ready' && Number.isFinite(firstReadyMs);
+      return isReportedByCallers(each) || isPodOutage || hasEnded;
     });
-    const firstReadyMs = Math.min(
-      ...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs),
-    );
     // The gap ends with the first Ready pod, or when a pod should have started at the latest.
     const gapEndMs = Math.min(firstReadyMs, lastDeployMs(scope) + START_MS.unknown);
     return explainsAll && onsetMs <= firstReadyMs && !symptomsOutlast(scope, gapEndMs, nowMs);
