@@ -59,12 +59,17 @@ export const comparedRequests = (
     const calls = ledger.callers.totals(workloadUid, fromMs, toMs, nowMs);
     const unanswered = calls === null ? 0 : calls.unanswered / calls.weight;
     const { total, bad } = outcomesOf(shared, fromMs, slowMs);
+    // Users whose login hangs try again, and get redirects and denials. As successes, those would hide a cure.
+    const declined = Math.min(
+      total - bad,
+      ledger.callers.find(workloadUid)?.declined(fromMs, toMs) ?? 0,
+    );
     steps.push({
       fromMs,
       toMs,
       trial: outcomesOf(trial, fromMs, slowMs),
       others: outcomesOf(others, fromMs, slowMs),
-      unassigned: { total: total + unanswered, bad: bad + unanswered },
+      unassigned: { total: total - declined + unanswered, bad: bad + unanswered },
     });
   }
   const resolutionMs = stores.reduce(

@@ -199,7 +199,8 @@ const allProbesTimeOut = (leads: Leads): boolean => {
 export const replicasHang: FollowLead = (leads) => {
   const { fault, client, around } = leads;
   const backend = soleItem(leads.backends);
-  if (!backend || !allProbesTimeOut(leads)) return undefined;
+  // A sample of CPU time that is due may show which process is frozen.
+  if (!backend || leads.awaitsCpu || !allProbesTimeOut(leads)) return undefined;
   const hasOldProcess = livingPods(around, backend.server.uid)
     .flatMap(({ facts }) => facts.containers)
     .some(({ startedAtMs }) => (startedAtMs ?? Infinity) < onsetOf(fault));
