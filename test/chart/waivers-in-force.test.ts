@@ -16,7 +16,7 @@ import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { apply } from '../rig/operator/objects.ts';
 import { CHART, mustHelm, NAMESPACE, releasedChart } from './helm.ts';
 
-const POLICY = 'recommendedPolicy.enabled=true,recommendedPolicy.version=4';
+const POLICY = 'recommendedPolicy.enabled=true,recommendedPolicy.version=3';
 const WAIVING = `${POLICY},recommendedPolicy.mode=Auto,recommendedPolicy.waive={${RECOMMENDED_WAIVERS}}`;
 const RECOMMENDED = ['clusterhealingpolicy', 'homeostat-recommended'];
 

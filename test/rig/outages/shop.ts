@@ -38,12 +38,12 @@ const images = async (): Promise<string[]> => {
   return Promise.all([...builds, databaseImage()]);
 };
 
-/** Installs the operator of a checkout, with version 4 of the recommended policy. */
+/** Installs the operator of a checkout, with the newest version of the recommended policy. */
 export const startShopStage = (checkout: string, mode: 'Approve' | 'Auto'): Promise<Stage> =>
   startStage({
     checkout,
     images,
-    version: 4,
+    version: 'newest',
     hasTraces: true,
     values: [`offerFixes=true,recommendedPolicy.mode=${mode}`],
     log: console.log,
