@@ -77,9 +77,12 @@ const configuredHosts = (
 };
 
 const settingLinks = (peers: Peers, hosts: readonly SettingHost[]): readonly Link[] =>
-  hosts.flatMap(({ host, key }) =>
-    peers.resolve(host).map((target) => ({ ...target, source: { type: 'Setting', name: key } })),
-  );
+  hosts.flatMap(({ host, key }) => {
+    const targets = peers.isOutside(host)
+      ? [{ host, state: 'Outside' } as const]
+      : peers.resolve(host);
+    return targets.map((target) => ({ ...target, source: { type: 'Setting', name: key } }));
+  });
 
 /** Returns one clue for each setting that names a server outside the namespace. */
 export const outsideCluesOf = (inquiry: Inquiry, client: Consumer): readonly OutsideClue[] => {
@@ -115,7 +118,7 @@ const linksOf = (
     // A link has no state if it leads to a workload, and `Down` if it leads to a Service without one.
     const existsInNamespace = link.state === undefined || link.state === 'Down';
     if (existsInNamespace) return true;
-    if (logged.some(({ host }) => host === link.host)) return true;
+    if ([...logged, ...errors].some(({ host }) => host === link.host)) return true;
     return link.state === 'Missing' && wasRecentService(link.host);
   };
   const configured = settingLinks(peers, configuredHosts(inquiry, client).hosts).filter(

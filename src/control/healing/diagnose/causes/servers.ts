@@ -19,6 +19,8 @@ import type { Backend, Leads } from '../model.ts';
 import { isAboutLocalServer, originOf } from './error-meanings.ts';
 import { isStore } from './surroundings.ts';
 
+const HTTPS_PORT = 443;
+
 const linksOf = (clues: readonly Clue[], { uid }: WorkloadRef): readonly DependencyClue[] =>
   clues.filter((each) => each.type === 'Dependency').filter(({ workload }) => workload.uid === uid);
 
@@ -37,20 +39,20 @@ const fitsWords = (clues: readonly Clue[], link: Backend, error: ErrorClue): boo
   pathOf(clues, link).some(({ protocols }) => shareProtocol(protocols, error.protocols));
 
 /**
- * Returns the link to the outside host that an error names. An IP address or a single word is not enough: it may be that
- * of a replaced pod, or of a Service without a selector.
+ * Returns whether an error names an outside host. A single word is not enough, because it may be a Service without a
+ * selector. An IP address counts only if a setting has it too, because it may be that of a replaced pod.
  */
-const namedOutside = (clues: readonly Clue[], { workload, host = '' }: ErrorClue) =>
-  /\.[a-z]+$/.test(host)
-    ? linksOf(clues, workload).find((each) => each.state === 'Outside' && each.host === host)
-    : undefined;
+const namesOutside = (clues: readonly Clue[], { workload, host = '' }: ErrorClue): boolean =>
+  linksOf(clues, workload)
+    .filter((link) => link.state === 'Outside' && link.host === host && host.includes('.'))
+    .some((link) => /\.[a-z]+$/.test(host) || isConfigured(link));
 
 /** Returns whether an error cannot come from this backend of the workload that logs it. */
 export const rulesOut = (clues: readonly Clue[], error: ErrorClue, link: Backend): boolean => {
   if (error.server?.uid === link.server.uid) return false;
   const { protocols = [] } = link;
   // A public name may lead back to an HTTP server of the namespace, through its route, but not to a database.
-  if (namedOutside(clues, error)) return protocols.some((each) => each !== 'HTTP');
+  if (namesOutside(clues, error)) return protocols.some((each) => each !== 'HTTP');
   return differInProtocol(protocols, error.protocols) && !fitsWords(clues, link, error);
 };
 
@@ -121,6 +123,8 @@ export const outsideServerOf = (leads: Leads, error: ErrorClue): OutsideServer |
   // The host is the pod itself, or a Service that is missing or has no pods.
   if (link?.state !== 'Outside') return undefined;
   const setting = link.sources.find(({ type }) => type === 'Setting')?.name;
-  if (namedOutside(leads.clues, error)) return { host: setting && link.host, setting };
-  return outsideServerByWords(leads, error);
+  if (namesOutside(leads.clues, error)) return { host: setting && link.host, setting };
+  // The members of a cluster call each other over HTTP, also at the address of a pod that is gone.
+  const mayBePod = error.protocols?.includes('HTTP') && error.port !== HTTPS_PORT;
+  return mayBePod ? undefined : outsideServerByWords(leads, error);
 };

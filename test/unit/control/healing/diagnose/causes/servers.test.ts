@@ -48,6 +48,11 @@ it.each([
   [MANAGED, "Unknown column 'price' in 'field list'", 'an outside database server'],
   [MANAGED, 'Request failed with status code 429', 'an unknown service'],
   [MANAGED, `getaddrinfo ENOTFOUND ${MANAGED.DB_HOST}`, MANAGED.DB_HOST],
+  [
+    { ...REDIS, ISSUER: 'http://192.0.2.7:33099' },
+    'dial tcp 192.0.2.7:33099: i/o timeout',
+    '192.0.2.7',
+  ],
   // fleetdm/fleet#39228
   [MANAGED, 'dial tcp 10.10.21.118:3306: connect: connection refused', 'an outside MySQL server'],
   // sidorares/node-mysql2#2050
@@ -73,6 +78,11 @@ it.each([
   [{ ...REDIS, BASE_URL: 'https://shop.example.com' }, 'connection refused', 'BackendSilent kv'],
   [{ ...REDIS, SENDER: 'shop@example.com' }, 'connection refused', 'BackendSilent kv'],
   [REDIS, 'dial unix /run/app.sock: connect: connection refused', 'NotKnown web'],
+  [
+    REDIS,
+    'Post "http://10.244.0.40:9000/lock": dial tcp 10.244.0.40:9000: i/o timeout',
+    'NotKnown web',
+  ],
   // oauth2-proxy/oauth2-proxy#2896
   [REDIS, 'dial tcp 127.0.0.1:5001: connect: connection refused', 'NotKnown web'],
 ])('weighs %j and: %s', async (env, line, cause) => {
