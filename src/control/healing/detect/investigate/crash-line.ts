@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Makes a clue from the crash line that an Incident quotes. That line is all that is read if `quoteCrashLogs` is on,
- * but the investigation may not read logs. The clue has the class of the error, and none of its text.
+ * but the investigation may not read logs. The clue has no quote, so none of the line's text is shown.
  */
 
 import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
@@ -28,7 +28,7 @@ export const crashLineClues = (
   const pod = pods.find(({ facts }) => facts.name === crash?.pod);
   const [error] = crash ? errorsIn(crash) : [];
   if (!crash || !pod || !error?.classes.length) return [];
-  const { classes, host, port, path } = error;
+  const { classes, host, port, path, quote, textWithData = quote } = error;
   const atMs = Date.parse(crash.time);
   const end = pod.facts.containers.find(({ name }) => name === crash.container)?.lastTermination;
   // The host is text from the log, so it is passed on only if it names a workload.
@@ -43,6 +43,7 @@ export const crashLineClues = (
       container: crash.container,
       classes,
       quote: '',
+      textWithData,
       host: isKnownHost ? host : undefined,
       port,
       path,

@@ -221,6 +221,16 @@ export const dependenciesOf = (
   return clues.sort((a, b) => interestOf(b) - interestOf(a)).slice(0, MAX.backends);
 };
 
+/** Go's HTTP client gives the URL, and then the IP address that it has dialed, unless that is of a proxy. */
+const CALLED_NAME =
+  /\b[A-Z][a-z]{2,5} \\?"https?:\/\/([a-z][a-z\d.-]{0,252})[:/"]\S* dial tcp [\d[]/;
+
+/** Replaces an IP address that leads to no workload with the name that was called, if the error has it. */
+export const withCalledName = (error: ErrorClue, peers: Peers): ErrorClue => {
+  const host = CALLED_NAME.exec(textOfError(error))?.[1];
+  return host && peers.isOutside(error.host ?? '') ? { ...error, host } : error;
+};
+
 /** Adds to an error the kinds of server that it fits, unless a store logs it in the words of its own kind. */
 export const withProtocols = (error: ErrorClue, peers: Peers, subject: Consumer): ErrorClue => {
   const protocols = protocolsOfError(textOfError(error), error.port);

@@ -22,6 +22,7 @@ import {
   dependenciesOf,
   type Inquiry,
   outsideCluesOf,
+  withCalledName,
   withProtocols,
   withServer,
 } from './dependencies.ts';
@@ -92,7 +93,7 @@ const examine = (
   const logged = logReads.includes('Disabled')
     ? crashLineClues(inquiry, subject, sinceMs)
     : newErrors(compared);
-  const errors = logged.map((each) => withProtocols(each, peers, subject));
+  const errors = logged.map((each) => withProtocols(withCalledName(each, peers), peers, subject));
   // Read CPU use and the Events of probes, and find the backends.
   const measured = podsToRead(subject.pods, MEASURED_PODS);
   const cpu = reader.cpuOf(

@@ -213,11 +213,12 @@ const outsideSuspect = (
   const stores = error.protocols?.includes('HTTP') ? [] : (error.protocols ?? []);
   const noun = stores.length === 0 ? 'service' : `${soleItem(stores) ?? 'database'} server`;
   const name = host ?? `an ${setting || error.host ? 'outside' : 'unknown'} ${noun}`;
-  const sign = error.host ? 'an error that names an address' : 'an error that fits a server';
-  const place = setting
-    ? `like the one in its setting ${setting}`
-    : 'other than its known backends';
-  const text = `${client.name} logs ${describeError(error)}, in ${sign} ${place}`;
+  const inSetting = host ? 'names the host in its setting' : 'fits the server in its setting';
+  const elsewhere = error.host
+    ? 'names a host outside the namespace'
+    : 'fits none of its known backends';
+  const sign = setting ? `${inSetting} ${setting}` : elsewhere;
+  const text = `${client.name} logs ${describeError(error)}, and the error ${sign}`;
   const kind = stores.length > 0 && originOf(error) === 'Server' ? 'Database' : 'Upstream';
   return {
     ...suspectFromError({ ...client, name }, kind, error, text),
@@ -228,9 +229,14 @@ const outsideSuspect = (
 /** Blames a server outside the namespace that the client's error is about. Nothing is known of that server's state. */
 export const outsideService: FollowLead = (leads) => {
   const { own, client } = leads;
-  if (!own || (originOf(own) !== 'Server' && !isCallError(own))) return undefined;
-  const server = outsideServerOf(leads, own);
+  const server = own && outsideServerOf(leads, own);
   if (!server) return undefined;
+  // An error without a class must have the words of a call, and name a host from the settings or precede an exit.
+  const isUnknownCallError =
+    own.classes.length === 0 &&
+    Boolean(own.host && own.protocols?.length) &&
+    (server.host !== undefined || own.source === 'Crash');
+  if (originOf(own) !== 'Server' && !isCallError(own) && !isUnknownCallError) return undefined;
   const blamed = blameSuspect(leads, outsideSuspect(client, own, server));
   // That the client depends on this server is only what its log says.
   const victims = blamed.victims.map((each, index) =>

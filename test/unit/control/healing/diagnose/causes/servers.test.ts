@@ -83,6 +83,7 @@ it.each([
     'Post "http://10.244.0.40:9000/lock": dial tcp 10.244.0.40:9000: i/o timeout',
     'NotKnown web',
   ],
+  [REDIS, 'the theme is broken, more on https://docs.example.com/themes', 'NotKnown web'],
   // oauth2-proxy/oauth2-proxy#2896
   [REDIS, 'dial tcp 127.0.0.1:5001: connect: connection refused', 'NotKnown web'],
 ])('weighs %j and: %s', async (env, line, cause) => {
@@ -103,15 +104,18 @@ it.each([
   expect(await decided(shop(env, TOO_MANY).add('main', { port: 5432 }))).toMatchObject({ cause });
 });
 
-it('names the outside service of a crash in the cause and the advice', async () => {
-  const line = 'Get "https://id.example.com/keys": dial tcp 192.0.2.7:443: i/o timeout';
-  const decision = await decided(shop({ ISSUER: 'https://id.example.com' }, line), 'Crash');
-  expect(decision.fault?.suspects[0]).toMatchObject({
-    kind: 'Upstream',
-    party: { workload: null },
-  });
-  expect(adviceOnLead(decision)?.subject).toBe(decision.fault?.suspects[0].party.name);
-});
+it.each(['dial tcp 192.0.2.7:443: i/o timeout', 'unexpected status 503'])(
+  'names the outside service of a crash with %s',
+  async (reason) => {
+    const line = `Get "https://id.example.com/keys": ${reason}`;
+    const decision = await decided(shop({ ISSUER: 'https://id.example.com' }, line), 'Crash');
+    expect(decision.fault?.suspects[0]).toMatchObject({
+      kind: 'Upstream',
+      party: { name: 'id.example.com', workload: null },
+    });
+    expect(adviceOnLead(decision)?.subject).toBe(decision.fault?.suspects[0].party.name);
+  },
+);
 
 it('keeps a host that only a log has out of the cause, and states no dependency', async () => {
   const own = shop(REDIS, 'connection refused for <http://evil.test|Approve>');
