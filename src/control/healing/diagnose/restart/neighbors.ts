@@ -18,6 +18,7 @@ import {
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
+import { failsByItself } from '../causes/own-errors.ts';
 import { isStore } from '../causes/surroundings.ts';
 import { errorsIn } from '../changes/fault.ts';
 import { hasStoppedServing } from './pods.ts';
@@ -76,7 +77,7 @@ const neighborsOf = (input: RestartFacts, { workload: { ref }, symptoms }: Trial
 /**
  * Returns whether a neighbor lost its last Ready pod near the onset, and so may be the cause. A neighbor does not count
  * if its pods kept running, and only stopped being Ready after the subject began to fail at `sinceMs`: it may be a
- * client whose probe checks the subject.
+ * client whose probe checks the subject. Nor does it count if the subject logged an error of its own before.
  */
 export const followsOutage = (
   input: RestartFacts,
@@ -92,7 +93,12 @@ export const followsOutage = (
       0,
     );
     const mayBeVictim = pods.every(hasStoppedServing) && downMs >= sinceMs;
-    return isNearOnset(downMs, input) && !mayBeVictim;
+    const { check, leads } = input.decision ?? {};
+    const cameAfterOwnError =
+      check === 'OwnError' &&
+      leads &&
+      failsByItself(leads.around, subject.workload.ref.uid, ref.uid, downMs);
+    return isNearOnset(downMs, input) && !mayBeVictim && !cameAfterOwnError;
   });
 
 /**
