@@ -173,6 +173,8 @@ export interface Episode {
   };
   /** `revert` is enabled, and the policy and every ConfigMap allow it without approval. */
   readonly reverts?: boolean;
+  /** The policy has no step `revert`. */
+  readonly lacksRevert?: boolean;
   /** The reasons that the policy waives. With any, Prometheus is trusted too. */
   readonly waive?: readonly string[];
   /** The chart's default permissions, or those with only `rbac.rollback` added; missing: all optional ones too. */

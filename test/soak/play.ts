@@ -74,10 +74,13 @@ export interface Played {
 }
 
 const installPolicies = ({ cluster: { server }, episode }: World): void => {
+  const steps = RECOMMENDED.spec.actions.filter(
+    (step: object) => !(episode.lacksRevert && 'revert' in step),
+  );
   const spec = healingPolicySpecSchema.parse({
     ...RECOMMENDED.spec,
     mode: episode.mode,
-    actions: RECOMMENDED.spec.actions.map((step: { rollback?: object; revert?: object }) => ({
+    actions: steps.map((step: { rollback?: object; revert?: object }) => ({
       ...step,
       ...(episode.waive && { waive: episode.waive }),
       ...(episode.gitops && 'rollback' in step && { rollback: { ...step.rollback, ...UNDER_GIT } }),

@@ -20,9 +20,9 @@ const MARGIN_MS = 40_000;
 /** A shorter verification has its own result about as soon. */
 const SHORT_WINDOW_MS = 60_000;
 
-/** An outage comes from the watches, so it holds until they report otherwise. */
+/** An outage comes from the watches, so it holds until they report otherwise. A shift of responses ends late. */
 const harmSeenMs = ({ symptom, outage, newestSampleMs }: Evidence, nowMs: UnixMs): UnixMs =>
-  symptom?.harmSeenMs ?? (outage ? nowMs : newestSampleMs);
+  symptom?.harmSeenMs ?? outage?.shift?.seenMs ?? (outage ? nowMs : newestSampleMs);
 
 export const isCrashing = ({ detector, outage }: Evidence): boolean =>
   detector === 'CrashLoop' || outage?.reason === 'Crashing';

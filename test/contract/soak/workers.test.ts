@@ -14,20 +14,16 @@ const AT_S = 240;
 const run = async (
   seed: number,
   forS: number,
-  {
-    worker,
-    atS = AT_S,
-    ...more
-  }: Partial<Episode> & { worker?: Partial<Service>; atS?: number } = {},
+  { worker, ...more }: Partial<Episode> & { worker?: Partial<Service> } = {},
 ): Promise<Json> => {
   const drawn = drawWorkers(seed);
   const episode = {
     ...drawn,
-    seconds: atS + forS,
+    seconds: AT_S + forS,
     approverS: 5,
     services: drawn.services.map((each) => (each.worksFor ? { ...each, ...worker } : each)),
     ...more,
-    events: [...drawn.events.map((each) => ({ ...each, atS })), ...(more.events ?? [])],
+    events: [...drawn.events.map((each) => ({ ...each, atS: AT_S })), ...(more.events ?? [])],
   };
   const played = await play(episode);
   const { incidents, records } = played.recorder;
@@ -45,7 +41,7 @@ it.each([
   ['an image', IMAGE],
 ])('undoes %s in a web server and its recreated workers, beside a scanner', async (_, seed) => {
   const scanner = { kind: 'operation', variant: 'scanner', service: 'web', size: 0 };
-  const { actions, hasRecovered } = await run(seed, 260, {
+  const { actions, hasRecovered, recorder } = await run(seed, 300, {
     worker: { replicas: 3, strategy: 'recreate' },
     events: [{ ...scanner, atS: AT_S + 100, forS: 600 }],
   });
@@ -53,12 +49,15 @@ it.each([
     { spec: { mode: 'Approve', revert: { objects: [{ name: 'web' }, { name: 'worker' }] } } },
   ]);
   expect(actions[0].spec.approvalCase.reasons).toContain('ServiceGap');
-  expect(hasRecovered).toBe(true);
+  expect([hasRecovered, recorder.pages.length]).toEqual([true, 1]);
 });
 
-it('warns of half a release where no healthy version is known yet, and reports no recovery', async () => {
-  const played = await run(VARIABLE, 300, { atS: 150 });
-  const { actions, status, hasRecovered, recorder } = played;
+it('warns of half a release where it may only roll back, and reports no recovery', async () => {
+  const played = await run(VARIABLE, 300, { lacksRevert: true });
+  const { actions, hasRecovered, recorder } = played;
+  const { status } = recorder.incidents.find(
+    ({ object }: Json) => object.status?.harm?.remaining,
+  ).object;
   expect(actions).toMatchObject([{ spec: { mode: 'Approve', action: { rollback: {} } } }]);
   expect(actions[0].spec.approvalCase.reasons).toContain('PartialUndo');
   expect([status.harm.remaining, status.diagnosis.cause, hasRecovered]).toMatchObject([
@@ -71,7 +70,7 @@ it('warns of half a release where no healthy version is known yet, and reports n
   const oracle = EDGE_ORACLES.find(({ name }) => name === 'True recovery')!;
   const { object } = recorder.incidents.at(-1);
   const claim = { ...object, status: { harm: { recoveredAt: 'now' } } };
-  recorder.incidents.push({ atS: 410, object: claim });
+  recorder.incidents.push({ atS: AT_S + 260, object: claim });
   expect(oracle.check(played)).toMatchObject([{ result: 'failed' }]);
 });
 

@@ -106,6 +106,11 @@ export class Responses {
     return rises.sort((a, b) => b.rise - a.rise)[0]?.status ?? 0;
   }
 
+  /** When a status that is neither good nor a server error was last counted; 0: not lately. */
+  lastMsOf(status: number): UnixMs {
+    return this.#statuses?.get(status)?.atMs ?? 0;
+  }
+
   count(fromMs: UnixMs, toMs: UnixMs): GoodCount {
     const sum = (outcome: number) => this.sum(outcome, fromMs, toMs);
     const good = sum(GOOD);

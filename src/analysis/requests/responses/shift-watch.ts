@@ -22,6 +22,8 @@ const LONGEST_MS = 6 * 3_600_000;
 const RELAPSE_MS = 300_000;
 /** A fall that is gone when so much time is counted was chance. */
 const REVIEW_MS = { from: 240_000, to: 400_000 } as const;
+/** A shift that goes on misses this many of its responses in a row almost never. */
+const MISSED = 15;
 
 type Measured = Omit<Shift, 'workload' | 'service' | 'address'>;
 
@@ -74,9 +76,15 @@ export class ShiftWatch {
     const isBack =
       (shareOf(present) ?? 0) > (shift.formerShare + shift.share) / 2 &&
       hasShare(shift.formerShare, present);
+    // A scanner may keep the share low after the status of the shift has gone.
+    const lastMs = responses.lastMsOf(shift.status);
+    const isStatusGone =
+      lastMs > 0 && servedIn(responses, lastMs + STEP_MS, completeMs) * (1 - shift.share) >= MISSED;
     if (wasChance || ms > LONGEST_MS) this.#end(completeMs, undefined);
     else if (isBack) this.#end(completeMs - present.ms, usual);
-    else if (goesOn(responses, usual)) this.#shift = { ...shift, seenMs: completeMs - NEWEST_MS };
+    else if (isStatusGone) this.#end(lastMs, usual);
+    else if (goesOn(responses, usual))
+      this.#shift = { ...shift, seenMs: Math.min(lastMs || Infinity, completeMs - NEWEST_MS) };
   }
 
   #end(atMs: UnixMs, usual: Usual | undefined): void {

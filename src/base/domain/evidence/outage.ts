@@ -64,6 +64,8 @@ export interface Corroboration {
 /** Good responses that have turned into another status. */
 interface ShiftDetails {
   readonly status: number;
+  /** The shift is known to have lasted until then. Its end shows a minute or two later. */
+  readonly seenMs?: UnixMs;
   /** The share of good responses before the shift, and when it was found. */
   readonly formerShare: number;
   readonly share: number;

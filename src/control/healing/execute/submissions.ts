@@ -54,6 +54,15 @@ const FIRST_RECURRENCE = 2;
 /** The API server's limit for the note of an Event. */
 const MAX_EVENT_NOTE = 1024;
 
+/** The refusals of a revert that neither time nor an approval ends. */
+const NEVER_AS_A_WHOLE = [
+  'NoWayBack',
+  'OwnedByController',
+  'OwnedByGit',
+  'Protected',
+  'RBACDenied',
+];
+
 /**
  * Returns whether the next plan is tried after `plan` was refused for `reason`. The first case that applies decides, so
  * the special kinds of plan come before the general rule. `FactMissing` is usually waited out, because the better plan
@@ -69,7 +78,7 @@ const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
   if (next.revert?.refusal) return reason === 'NoWayBack';
   // Half of a release is undone only where the whole of it never can be. Any other refusal may end.
   if (plan.revert?.isIndivisible && isUndo(next.step.action))
-    return reason === 'RBACDenied' || reason === 'NoWayBack';
+    return NEVER_AS_A_WHOLE.includes(reason);
   // A rollback may be possible where a revert is not. But if the revert has to wait, as for another request about
   // the same deploy, so does the rollback.
   if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';

@@ -335,6 +335,7 @@ export class Availability {
       },
       { ...limits, eventsOf, nodes, failuresAt, failingNodes },
     );
+    this.#stops.shifts.noteFailures(workload.ref, symptoms);
     const verdict = limits.shifts
       ? withShift(ofObjects, this.#stops.shifts.of(workload.ref), symptoms)
       : ofObjects;

@@ -30,6 +30,8 @@ interface Followed {
   /** Missing once the shift has ended. */
   finding?: Finding | undefined;
   seenMs: UnixMs;
+  /** When another detector last saw failed requests during the shift. */
+  failedMs?: UnixMs;
   /** The analysis has never seen the former responses, since the operator has restarted. */
   readonly isRecalled?: true;
 }
@@ -45,6 +47,15 @@ export class ShiftFindings {
 
   of({ uid }: WorkloadRef): Readonly<Followed> | undefined {
     return this.#followed.get(uid);
+  }
+
+  /** Notes until when a workload fails requests. A shift that ends with those failures is no fault of its own. */
+  noteFailures({ uid }: WorkloadRef, symptoms: readonly Evidence[]): void {
+    const followed = this.#followed.get(uid);
+    const times = symptoms
+      .filter(({ detector }) => FAILURE_DETECTORS.includes(detector))
+      .flatMap(({ symptom }) => symptom?.harmSeenMs ?? []);
+    if (followed) followed.failedMs = Math.max(followed.failedMs ?? 0, ...times);
   }
 
   /** Takes over the finding in an open Incident. */
@@ -95,7 +106,11 @@ export class ShiftFindings {
     if (!first || blamed?.kind === 'ConfigMap') return;
     const change = changeBehind(first, state);
     if (!known?.finding || change?.kind === 'ConfigMap' || (change && !blamed))
-      this.#followed.set(uid, { finding: shiftFinding(first, change), seenMs });
+      this.#followed.set(uid, {
+        failedMs: known?.failedMs ?? 0,
+        finding: shiftFinding(first, change),
+        seenMs,
+      });
   }
 
   #end(uid: string, followed: Followed): void {
@@ -116,8 +131,8 @@ export class ShiftFindings {
 }
 
 /**
- * Adds a shift to the verdict on a workload, unless that has a finding or fails requests. An outage shifts the responses
- * too, and telemetry shows its end late. So the shift must still be seen `CALM_MS` after it.
+ * Adds a shift to the verdict on a workload, unless that has a finding or fails requests. Those shift the responses
+ * too, and telemetry shows their end late. So the shift must still be seen `CALM_MS` after them.
  */
 export const withShift = (
   verdict: AvailabilityVerdict,
@@ -125,9 +140,11 @@ export const withShift = (
   symptoms: readonly Evidence[],
 ): AvailabilityVerdict => {
   if (!followed || verdict.finding || verdict.ready === 0) return verdict;
-  const { finding, seenMs } = followed;
+  const { finding, seenMs, failedMs = 0 } = followed;
   const { endedMs = 0 } = verdict;
   if (!finding) return { ...verdict, endedMs: Math.max(endedMs, seenMs) };
   if (symptoms.some(({ detector }) => FAILURE_DETECTORS.includes(detector))) return verdict;
-  return seenMs > endedMs + CALM_MS ? { ...verdict, state: 'unavailable', finding } : verdict;
+  if (seenMs <= Math.max(endedMs, failedMs) + CALM_MS) return verdict;
+  const shift = finding.shift && { shift: { ...finding.shift, seenMs } };
+  return { ...verdict, state: 'unavailable', finding: { ...finding, ...shift } };
 };
