@@ -106,12 +106,15 @@ it('replaces the one bad replica, and does not undo a setting that the others se
   expect(recorder.actions).toMatchObject([{ type: 'restartWorkload', isAutomatic: false }]);
 });
 
-it('restarts a workload whose calls to an outside service hang', async () => {
-  const drawn = stuckCallsEpisode(5);
-  const { recorder } = await play({ ...drawn, seconds: drawn.events[0]!.atS + 330 });
-  expect(recorder.records.at(-1)?.object).toMatchObject({
-    spec: { workload: { name: 'web' }, trial: { suspicion: 'StaleConnection' } },
-    status: { trial: { verdict: 'Better' } },
-  });
-  expect(recorder.requests.size).toBe(1);
-});
+it.each(ofLength([4], [1, 4, 5, 7, 11, 12]))(
+  'restarts a workload whose calls to an outside service hang (seed %i)',
+  async (seed) => {
+    const drawn = stuckCallsEpisode(seed);
+    const { recorder } = await play({ ...drawn, seconds: drawn.events[0]!.atS + 330 });
+    expect(recorder.records.at(-1)?.object).toMatchObject({
+      spec: { workload: { name: 'web' }, trial: { suspicion: 'StaleConnection' } },
+      status: { trial: { verdict: 'Better' } },
+    });
+    expect(recorder.requests.size).toBe(1);
+  },
+);

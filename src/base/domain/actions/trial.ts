@@ -54,6 +54,16 @@ export const replacesOnePod = (
 export const comparesAfterwards = (trial: Pick<TrialSpec, 'suspicion' | 'client'>): boolean =>
   trial.client !== undefined || trial.suspicion === 'OneReplica';
 
+/**
+ * Returns whether fewer failures are enough to replace the other pods too, after which the trial is judged. Users retry
+ * what fails on a dead connection, so an ingress seldom shows that one new pod does clearly better.
+ */
+export const goesOnIfFewerFail = (
+  trial: Pick<TrialSpec, 'suspicion' | 'measure'> | undefined,
+  { measures }: { readonly measures: object },
+): boolean =>
+  trial?.suspicion === 'StaleConnection' && trial.measure === 'Errors' && NOT_BY_POD in measures;
+
 /** `spec.trial` of a HealingAction, where the fields are described. */
 export interface TrialSpec {
   readonly measure: (typeof TRIAL_MEASURES)[number];

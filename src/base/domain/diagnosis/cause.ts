@@ -123,7 +123,7 @@ export const RESTART_CHECKS = {
   ServerMayBeDown: { verdict: 'Wait', description: 'the server that it cannot reach may be down' },
   BusyDatabase: {
     verdict: 'Wait',
-    description: 'the database may only be busy, and would get the same statements again',
+    description: 'the database is busy, and would get the same statements again',
   },
   WrongAddress: {
     verdict: 'CannotHelp',

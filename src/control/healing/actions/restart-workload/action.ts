@@ -15,6 +15,7 @@ import { serves } from '../../../../base/domain/actions/healing.ts';
 import {
   comparesAfterwards,
   FAILS_ALL,
+  goesOnIfFewerFail,
   replacesOnePod,
   WORTH_A_RESTART,
 } from '../../../../base/domain/actions/trial.ts';
@@ -92,6 +93,8 @@ const planText = (facts: ActionFacts, isSinglePod: boolean): string => {
       ? `${pod} is evicted ${when}`
       : `its pods are evicted one by one, each ${when}`;
   }
+  if (isReplacementFirst(facts) && facts.evidence && goesOnIfFewerFail(facts.trial, facts.evidence))
+    return 'one new pod starts first, and the old ones are replaced only if fewer requests fail then';
   if (isReplacementFirst(facts))
     return isSinglePod
       ? `one new pod starts first, and ${pod} is replaced only if the new one does clearly better`

@@ -27,7 +27,6 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
-import { whyStateful } from '../../../safety/pod-data.ts';
 import { isSessionError, originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
@@ -182,14 +181,6 @@ const newProcessFails: Test = (input, candidate) => {
   return oldestStartMs(subject) > input.onsetMs + slackMs;
 };
 
-/** A statement that keeps its server busy would be sent again. To its callers, that looks like a hang. */
-const isBusyDatabase: Test = (input, candidate) =>
-  input.lead
-    ? input.lead.kind === 'SlowQuery'
-    : suspectsOwnProcess(input, candidate) &&
-      isSeenOnlyByCallers(input) &&
-      input.pods.some(whyStateful);
-
 /** A crash loop (`Survival`) is dated by the onset of the whole fault. */
 const followsNeighborsOutage: Test = (input, { subject, proposal }) => {
   const sinceMs = proposal.measure === 'Survival' ? input.onsetMs : beganAtMs(proposal.evidence);
@@ -295,8 +286,10 @@ const isStoreRecovering: Test = (input, candidate) => {
     workload.uid !== candidate.subject.workload.ref.uid &&
     isStore(leads.around, workload) &&
     input.state.podsOf(workload.uid).length === 1;
+  // Pods that are not Ready get no requests, so the store has nobody to repeat its error to.
+  const getsNoRequests = candidate.subject.pods.every(({ ready }) => !ready);
   return stateErrors.some(
-    ({ workload, continues }) => continues && isBackendWithOneMember(workload),
+    ({ workload, continues }) => (continues || getsNoRequests) && isBackendWithOneMember(workload),
   );
 };
 
@@ -332,7 +325,7 @@ interface Rule {
 /** The first rule that forbids a trial is reported. `TooEarly` says the least, and comes last. */
 const RULES = {
   Investigating: { forbids: isInvestigating },
-  BusyDatabase: { forbids: isBusyDatabase },
+  BusyDatabase: { forbids: ({ lead }) => lead?.kind === 'SlowQuery' },
   OutsideOfPods: { forbids: isOutsideOfPods },
   StoreRecovering: { forbids: isStoreRecovering },
   NewProcessFails: { forbids: newProcessFails },

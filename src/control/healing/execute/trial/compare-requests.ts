@@ -60,8 +60,6 @@ export interface RequestComparison extends ComparedRequests {
   readonly warmUpMs: number;
   /** The number of Ready pods without the remedy. */
   readonly otherPods: number;
-  /** The calls of the old pods fail, and users may retry until they reach the pod that works. */
-  readonly mayBeRetried?: boolean;
 }
 
 export interface RequestResult {
@@ -74,6 +72,8 @@ export interface RequestResult {
   readonly basis: 'Others' | 'Before' | 'Mixed';
   readonly trial: Outcomes;
   readonly control: Outcomes;
+  /** The basis is `Mixed`, and fewer requests fail each second than before. That may well be chance. */
+  readonly failsLessOften: boolean;
 }
 
 type Steps = readonly ComparedStep[];
@@ -210,18 +210,17 @@ const failsLikeControl = (steps: Steps, { trial, control, remaining }: Design): 
 };
 
 /**
- * Returns whether failures have become rarer from the start of the trial on. Retries hide a cure of one pod among
- * several: they keep the share of failures up, or end more of them than that pod serves. So this counts failures by
- * time, and takes less evidence.
+ * Retries hide the cure of one pod among several: they keep the share of failures up, or end more of them than that pod
+ * serves. So this counts failures by time. It needs evidence only to overrule `NotBetter`.
  */
-const failsLessOften = (before: Steps, during: Steps, { remaining }: Design): boolean => {
+const failsLessOften = (before: Steps, during: Steps, verdict: TrialVerdict): boolean => {
   const byTime = (steps: Steps): Outcomes => ({ total: lengthMs(steps), bad: allOf(steps).bad });
-  const halfway = (1 + remaining) / 2;
+  const nats = verdict === 'NotBetter' ? EVIDENCE.hint : 0;
+  const beganPromptly = share(byTime(third(during, 0))) < share(byTime(before));
+  // Otherwise the new pod may fail even more, and only fewer requests arrive.
+  const isNoWorse = FACTOR.falling * share(allOf(during)) < share(allOf(before));
   return (
-    share(allOf(during)) < FACTOR.falling * share(allOf(before)) &&
-    isBelow(byTime(during), byTime(before), halfway, EVIDENCE.hint) &&
-    share(byTime(third(before, 2))) > halfway * share(byTime(before)) &&
-    inEachThird(during, (part) => share(byTime(part)) < FACTOR.falling * share(byTime(before)))
+    beganPromptly && isNoWorse && isBelow(byTime(during), byTime(before), FACTOR.falling, nats)
   );
 };
 
@@ -273,16 +272,12 @@ export const compareRequests = (input: RequestComparison): RequestResult => {
   const before = steps.filter(({ fromMs, toMs }) => toMs <= endMs && fromMs >= endMs - BEFORE_MS);
   const during = steps.filter(({ fromMs }) => fromMs >= sinceMs);
   const design = designOf(before, during, otherPods);
-  const mayHideCure =
-    input.mayBeRetried &&
-    design.basis === 'Mixed' &&
-    lengthMs(during) >= Math.max(BEFORE_MS, 2 * input.resolutionMs);
-  const verdict =
-    mayHideCure && failsLessOften(before, during, design)
-      ? 'Better'
-      : verdictOn(input, before, during, design);
+  const verdict = verdictOn(input, before, during, design);
+  const isLongMixed =
+    design.basis === 'Mixed' && lengthMs(during) >= BEFORE_MS && isLongEnough(during, input);
   return {
     verdict,
+    failsLessOften: isLongMixed && failsLessOften(before, during, verdict),
     basis: design.basis,
     trial: design.trial(during),
     control: design.control(during),

@@ -187,13 +187,13 @@ const byRequests = (input: Compared): Comparison => {
     minMs: 1_000 * spec.minSeconds,
     warmUpMs: spec.measure === 'Latency' ? WARM_UP_MS : 0,
     otherPods: others.filter(({ facts }) => facts.ready).length,
-    mayBeRetried: spec.suspicion === 'StaleConnection' && !usesCallerTelemetry(spec),
   });
   const { verdict } = result;
   return {
     verdict,
     summary: requestsText(input, result),
     isFinal: verdict !== 'NoTraffic' && verdict !== 'Unclear',
+    failsLessOften: result.failsLessOften,
   };
 };
 

@@ -36,4 +36,6 @@ export interface Comparison {
   readonly summary: string;
   /** False: this is the verdict only if the time runs out. */
   readonly isFinal: boolean;
+  /** The requests do not tell the pods apart, and fail less often than before. */
+  readonly failsLessOften?: boolean;
 }

@@ -11,13 +11,15 @@
  *
  * Each stage and each pod's turn is recorded before anything is sent for it. Nothing leads out of Stopping.
  * A rule (a step that names its triggers) needs no comparison, and begins with Extending. A trial that compares
- * afterwards, such as the restart of a backend, begins with Extending too, and then goes on to Comparing.
+ * afterwards, such as the restart of a backend, begins with Extending too, and then goes on to Comparing. So does
+ * one whose first comparison has only shown fewer failures (`goesOnIfFewerFail`).
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { TrialStatus } from '../../../../api/trial.ts';
 import {
   type ComparedRequests,
   comparesAfterwards,
+  goesOnIfFewerFail,
   isByRequests,
   MIN_TRIAL_SECONDS,
   type TrialSpec,
@@ -101,7 +103,7 @@ const conclude = (
   const trial = { ...context.trial, verdict, summary: truncate(summary) };
   if (verdict === 'Better')
     // A trial that compares afterwards has been through Extending already.
-    return comparesAfterwards(context.spec)
+    return comparesAfterwards(context.spec) || trial.completed > 0
       ? { kind: 'verify', trial }
       : { kind: 'record', trial: { ...trial, stage: 'Extending' } };
   const judged = { ...context, trial };
@@ -303,6 +305,10 @@ const comparing = (context: Context): TrialMove => {
     return concludeFailure({ ...context, trial: withPoints }, pod, summary);
   }
   const result = compare(input);
+  // An old pod that can be given back has not been stopped, so its successors also start first.
+  const mayGoOn = goesOnIfFewerFail(spec, record.spec.cause) && remedy.putBack(context) !== null;
+  if (mayGoOn && result.failsLessOften && result.verdict !== 'Better')
+    return { kind: 'record', trial: { ...withPoints, stage: 'Extending' } };
   const hasWatchedEnough = watchedMs >= TAKEOVER_MS;
   if (result.isFinal || (isOutOfTime(input) && hasWatchedEnough))
     return conclude({ ...context, trial: withPoints }, result);
@@ -332,7 +338,7 @@ const nextPod = (context: Context, last: ObservedPod): TrialMove => {
   const includesReadyPods = context.record.spec.rule || spec.client || spec.measure !== 'Readiness';
   const next = remedy.untreated(context).find(({ facts }) => includesReadyPods || !facts.ready);
   if (next === undefined)
-    return comparesAfterwards(spec)
+    return trial.verdict === undefined && !context.record.spec.rule
       ? toComparison(context, trial, last)
       : { kind: 'verify', trial };
   // New pods run another image that has not proved to work, so no Ready pod is given up for it.
@@ -392,7 +398,8 @@ const finalMessage = (context: Context, stopped: Stop, isPutBack: boolean): stri
   if (trial.verdict === 'Better')
     clauses.push(`the trial had helped, and ${trial.completed} of the pods were done`);
   const isUndecided = stopped.reason === 'TooFewSamples' && trial.verdict !== 'OthersRecovered';
-  if (isUndecided && !comparesAfterwards(spec)) clauses.push(remedy.byHand?.(context));
+  if (isUndecided && !comparesAfterwards(spec) && trial.completed === 0)
+    clauses.push(remedy.byHand?.(context));
   return clauses.filter(Boolean).join('; ');
 };
 

@@ -38,12 +38,7 @@ const stepAt = (
   return { fromMs: 1_000 * second, toMs: 1_000 * (second + 5), ...sides };
 };
 
-const verdictOf = (
-  random: Random,
-  fault: Fault,
-  source: Source,
-  mayBeRetried = false,
-): TrialVerdict => {
+const verdictOf = (random: Random, fault: Fault, source: Source): TrialVerdict => {
   const [otherPods, rate] = [1 + Math.floor(3 * random()), 2 ** Math.floor(5 * random())];
   const steps: ComparedStep[] = [];
   for (let second = -60; second < 190; second += 5) {
@@ -57,7 +52,6 @@ const verdictOf = (
       sinceMs: 0,
       minMs: 30_000,
       warmUpMs: 0,
-      mayBeRetried,
     });
     if (verdict !== 'Unclear' && verdict !== 'NoTraffic') return verdict;
   }
@@ -128,14 +122,20 @@ it('stops a pod that does harm after its first requests', () => {
   expect(compareRequests({ ...times, steps, otherPods: 2 }).verdict).toBe('NotBetter');
 });
 
-it.each<[string, Fault, number, number]>([
-  ['ends most failures', (second) => (second < 0 ? 0.5 : 0.1), 0.9, 1],
-  ['changes nothing', () => 0.5, 0, 0.03],
-  ['is followed by a late recovery', (second) => (second < 70 ? 0.5 : 0), 0, 0.1],
-])('judges a pod whose failed requests are retried, and that %s', (_, fault, least, most) => {
-  const random = seededRandom(1);
-  const verdicts = Array.from({ length: RUNS }, () => verdictOf(random, fault, 'caller', true));
-  const share = verdicts.filter((each) => each === 'Better').length / RUNS;
-  expect(share).toBeGreaterThanOrEqual(least);
-  expect(share).toBeLessThanOrEqual(most);
+it.each([
+  ['retries keep the share up', { total: 40, bad: 10 }, true],
+  ['they end', { total: 15, bad: 0 }, true],
+  ['nothing changes', { total: 60, bad: 15 }, false],
+  ['fewer requests arrive, and more of them fail', { total: 20, bad: 10 }, false],
+])('counts the failures at an ingress by time: %s', (_, after, expected) => {
+  const none = { total: 0, bad: 0 };
+  const steps = Array.from({ length: 15 }, (_step, index) => ({
+    fromMs: 10_000 * (index - 6),
+    toMs: 10_000 * (index - 5),
+    trial: none,
+    others: none,
+    unassigned: index < 6 ? { total: 60, bad: 15 } : after,
+  }));
+  const times = { resolutionMs: 30_000, actedMs: -5_000, sinceMs: 0, minMs: 30_000, warmUpMs: 0 };
+  expect(compareRequests({ steps, otherPods: 2, ...times }).failsLessOften).toBe(expected);
 });
