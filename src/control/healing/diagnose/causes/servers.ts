@@ -19,7 +19,8 @@ import type { Backend, Leads } from '../model.ts';
 import { isAboutLocalServer, originOf } from './error-meanings.ts';
 import { isStore } from './surroundings.ts';
 
-const HTTPS_PORT = 443;
+/** The ranges from which clusters take the addresses of pods: private and shared IPv4, and any IPv6. */
+const POD_ADDRESS = /^(?:10|172\.(?:1[6-9]|2\d|3[01])|192\.168|100|24\d)\.|:/;
 
 const linksOf = (clues: readonly Clue[], { uid }: WorkloadRef): readonly DependencyClue[] =>
   clues.filter((each) => each.type === 'Dependency').filter(({ workload }) => workload.uid === uid);
@@ -125,6 +126,6 @@ export const outsideServerOf = (leads: Leads, error: ErrorClue): OutsideServer |
   const setting = link.sources.find(({ type }) => type === 'Setting')?.name;
   if (namesOutside(leads.clues, error)) return { host: setting && link.host, setting };
   // The members of a cluster call each other over HTTP, also at the address of a pod that is gone.
-  const mayBePod = error.protocols?.includes('HTTP') && error.port !== HTTPS_PORT;
+  const mayBePod = error.protocols?.includes('HTTP') && POD_ADDRESS.test(error.host);
   return mayBePod ? undefined : outsideServerByWords(leads, error);
 };

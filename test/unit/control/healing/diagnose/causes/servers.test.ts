@@ -53,6 +53,7 @@ it.each([
     'dial tcp 192.0.2.7:33099: i/o timeout',
     '192.0.2.7',
   ],
+  [REDIS, 'Post "http://192.0.2.7:8443/token": context canceled', 'an outside service'],
   // fleetdm/fleet#39228
   [MANAGED, 'dial tcp 10.10.21.118:3306: connect: connection refused', 'an outside MySQL server'],
   // sidorares/node-mysql2#2050
