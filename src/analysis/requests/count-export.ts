@@ -104,9 +104,9 @@ const addResponses = (
   for (const read of points) {
     const { status, route, point } = read;
     if (status < 100 || kindOfPoint(read, group.routes.of(route), store) === 'probe') continue;
-    group
-      .responsesOf(`metrics ${store.via ?? ''}`, toMs)
-      ?.add({ status, count: point.distribution.count, fromMs, toMs });
+    const responses = group.responsesOf(`metrics ${store.via ?? ''}`, toMs);
+    if (store.isEmpty) responses?.noteNewSender({ fromMs, toMs });
+    responses?.add({ status, count: point.distribution.count, fromMs, toMs });
   }
 };
 

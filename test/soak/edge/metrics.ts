@@ -50,7 +50,7 @@ export const familiesOf = (
 
 /** Both count a request for its backend even if that has no endpoints, but not if a filter responds. */
 const otherFamiliesOf = (
-  { status, route, application }: Exchange,
+  { status, route, upstream, application }: Exchange,
   proxy: EdgeSpec['proxy'],
 ): readonly Family[] => {
   const [digit, namespace] = [String(status).slice(0, 1), namespaceOf(application)];
@@ -86,7 +86,8 @@ const otherFamiliesOf = (
           },
           { only: 'histogram', prefix: 'envoy_cluster_upstream_rq_time', labels: cluster },
         ];
-  const isRouted = route !== undefined && !route.denial && status !== 403;
+  const isRouted =
+    route !== undefined && !route.denial && (status !== 403 || upstream !== undefined);
   return [totals, ...(isRouted ? ofBackend.map((each) => ({ ...each, application })) : [])];
 };
 

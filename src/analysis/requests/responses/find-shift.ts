@@ -9,7 +9,7 @@ import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { DENIED, FAILED, GOOD, LIMITED, type Responses, STEADY, STEP_MS } from './responses.ts';
 
 /** A shift has lasted for at least this long, so that users who have to log in again are none. */
-export const LASTING_MS = 60_000;
+const LASTING_MS = 60_000;
 /** The others must still be risen in this last part of the time. */
 export const NEWEST_MS = 30_000;
 /** Of the usual good responses: so many are lost, and so many others are gained. Less is one client's business. */
@@ -25,8 +25,10 @@ const FALL = [
   { gainedPerLost: 4, deviations: 2.2 },
   { gainedPerLost: Number.POSITIVE_INFINITY, deviations: 5 },
 ] as const;
-/** Each half of the time since the onset shows this part of the loss, and so does a comparison with just before. */
-const AT_ONSET = { part: 0.3, beforeMs: 90_000 } as const;
+/** Each half of the time since the onset shows a part of the loss, and so does a comparison with just before. */
+const AT_ONSET = { part: 0.3, partOfBefore: 0.5, beforeMs: 90_000 } as const;
+/** An outage this shortly before the onset, in which this share of the requests failed, belongs to the shift. */
+const OUTAGE = { ms: 90_000, failed: 0.05 } as const;
 /** A rate limit that meets this many times the usual requests only does its job. */
 const FLOOD = 1.3;
 /** The variance of the past counts is measured in blocks, and begins with so many blocks of random arrivals. */
@@ -62,6 +64,20 @@ const usualIn = (responses: Responses, fromMs: UnixMs, toMs: UnixMs): Usual => {
   return { served, others: othersIn(responses, fromMs, toMs) / ms, dispersion, ms };
 };
 
+/** A shift often begins with a short outage, as when a broker restarts, or with a rollout. That time is no part of what is usual. */
+const calmUntilMs = (responses: Responses, fromMs: UnixMs, onsetMs: UnixMs): UnixMs => {
+  const earliestMs = Math.max(onsetMs - OUTAGE.ms, fromMs + AT_ONSET.beforeMs);
+  const failedShare = (startMs: UnixMs, endMs: UnixMs): number =>
+    responses.sum(FAILED, startMs, endMs) / Math.max(1, servedIn(responses, startMs, endMs));
+  const usual = failedShare(fromMs, earliestMs);
+  const { gap } = responses;
+  for (let atMs = earliestMs; atMs < onsetMs; atMs += STEP_MS) {
+    const isInGap = gap !== undefined && atMs + STEP_MS > gap.fromMs && atMs < gap.toMs;
+    if (isInGap || failedShare(atMs, atMs + STEP_MS) > 2 * usual + OUTAGE.failed) return atMs;
+  }
+  return onsetMs;
+};
+
 const likelihood = (count: number, ms: number): number =>
   count > 0 ? count * Math.log(count / ms) : 0;
 
@@ -80,10 +96,10 @@ const riseMs = (responses: Responses, fromMs: UnixMs, toMs: UnixMs): UnixMs | un
 };
 
 /** Returns whether the other responses are risen in the newest part of the time. */
-export const goesOn = (responses: Responses, usual: Usual): boolean => {
+export const goesOn = (responses: Responses, usual: Usual, least = 0): boolean => {
   const toMs = responses.completeMs;
   const gained = othersIn(responses, toMs - NEWEST_MS, toMs) / NEWEST_MS - usual.others;
-  return gained >= (LEAST_PART / 2) * usual.served;
+  return gained >= Math.max(least, (LEAST_PART / 2) * usual.served);
 };
 
 const hasShifted = (responses: Responses, usual: Usual, onsetMs: UnixMs): boolean => {
@@ -111,7 +127,7 @@ const hasShifted = (responses: Responses, usual: Usual, onsetMs: UnixMs): boolea
   const isFlood =
     2 * responses.sum(LIMITED, onsetMs, toMs) > gained * ms &&
     gained - lost > (FLOOD - 1) * usual.served;
-  return hasRisen && hasFallen && fellAtOnset && !isFlood && goesOn(responses, usual);
+  return hasRisen && hasFallen && fellAtOnset && !isFlood && goesOn(responses, usual, gained / 2);
 };
 
 /**
@@ -129,14 +145,17 @@ export const findShift = (
   if (othersIn(responses, ...newest) <= (LEAST_PART / 2) * servedIn(responses, ...newest))
     return undefined;
   const onsetMs = riseMs(responses, fromMs, toMs);
-  if (onsetMs === undefined || toMs - onsetMs < LASTING_MS) return undefined;
+  // Scrapes spread a brief burst over up to two intervals.
+  const leastMs = Math.max(LASTING_MS, 2 * responses.intervalMs + 2 * STEP_MS);
+  if (onsetMs === undefined || toMs - onsetMs < leastMs) return undefined;
   if (onsetMs - fromMs < STEADY.ms)
     return known && hasShifted(responses, known, onsetMs) ? { onsetMs, usual: known } : undefined;
   if (responses.steadyRate(onsetMs) === 0) return undefined;
-  const usual = usualIn(responses, fromMs, onsetMs);
+  const calmMs = calmUntilMs(responses, fromMs, onsetMs);
+  const usual = usualIn(responses, fromMs, calmMs);
   // Traffic may have been falling all along.
   const rate = servedIn(responses, onsetMs, toMs) / (toMs - onsetMs);
-  const justBefore = servedIn(responses, onsetMs - AT_ONSET.beforeMs, onsetMs) / AT_ONSET.beforeMs;
-  const isStep = justBefore - rate >= AT_ONSET.part * (usual.served - rate);
+  const justBefore = servedIn(responses, calmMs - AT_ONSET.beforeMs, calmMs) / AT_ONSET.beforeMs;
+  const isStep = justBefore - rate >= AT_ONSET.partOfBefore * (usual.served - rate);
   return isStep && hasShifted(responses, usual, onsetMs) ? { onsetMs, usual } : undefined;
 };

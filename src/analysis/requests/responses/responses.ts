@@ -69,6 +69,8 @@ export class Responses {
   #laggedMs: UnixMs = 0;
   /** The time that the last report covered; 0 for spans. */
   intervalMs = 0;
+  /** The last time in which pods came and went, so that some responses were never reported. */
+  gap: { readonly fromMs: UnixMs; readonly toMs: UnixMs } | undefined;
   #firstMs: UnixMs = Number.POSITIVE_INFINITY;
   /** The end of the last complete bucket. */
   untilMs: UnixMs = 0;
@@ -88,6 +90,12 @@ export class Responses {
     this.#noteLag(fromMs, toMs);
     this.#firstMs = Math.min(this.#firstMs, floored(fromMs) + SHAPE.stepMs);
     this.untilMs = Math.max(this.untilMs, floored(toMs));
+  }
+
+  /** Notes the first report of a pod. What it served before is lost, and so is the last interval of a pod that it replaces. */
+  noteNewSender({ fromMs, toMs }: Pick<Counted, 'fromMs' | 'toMs'>): void {
+    const [known, startMs] = [this.gap, fromMs - 2 * (toMs - fromMs)];
+    this.gap = { fromMs: known && known.toMs >= startMs ? known.fromMs : startMs, toMs: fromMs };
   }
 
   /** All senders have reported up to this time. The pods of a workload or proxy are scraped one after the other. */
@@ -121,7 +129,9 @@ export class Responses {
   countBefore(beforeMs: UnixMs, ms: number): GoodCount {
     const toMs = Math.floor(beforeMs / MINUTE_MS) * MINUTE_MS;
     const keptMs = this.#past.newestMs - (PAST.buckets - 1) * MINUTE_MS;
-    const fromMs = Math.max(toMs - ms, this.#firstMs, keptMs);
+    // The first minute is incomplete, and counts only if it is the only one.
+    const firstMs = Math.min(Math.ceil(this.#firstMs / MINUTE_MS) * MINUTE_MS, toMs - MINUTE_MS);
+    const fromMs = Math.max(toMs - ms, firstMs, keptMs);
     const sum = (column: number) => this.#past.sumOverlapping(fromMs, toMs, column);
     return { good: sum(0), all: sum(1), ms: toMs - fromMs };
   }

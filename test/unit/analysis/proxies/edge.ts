@@ -179,7 +179,11 @@ export class Edge {
       const attributeText = (_: number, [name = '']: readonly string[]) => texts[name] ?? '';
       this.#ingest({
         signal: 'traces',
-        spans: { ...spanRows(rows, this.#symbols), attributeText },
+        spans: {
+          ...spanRows(rows, this.#symbols),
+          attributeText,
+          code: new Uint16Array(count).fill(status),
+        },
       });
     };
     this.#traces += this.requests;

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import type { Clue } from '../../../../../../src/base/domain/diagnosis/clue.ts';
+import { corroborationOf } from '../../../../../../src/control/healing/detect/stopped-responses/corroboration.ts';
+
+const [OLD_MS, AT_MS] = [1_000, 900_000];
+const ref = (name: string) => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  namespace: 'a',
+  name,
+  uid: name,
+});
+const [web, db] = [ref('web'), ref('db')];
+
+const scaling = (manager: string) => ({
+  kind: 'Replicas',
+  operation: 'Updated',
+  object: db,
+  manager,
+  atMs: AT_MS,
+  fields: [{ path: 'spec.replicas', from: '1', to: '2' }],
+});
+const byHpa = [scaling('kube-controller-manager')];
+const backend = (more?: object) => ({
+  type: 'Dependency',
+  server: db,
+  state: 'Ready',
+  sources: [{ type: 'Setting' }],
+  changes: [],
+  ...more,
+});
+const error = (errorClass: string, more?: object) => ({
+  type: 'Error',
+  workload: web,
+  source: 'Log',
+  classes: [errorClass],
+  quote: 'an error',
+  continues: true,
+  count: 30,
+  perMinute: { before: 0, after: 20 },
+  ...more,
+});
+const probe = { type: 'Probe', workload: web, result: 'Timeout', pods: [{ uid: 'pod' }] };
+const NEW = { createdAtMs: AT_MS };
+
+/** What happens, the clue, what corroborates, and the pod and changes of each workload. */
+it.each<[string, object, string | undefined, object?, object[]?]>([
+  ['a sound backend', backend(), undefined],
+  ['a replaced backend', backend(), 'Restart', NEW],
+  [
+    'a restarted backend',
+    backend(),
+    'Restart',
+    { containers: [{ restartCount: 1, startedAtMs: AT_MS }] },
+  ],
+  ['a backend that only a log names', backend({ sources: [{ type: 'Error' }] }), undefined, NEW],
+  ['a backend that an HPA scales', backend({ changes: byHpa }), undefined, NEW, byHpa],
+  ['a backend that KEDA scales', backend({ changes: [scaling('keda')] }), undefined],
+  ['a backend that is scaled by hand', backend({ changes: [scaling('kubectl')] }), 'Deploy'],
+  ['a backend that has gone down', backend({ state: 'Down', unreadySinceMs: AT_MS }), 'Clue'],
+  [
+    'a backend that has long been down',
+    backend({ state: 'Down', unreadySinceMs: OLD_MS }),
+    undefined,
+  ],
+  ['a replaced pod', {}, undefined, NEW],
+  ['a replaced pod with an emptyDir', {}, 'Restart', { ...NEW, hasEmptyDir: true }],
+  ['an added pod with an emptyDir', {}, undefined, { ...NEW, hasEmptyDir: true }, byHpa],
+  ['a failing probe', probe, 'Clue', { ready: false }],
+  ['the probe of a new pod', probe, undefined, { ...NEW, ready: false }],
+  ['a frozen process', { type: 'Cpu', workload: db, stopped: [{ isProbed: true }] }, 'Clue'],
+  ['an idle process', { type: 'Cpu', workload: db, stopped: [{ isProbed: false }] }, undefined],
+  ['a read-only database', error('ReadOnly'), 'Clue'],
+  ['a call to a backend that times out', error('Timeout', { server: db }), 'Clue'],
+  ['a client that times out', error('Timeout'), undefined],
+  ['a refused login', error('LoginRefused', { server: db }), undefined],
+  ['a line with the status', error('Unreachable', { quote: '404 /connection refused' }), undefined],
+  [
+    'an error that is usual',
+    error('Unreachable', { perMinute: { before: 9, after: 20 } }),
+    undefined,
+  ],
+])('%s', (_, clue, type, pod, changes = []) => {
+  const facts = { uid: 'pod', createdAtMs: OLD_MS, ready: true, containers: [], ...pod };
+  const state = { podsOf: () => [{ facts }], changes: { of: () => changes } } as never;
+  const context = { state, workload: web, status: 404, fromMs: AT_MS - 1_000, toMs: AT_MS + 1_000 };
+  expect(corroborationOf([clue as Clue], context)?.type).toBe(type);
+});
