@@ -175,6 +175,9 @@ it.each([
     ...healed('', 'Migration'),
     phases: [expect.stringMatching(/ Succeeded$/)],
   });
+  expect(stage.records[0].spec.approvalReason).toMatch(
+    /(?=.*Job shop-migrate)(?=.*Deployment worker)/,
+  );
 });
 
 describe.each(['rollback', 'revert'])('%s', (action) => {

@@ -59,7 +59,12 @@ import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
 import { riskOfWaiting } from './starting.ts';
 import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
-import { migrationLogsSince, risksOfGoingBack, settingReads } from './taken-back.ts';
+import {
+  migrationLogsSince,
+  notesOnRelease,
+  risksOfGoingBack,
+  settingReads,
+} from './taken-back.ts';
 import { unreadConfigMaps } from './unread-config-maps.ts';
 import { verify } from './verify.ts';
 
@@ -171,6 +176,7 @@ const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Cl
   because('ChangeRepeated', tooManyInARow(facts)),
   because('ChangeRepeated', mayBeOverwritten(facts)),
   because('GitConsent', parentToWeigh(suspendable(facts))),
+  ...notesOnRelease(facts),
 ];
 
 /**

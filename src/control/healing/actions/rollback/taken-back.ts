@@ -4,12 +4,14 @@
  * in a pod's log.
  */
 
-import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
+import { because, type Clauses, note } from '../../../../base/domain/actions/approval-case.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { nameList } from '../../../safety/object-names.ts';
 import { planRollback, skippedBy, undoOf } from '../../diagnose/release/revisions.ts';
 import { hasNotRun, verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { hookWarning } from '../../execute/shared/deploy/hooks.ts';
 import { loggedMigrationWarning } from '../../execute/shared/deploy/migration.ts';
 import { sensitiveSettings } from '../../execute/shared/deploy/sensitive-settings.ts';
 import {
@@ -17,6 +19,7 @@ import {
   exchangedConfigMaps,
   type Setting,
 } from '../../execute/shared/deploy/settings.ts';
+import { possibleMigration } from './other-half.ts';
 import type { RollbackParams } from './params.ts';
 
 type Facts = ActionFacts<RollbackParams>;
@@ -50,5 +53,20 @@ export const risksOfGoingBack = (facts: Facts): Clauses => {
   return [
     ...sensitiveSettings(hasRun ? changed : changed.filter((each) => !isAttachment(each))),
     because('Migration', loggedMigrationWarning(facts)),
+  ];
+};
+
+/**
+ * Completes a request that is made anyway. Neither note is a reason to ask, but the previous pods may go while the
+ * request waits, and the approver should know of the hook by then.
+ */
+export const notesOnRelease = (facts: Facts): Clauses => {
+  const plan = planRollback(facts);
+  if (typeof plan === 'string' || plan.isAbort) return [];
+  const { sameImage = [] } = facts.deploy ?? {};
+  const isHookUnmentioned = !possibleMigration(plan, facts) && !hasNotRun(verdictOn(facts));
+  return [
+    note(isHookUnmentioned && hookWarning(undoOf(plan, facts), facts)?.text),
+    note(sameImage.length > 0 && `the new image stays in ${nameList(sameImage)}`),
   ];
 };

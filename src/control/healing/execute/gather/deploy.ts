@@ -10,7 +10,7 @@ import type { Plan } from '../../../../base/domain/actions/healing.ts';
 import { isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import type { ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
-import { likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
+import { type Likeness, likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import { suspectRows } from '../../diagnose/assessment/assessment.ts';
 import { dependentsOf, sharedEdits } from '../../diagnose/changes/dependents.ts';
@@ -48,10 +48,14 @@ const mustSettingsStay = (
     ({ workload }) => !isHealable(workload.kind),
   );
 
-/** Names the workloads whose last change of the pod template has a variable in common with a release. */
-const twinsOf = (release: ObservedChange, log: readonly ObservedChange[]): readonly string[] =>
+/** Names the workloads whose last change of the pod template has a variable or an image in common with a release. */
+const twinsOf = (
+  release: ObservedChange,
+  log: readonly ObservedChange[],
+  likeness: Likeness,
+): readonly string[] =>
   log
-    .filter((each) => isHealable(each.object.kind) && likenessOf(release, each) === 'Variable')
+    .filter((each) => isHealable(each.object.kind) && likenessOf(release, each) === likeness)
     .filter((each) => !log.some((later) => changesSamePart(later, each) && later.atMs > each.atMs))
     .map(({ object }) => `${object.kind} ${object.name}`);
 
@@ -73,10 +77,12 @@ export const deployFacts = (
   );
   const onsetMs = beganAtMs(diagnosis.evidence);
   const findings = ports.findingsOf?.(workload.namespace, incident);
+  const log = ports.changes.in(workload.namespace, 0);
   return {
     changes,
     canRevert: canRevert(reads) && !mustSettingsStay(ports, deployChanges),
-    twins: release ? twinsOf(release, ports.changes.in(workload.namespace, 0)) : [],
+    twins: release ? twinsOf(release, log, 'Variable') : [],
+    sameImage: release ? twinsOf(release, log, 'Image') : [],
     raises: raisesOn(workload.uid, reads.records.kind === 'known' ? reads.records.value : []),
     jobs: ports.changes.jobs.in(workload.namespace),
     migration: findings?.deploy?.migration,
