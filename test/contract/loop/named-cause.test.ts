@@ -65,6 +65,25 @@ it.each([
   expect(diagnoses()).toMatchObject([{ restart: { verdict: 'CannotHelp' } }]);
 });
 
+it("does not stop the only pod for a session's error while it still serves", async () => {
+  const options = { policy, replicas: 1, strategy: { type: 'Recreate' } };
+  const { stage, faults, shares, diagnoses, requests } = await backendStage(options);
+  Object.assign(faults, { web: () => READ_ONLY, db: () => READ_ONLY });
+  shares['web'] = () => 0.7;
+  await stage.run(240, () => diagnoses()[0]?.restart?.check === 'MayNotStart');
+  expect([diagnoses()[0].restart.check, requests()]).toEqual(['MayNotStart', []]);
+});
+
+it('suspects dead connections if calls to an unknown address hang', async () => {
+  const { stage, faults, shares } = await backendStage({ policy });
+  faults['web'] = () => 'ERROR Post "http://192.0.2.7:8443/token": context canceled';
+  shares['web'] = () => 0.25;
+  await stage.run(200, () => stage.records.length > 0);
+  expect(stage.records).toMatchObject([
+    { spec: { workload: { name: 'web' }, trial: { suspicion: 'StaleConnection' } } },
+  ]);
+});
+
 it("asks before it restarts unready pods for a session's error, also with `automatic`", async () => {
   const step = { name: 'try', restartWorkload: { automatic: 'WhenNotReady' } };
   const own = { targets, triggers, actions: [step], mode: 'Auto' };

@@ -115,6 +115,11 @@ export const RESTART_CHECKS = {
     description:
       'nothing shows which replicas fail, and one that works might be stopped before its replacement starts',
   },
+  MayNotStart: {
+    verdict: 'Wait',
+    description:
+      "its only pod still serves and would stop first, and the server's error may keep a new one from starting",
+  },
   SharedFault: { verdict: 'Wait', description: 'another workload began to fail at the same time' },
   ServerStopped: {
     verdict: 'Wait',

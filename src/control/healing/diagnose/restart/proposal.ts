@@ -145,6 +145,17 @@ const podToRestart = (
     .find(isUntried);
 };
 
+/** Even if no cause is named, calls that fail on their way to an unknown host may use dead connections. */
+const suspicionOfAll = (
+  input: RestartFacts,
+  subject: TrialSubject,
+  suspicion: RestartSuspicion,
+): RestartSuspicion => {
+  const error = loggedErrorOf(input, subject);
+  const failsCalls = error?.host && !error.server && originOf(error) === 'Call';
+  return failsCalls && suspicion === 'Failing' ? 'StaleConnection' : suspicion;
+};
+
 /** Replaces a Ready pod whose requests fail or are slow. */
 const ofServing = (
   input: RestartFacts,
@@ -172,7 +183,7 @@ const ofServing = (
   const trial = { workload, evidence, pod, measure: errorSymptom ? 'Errors' : 'Latency' } as const;
   // Only a measurement sets `singledOutBy`, which can waive the approval. Clients can write into logs.
   if (failsAlone) return { ...trial, suspicion, singledOutBy: 'Requests' };
-  if (!onlyPodUid) return { ...trial, suspicion };
+  if (!onlyPodUid) return { ...trial, suspicion: suspicionOfAll(input, subject, suspicion) };
   // The suspicion `OneReplica` makes the trial stop after the named pod. A specific suspicion from traces, such as a
   // refused login, is kept, because the other pods may fail in the same way later.
   return {

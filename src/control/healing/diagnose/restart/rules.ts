@@ -101,8 +101,10 @@ const isMeasuredByRequests: Test = (_, { proposal }) => isByRequests(proposal);
 /** The only reason for the trial is that connections to a server fail. */
 const suspectsUnreachedServer: Test = (_, { unreached }) => unreached !== undefined;
 /** The trial suspects the workload's own process, and no error points to a password, an address or a connection. */
-const suspectsOwnProcess: Test = (_, { proposal }) =>
-  ['Failing', 'OwnError'].includes(proposal.suspicion);
+const suspectsOwnProcess: Test = (_, { suspicion, proposal }) =>
+  ['Failing', 'OwnError'].includes(suspicion) &&
+  isByRequests(proposal) &&
+  proposal.suspicion !== 'OneReplica';
 const restartsBackend: Test = (_, { client }) => client !== undefined;
 /** A log must not hasten a trial that may run without approval, so one with `singledOutBy` stays a guess. */
 const guessesOwnProcess: Test = (input, candidate) =>
@@ -293,15 +295,27 @@ const isStoreRecovering: Test = (input, candidate) => {
   );
 };
 
+/** With a surge, the new pod starts before the old one stops. The pattern matches a `maxSurge` of `0` or `0%`. */
+const canSurge = ({
+  subject: {
+    workload: { rollout },
+  },
+}: RestartCandidate): boolean =>
+  rollout !== null && rollout.strategy !== 'Recreate' && !/^0+%?$/.test(rollout.maxSurge);
+
+/** If the server refuses new sessions too, a program that writes at its start would then serve nothing at all. */
+const mayNotStartAgain: Test = ({ decision }, candidate) =>
+  decision?.check === 'BackendError' &&
+  errorHas(candidate.proposal.errorClass, 'isOutsideOfPods') &&
+  candidate.subject.pods.length === 1 &&
+  !canSurge(candidate) &&
+  failsLessThan(FAILS_ALL, candidate);
+
 /** Some replicas may still work, nothing shows which, and the pod would be stopped before its replacement starts. */
 const mayStopWorkingPod: Test = (input, candidate) => {
   const { subject, proposal } = candidate;
   const { evidence, pod } = proposal;
-  const { rollout } = subject.workload;
-  // With a surge, the new pod starts before the old one stops. The pattern matches a `maxSurge` of `0` or `0%`.
-  const canSurge =
-    rollout !== null && rollout.strategy !== 'Recreate' && !/^0+%?$/.test(rollout.maxSurge);
-  if (canSurge || subject.pods.length <= 1) return false;
+  if (canSurge(candidate) || subject.pods.length <= 1) return false;
   const isNotCountedByPod = isReportedByCallers(evidence) || NOT_BY_POD in evidence.measures;
   const podLogsError = loggedErrorOf(input, subject)?.pods.some(({ uid }) => uid === pod.uid);
   return isNotCountedByPod && failsLessThan(FAILS_ALL, candidate) && !podLogsError;
@@ -350,6 +364,7 @@ const RULES = {
       (input.lead !== undefined && !comparesAfterwards(candidate.proposal)),
     forbids: mayStopWorkingPod,
   },
+  MayNotStart: { forbids: mayNotStartAgain },
   SharedFault: { forbids: sharesFault },
   // An outdated address does not respond. A host that refuses connections exists, so its database is not running.
   ServerStopped: {
