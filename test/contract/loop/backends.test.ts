@@ -5,8 +5,7 @@ import { ofLength } from '../../length.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { backendStage } from './backend-stage.ts';
 
-const READ_ONLY =
-  'ERROR 1290 (HY000): The MySQL server is running with the --read-only option so it cannot execute INSERT';
+const READ_ONLY = 'ERROR pq: cannot execute INSERT, because the database is read-only';
 const REFUSED = 'Error: connect ECONNREFUSED db:5432';
 
 it('blames neither the memory of a start nor a deploy next door, and tries a restart', async () => {

@@ -242,8 +242,8 @@ const doubtOf = (input: RestartFacts, subject: TrialSubject): string | undefined
   if (error && originOf(error) === 'Server' && !errorHas(errorClass, 'mayComeFromClientState'))
     return errorClass;
   const { party, errorClass: decidedClass } = input.lead ?? {};
-  const isOfServer = party?.workload?.uid !== subject.workload.ref.uid;
-  return isOfServer && errorHas(decidedClass, 'isOutsideOfPods') ? decidedClass : undefined;
+  const blamesServer = party?.workload?.uid !== subject.workload.ref.uid;
+  return blamesServer && errorHas(decidedClass, 'isOutsideOfPods') ? decidedClass : undefined;
 };
 
 /** Returns `undefined` if there is no symptom to measure, or no pod that has yet to be tried. */

@@ -57,8 +57,9 @@ const whyNoTrial = (input: RestartFacts): RestartCheck => {
   const named = input.lead?.party.workload;
   const subject = input.subjectOf(named?.uid);
   if (named && !subject) return 'NoTarget';
-  if (subject?.pods.some(({ ready }) => !ready) && subject.workload !== input.workload)
-    return 'DependencyDown';
+  // A backend with Ready pods lacks only a symptom of its client by which to measure the trial.
+  if (subject && named?.uid !== input.decision?.leads?.client.uid)
+    return subject.pods.every(({ ready }) => ready) ? 'FewErrors' : 'DependencyDown';
   return hasNewProcessFailed(input, input) ? 'NewProcessFails' : 'NoSuspicion';
 };
 
