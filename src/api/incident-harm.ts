@@ -7,10 +7,10 @@ const remainingSchema = z.object({
     .string()
     .max(63)
     .describe(
-      'Responses: good responses are not back at their former share. LoggedError: a workload still logs the error of the fault.',
+      'Responses: good responses are not back at their previous share. LoggedError: a workload still logs the error of the fault. KeptDeploy: it also still runs the suspected deploy.',
     ),
   workload: objectNameSchema.describe('Name of the workload.'),
-  formerGoodPercent: z
+  previousGoodPercent: z
     .int32()
     .min(0)
     .max(100)

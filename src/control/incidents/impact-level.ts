@@ -103,7 +103,7 @@ export const impactLevelOf = (incident: Incident | Violation, nowMs: UnixMs): Im
   const { state, harm } = incident.status ?? {};
   if (state === 'Resolved' || harm?.recoveredAt !== undefined) return 'None';
   if (harm?.pods?.ready === 0) return 'Outage';
-  if (harm?.remaining) return 'Degraded';
+  if (harm?.remaining) return worstLevel(['Degraded', triggeredLevelOf(incident, nowMs)]);
   return harm?.contained ? 'AtRisk' : triggeredLevelOf(incident, nowMs);
 };
 

@@ -171,10 +171,8 @@ it.each([
   await run(15);
   end();
   await run(150);
-  expect(outcome(), stage.incident.message).toEqual({
-    ...healed('', 'Migration'),
-    phases: [expect.stringMatching(/ Succeeded$/)],
-  });
+  expect(outcome(), stage.incident.message).toEqual(healed('revert', 'Migration'));
+  expect(stage.cluster.templateOf('worker').spec.containers[0].image).toBe('web:1');
   expect(stage.records[0].spec.approvalReason).toMatch(
     /(?=.*Job shop-migrate)(?=.*Deployment worker)/,
   );

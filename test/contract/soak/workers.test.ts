@@ -61,10 +61,12 @@ it('warns of half a release where it may only roll back, and reports no recovery
   expect(actions).toMatchObject([{ spec: { mode: 'Approve', action: { rollback: {} } } }]);
   expect(actions[0].spec.approvalCase.reasons).toContain('PartialUndo');
   expect([status.harm.remaining, status.diagnosis.cause, hasRecovered]).toMatchObject([
-    { type: 'LoggedError', workload: 'worker' },
+    { type: 'KeptDeploy', workload: 'worker' },
     { kind: 'Rollout' },
     false,
   ]);
+
+  expect(status.summary.todo).toContain('helm rollback');
 
   // The oracle notices a recovery that is claimed all the same.
   const oracle = EDGE_ORACLES.find(({ name }) => name === 'True recovery')!;

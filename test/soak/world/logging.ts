@@ -47,7 +47,7 @@ const backendErrorOf = (world: World, operation: Operation): string | undefined 
   const { pod, service, peer, outcome } = operation;
   const logsIn = (each: Pod) =>
     [...world.serviceOf(each).defects].find(({ logs, isIn }) => logs && isIn?.(each) !== false)
-      ?.logs;
+      ?.logs ?? each.program.defect?.logs;
   if (peer === null) return (logsIn(pod) ?? { own: errorOf(operation) }).own;
   if (outcome === 'refused') return `connect ECONNREFUSED ${peer}:8080`;
   if (service.spec.role) return undefined;

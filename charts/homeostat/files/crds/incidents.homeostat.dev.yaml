@@ -684,14 +684,14 @@ spec:
                         type:
                           type: string
                           maxLength: 63
-                          description: "Responses: good responses are not back at their former share. LoggedError: a workload still logs the error of the fault."
+                          description: "Responses: good responses are not back at their previous share. LoggedError: a workload still logs the error of the fault. KeptDeploy: it also still runs the suspected deploy."
                         workload:
                           type: string
                           minLength: 1
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           description: Name of the workload.
-                        formerGoodPercent:
+                        previousGoodPercent:
                           type: integer
                           format: int32
                           minimum: 0

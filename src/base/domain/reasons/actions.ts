@@ -58,7 +58,7 @@ export const RESULT_REASONS = {
   Ineffective:
     'The action did not help: the symptom continues, or the new pod has clearly less free memory than the old one started with.',
   PartlyRecovered:
-    'The alarms have ended, but good responses are not back at their former share, or a workload of the deploy still logs the error. See `status.harm.remaining` of the Incident.',
+    'The alarms have ended, but good responses are not back at their previous share, or a workload of the deploy still logs the error. See `status.harm.remaining` of the Incident.',
   OOMKilled: 'The new pod was killed for exceeding its memory limit.',
   PDBBlocked:
     'A PodDisruptionBudget did not allow the eviction within `timeout`, or two of them select the pod.',

@@ -328,6 +328,11 @@ const dryRunAll = async (
   return actFacts.kind === 'unknown' ? actFacts : dryRunAction(action, actFacts.value, ports);
 };
 
+const forWholeDeploy = ({ id }: Action): Refusal => ({
+  reason: 'TargetBusy',
+  message: `the ${id} would need approval, which is asked for the whole deploy instead`,
+});
+
 /** Admits the plan with the chosen variant, and tries the next one if the API server denies it. */
 const admitVariant = async (context: AdmissionContext, gathered: Variant): Promise<Attempt> => {
   const { action, cluster } = context;
@@ -341,6 +346,9 @@ const admitVariant = async (context: AdmissionContext, gathered: Variant): Promi
     record: async (records): Promise<Recording<Attempt>> => {
       if (context.isOnlyCheck)
         return { result: { kind: 'observed', facts: gathered.facts }, isRecorded: false };
+      const { yieldsToRevert, needsApproval } = gathered.facts.plan;
+      if (yieldsToRevert && needsApproval)
+        return { result: refused(gathered, forWholeDeploy(action)), isRecorded: false };
       if (isOutdated(gathered, records)) {
         const changed = missing('the HealingActions of the workload: they have just changed');
         return { result: { ...refused(gathered, changed), isOutdated: true }, isRecorded: false };
@@ -407,11 +415,7 @@ const attempt = async (
     records.kind === 'known' ? attemptFor(records.value, recordKeyOf(plan)).open : null;
   if (openRecord !== null) return { kind: 'recorded', record: openRecord, adopted: true, facts };
   // The planner offered this plan only in case it can run at once. The approver gets a better request instead.
-  if (needsApproval && submitted.isOnlyAutomatic)
-    return refused(gathered, {
-      reason: 'TargetBusy',
-      message: `the ${action.id} would need approval, which is asked for the whole deploy instead`,
-    });
+  if (needsApproval && submitted.isOnlyAutomatic) return refused(gathered, forWholeDeploy(action));
   const { missingPermission } = ports.readOnly ?? {};
   const result = await admitVariant(context, {
     ...gathered,

@@ -76,6 +76,7 @@ const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
   // The next plan is a revert that is known to be impossible. It is submitted only for its explanation, which is useful
   // only if this plan has found no way back either.
   if (next.revert?.refusal) return reason === 'NoWayBack';
+  if (plan.yieldsToRevert) return reason === 'TargetBusy';
   // Half of a release is undone only where the whole of it never can be. Any other refusal may end.
   if (plan.revert?.isIndivisible && isUndo(next.step.action))
     return NEVER_AS_A_WHOLE.includes(reason);

@@ -42,20 +42,26 @@ const confirmedOverPlausible: RankingStep = (candidates, { unconfirmed = [] }) =
   return confirmed.some(({ treats }) => treats !== 'Change') ? confirmed : candidates;
 };
 
+const awaitsVerdict = (
+  { treats, needsNoVerdict }: Candidate,
+  verdict: PlanInput['releaseVerdict'],
+) => treats === 'Change' && verdict === 'Pending' && !needsNoVerdict;
+
 /**
  * Holds back the plans that would ask for approval while a rollback, which needs none, may still come:
  *
  * - A last resort is dropped if a rollback is on offer and its release is, or may still be, proven bad.
- * - A revert is dropped while the verdict is `Pending`, unless its remedy says that it need not wait.
+ * - A revert is dropped while the verdict is `Pending`, unless its remedy says that it need not wait. One that covers
+ *   twins stays beside a rollback, whose request it replaces.
  */
 const awaitReleaseVerdict: RankingStep = (candidates, { releaseVerdict }) => {
   // A release that has no verdict yet may still get `Cause`, so it counts as `Pending` here.
   const mayBeCause = ['Pending', 'Cause'].includes(releaseVerdict ?? 'Pending');
   const expectsRollback = mayBeCause && treating(candidates, 'Release').length > 0;
-  return candidates.filter(({ treats, isLastResort, needsNoVerdict }) => {
-    if (isLastResort && expectsRollback) return false;
-    const awaitsVerdict = treats === 'Change' && releaseVerdict === 'Pending' && !needsNoVerdict;
-    return !awaitsVerdict;
+  return candidates.filter((each) => {
+    if (each.isLastResort && expectsRollback) return false;
+    const standsIn = expectsRollback && each.coversTwins && !each.isImpossible;
+    return !awaitsVerdict(each, releaseVerdict) || standsIn;
   });
 };
 
@@ -98,6 +104,13 @@ const suspectChangeFirst: RankingStep = (candidates, problem) => {
     return reverts.some(({ coversRelease }) => coversRelease)
       ? [...onlyAutomatic(rollbacks), ...reverts, ...rollbacks]
       : [...rollbacks, ...reverts];
+  // Without a verdict, the rollback decides when it is time to ask.
+  if (reverts.some((each) => awaitsVerdict(each, problem.releaseVerdict))) {
+    const yielding = rollbacks
+      .slice(0, 1)
+      .map((each) => ({ ...each, plan: { ...each.plan, yieldsToRevert: true as const } }));
+    return [...yielding, ...reverts, ...rollbacks];
+  }
   const isReleaseSuspect = problem.suspects?.some(({ change }) => change.kind === 'Template');
   return isReleaseSuspect ? [...reverts, ...rollbacks] : reverts;
 };

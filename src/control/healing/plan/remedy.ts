@@ -121,6 +121,8 @@ export interface RemedyRank {
   readonly needsNoVerdict?: boolean;
   /** The plan undoes a release too, and more of its deploy than a rollback would. */
   readonly coversRelease?: boolean;
+  /** The plan undoes the same release in several workloads, so it is requested whenever a rollback would be. */
+  readonly coversTwins?: boolean;
   /** The plan will be refused. It is offered only so that the Incident shows the reason. */
   readonly isImpossible?: boolean;
   /** No other remedy may run instead. */

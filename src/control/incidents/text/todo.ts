@@ -305,6 +305,16 @@ const afterUndo = (facts: IncidentFacts): Step | null => {
     : null;
 };
 
+/** A workload still fails with the deploy, so what was undone of it was not enough. */
+const restOfDeploy = ({ status: { harm, deploy } }: IncidentFacts): Step | null => {
+  const { type, workload } = harm?.remaining ?? {};
+  if (type !== 'KeptDeploy') return null;
+  return {
+    text: `bring ${workload} back too: ${deploy?.undo?.purpose ?? 'deploy the whole previous version'}`,
+    commands: deploy?.undo ? [deploy.undo.command] : [],
+  };
+};
+
 const toLetItAct = ({ isWatchOnly }: Reading, program: string): Step => ({
   text: `to let Homeostat act, ${isWatchOnly ? `install it with \`${program} setup\`` : 'set the mode to Approve or Auto'}`,
 });
@@ -314,6 +324,8 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   const code = codeStep(facts);
   // A decision is urgent, and other advice would distract from it.
   if (decision !== null) return [decision, facts.status.needsCodeFixSince ? code : null];
+  const rest = restOfDeploy(facts);
+  if (rest !== null) return [rest];
   const during = duringAction(facts, program);
   if (during !== null) return during;
   if (facts.status.reason === 'Overloaded') return [{ text: 'nothing yet: wait for the new pods' }];

@@ -136,6 +136,7 @@ const candidatesFor = (
       ranking: {
         needsNoVerdict: isStalled(scope, problem) || rulesOutRollback(scope, revert, nowMs),
         coversRelease: revert.objects.some(({ kinds }) => kinds.includes('Template')),
+        coversTwins: [...scope.workloads].some((each) => scope.likeness(each)),
         isImpossible: revert.refusal !== undefined,
       },
     }),

@@ -276,12 +276,12 @@ export const isForRollback = (
   policy: HealingPolicy,
 ): boolean => {
   const edits = scope.changes.filter(needsUndo);
-  const isOfTwin = (change: ObservedChange): boolean =>
+  const changesTwin = (change: ObservedChange): boolean =>
     [...scope.workloads].some((each) => changesWorkload(change, each) && scope.likeness(each));
-  const [only, ...others] = edits.filter((each) => !isOfTwin(each));
+  const [only, ...others] = edits.filter((each) => !changesTwin(each));
   if (only?.kind !== 'Template' || only.operation !== 'Updated' || others.length > 0) return false;
   // A rollback would leave the twins, but they make an old release no likelier as the cause.
-  if (edits.some(isOfTwin)) return isLongAfter(scope, only.atMs);
+  if (edits.some(changesTwin)) return isLongAfter(scope, only.atMs);
   const restoresOnlyTemplate = objects.every(
     (each) =>
       changesWorkload(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,

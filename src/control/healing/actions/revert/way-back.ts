@@ -155,15 +155,16 @@ export const wayBack: readonly Check[] = [
     manualStep: (facts) =>
       afterMigration(migration(facts) ?? '', stepOfOwner(facts), facts.workload.ref.namespace),
   }),
-  onEveryWorkload({
+  {
     title:
       'With `afterHook`: have the Jobs of the release ended or failed, and have its pods failed since?',
     reason: 'NotCorroborated',
     objection: (facts) => {
+      // Only the failing workload can show that it fails despite the Jobs. One that works has nothing to wait for.
       const why = awaitedHook(undoOf(facts), facts);
       return why && `${workloadText(facts.workload.ref)} is not reverted yet: ${why}`;
     },
-  }),
+  },
   {
     title: 'Has no other workload come to depend on a ConfigMap or Service that would go back?',
     reason: 'NoWayBack',

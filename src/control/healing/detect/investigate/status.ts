@@ -144,6 +144,20 @@ const withEarlierState = (
 const weightOf = (errors: IncidentInvestigation['errors']): number =>
   Math.max(0, ...errors.map(({ continues }) => (continues ? 2 : 1)));
 
+/** Returns whether new pods log only some of the errors of those that they replaced. A fix has then ended the others. */
+const isOnlyRest = (
+  errors: IncidentInvestigation['errors'],
+  stored: IncidentInvestigation['errors'],
+): boolean => {
+  const linesOf = (rows: typeof errors) =>
+    new Set(rows.flatMap((row) => (row.continues ? `${row.workload} ${row.line}` : [])));
+  const [now, before] = [linesOf(errors), linesOf(stored)];
+  const podsNow = errors.flatMap(({ pods }) => pods);
+  const hasEnded = ({ workload, line, pods }: (typeof stored)[number]): boolean =>
+    !now.has(`${workload} ${line}`) && !pods.some((pod) => podsNow.includes(pod));
+  return now.isSubsetOf(before) && stored.some((row) => row.continues && hasEnded(row));
+};
+
 /** Picks the workloads to investigate, the Incident's subject first. */
 const workloadsOf = (symptoms: readonly Evidence[], subjectUid: string): readonly WorkloadRef[] => {
   const workloads = symptoms.flatMap(({ subject }) => subject.workload ?? []);
@@ -186,7 +200,10 @@ const newestRows = (
     probes: rows.probes.length > 0 ? rows.probes : rowsOfThisFault.probes,
     // A symptom goes on firing for a while after its fault has ended. The logs then say less, and must not replace the
     // errors that explained it.
-    ...(weightOf(rows.errors) < weightOf(errors) && { errors, fullClaims }),
+    ...((weightOf(rows.errors) < weightOf(errors) || isOnlyRest(rows.errors, errors)) && {
+      errors,
+      fullClaims,
+    }),
   };
 };
 

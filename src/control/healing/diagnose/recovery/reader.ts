@@ -39,16 +39,11 @@ const onsetOf = ({ incident, before }: Update): UnixMs => {
   return Math.min(occurredAtMs(incident), ...times.flatMap((each) => each ?? []).map(Date.parse));
 };
 
-/** Returns the first error that each failing workload has logged, if a deploy is suspected. */
+/** Returns the errors that the failing workloads have logged, if a deploy is suspected. */
 const errorsOfFault = ({ incident: { status }, problems }: Update) =>
-  [
-    ...Map.groupBy(
-      status?.deploy ? (status.investigation?.errors ?? []) : [],
-      (row) => row.workload,
-    ),
-  ]
-    .filter(([id]) => problems.some(({ workload }) => id.endsWith(`/${workload}`)))
-    .flatMap(([, rows]) => rows.slice(0, 1));
+  (status?.deploy ? (status.investigation?.errors ?? []) : []).filter((row) =>
+    problems.some(({ workload }) => row.workload.endsWith(`/${workload}`)),
+  );
 
 /** Lists the failing workloads, and then the others that the suspected deploy has changed. */
 const workloadsOf = ({ state }: Ports, { incident: { metadata, status }, problems }: Update) => {
@@ -105,27 +100,31 @@ export const withRemainingHarm = async (
   cluesOf: CluesOf,
   update: Update,
 ): Promise<Update> => {
-  const { before, problems, recovery, supersededBy } = update;
+  const { before, problems, recovery, supersededBy, incidentCase } = update;
   const { recoveredAt, remaining: known } = before.harm ?? {};
   if (recoveredAt !== undefined || supersededBy !== undefined || recovery.state === 'Gone')
     return update;
   // The logs are read during the fault too, so that they are at hand when its alarms end.
   const ofFault = errorsOfFault(update);
   const workloads = ofFault.length > 0 ? loggingWorkloads(ports, cluesOf, update) : [];
-  const isFiring = recovery.state === 'Firing' || problems.some(({ state }) => state === 'Firing');
-  if (isFiring || problems.length === 0) return update;
+  // A shift of responses is the remaining harm itself, for a policy that has a trigger for it.
+  const isShifted = incidentCase?.symptoms.every(({ outage }) => outage?.shift) === true;
+  const ended = problems.filter(({ state }) => state !== 'Firing');
+  const isFiring = recovery.state === 'Firing' || ended.length < problems.length;
+  if ((isFiring && !isShifted) || ended.length === 0) return update;
 
-  const endedMs = Math.max(...problems.map((each) => Date.parse(endOfProblem(each))));
+  const endedMs = Math.max(...ended.map((each) => Date.parse(endOfProblem(each))));
   const shares = await sharesOf(ports, update, endedMs);
   const nowMs = ports.clock.wallMs();
-  const found =
+  const remainder =
     inLogs(workloads, ofFault, endedMs) ??
     shares.map((each) => inResponses(each.name, each, known)).find(Boolean);
-  if (found === undefined)
+  const remaining = remainder && dated(remainder, known, nowMs);
+  if (isShifted) return remaining ? { ...update, remaining } : update;
+  if (remaining === undefined)
     return shares.some((each) => awaitsResponses(each, nowMs - endedMs))
       ? { ...update, recovery: COUNTING }
       : update;
-  const remaining = dated(found, known, nowMs);
   const isDeployLeft = workloadsOf(ports, update).some(({ keepsDeploy }) => keepsDeploy);
   const isCauseOutdated =
     remaining.type === 'Responses' && isRemoved(update, isDeployLeft, nowMs - endedMs);

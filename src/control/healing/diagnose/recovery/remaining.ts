@@ -34,9 +34,9 @@ export const inResponses = (
   known: RemainingHarm | undefined,
 ): Remainder | undefined => {
   if (known?.type === 'Responses' && known.workload === workload) {
-    // A new leader knows the former share only from the Incident.
+    // A new leader knows the previous share only from the Incident.
     const isNear =
-      share !== null && share >= (known.formerGoodPercent ?? 0) / 100 - SHARE_TOLERANCE;
+      share !== null && share >= (known.previousGoodPercent ?? 0) / 100 - SHARE_TOLERANCE;
     return (isBack ?? isNear) ? undefined : known;
   }
   if (isBack !== false || former === null || share === null) return undefined;
@@ -44,7 +44,7 @@ export const inResponses = (
   return {
     type: 'Responses',
     workload,
-    formerGoodPercent: Math.round(100 * former),
+    previousGoodPercent: Math.round(100 * former),
     message: `only ${percent(share)} of the requests to ${workload} get a good response, against ${percent(former)} before the fault${others}`,
   };
 };
@@ -78,33 +78,10 @@ const hasClass = ({ classes }: ErrorClue, { errorClass }: ErrorRow): boolean =>
   classes.some((each) => each === errorClass);
 
 /**
- * Returns whether a workload still logs the error of the fault. A deploy deletes the older logs, so an error may be
- * chronic although it looks new. It therefore counts only if it is known to be new, or has ended with the fault in the
- * workload that logged it first.
- */
-const stillLogs = (
-  workload: LoggingWorkload,
-  row: ErrorRow,
-  all: readonly LoggingWorkload[],
-  endedMs: UnixMs,
-): boolean => {
-  const lasting = workload.errors.filter(({ continues }) => continues);
-  const isAfterEnd = ({ lastMs }: ErrorClue): boolean => lastMs > endedMs + DRAIN_MS;
-  if (workload.id === row.workload)
-    return row.history === 'New' && lasting.some((each) => hasLine(each, row) && isAfterEnd(each));
-  const isChronic = all
-    .find(({ id }) => id === row.workload)
-    ?.errors.some((each) => hasLine(each, row) && each.continues && isAfterEnd(each));
-  if (isChronic && row.history !== 'New') return false;
-  // Two programs word one failure differently. A class alone is too common to count against a workload that was fixed.
-  return lasting.some(
-    (each) => hasLine(each, row) || (workload.keepsDeploy && hasClass(each, row)),
-  );
-};
-
-/**
- * Returns what remains in the logs of the workloads of a deploy.
- * @param ofFault the most telling error of each failing workload, as it was logged during the fault
+ * Returns what remains in the logs of the workloads of a deploy. A deploy deletes the older logs, so an error may be
+ * chronic although it looks new. It therefore counts only if it has ended with the fault in the workload that logged it
+ * first, or is that workload's main error and known to be new.
+ * @param ofFault what the failing workloads logged during the fault, the main error of each first
  * @param endedMs when the failures ended
  */
 export const inLogs = (
@@ -112,13 +89,31 @@ export const inLogs = (
   ofFault: readonly ErrorRow[],
   endedMs: UnixMs,
 ): Remainder | undefined => {
-  const failing = workloads.find((each) =>
-    ofFault.some((row) => stillLogs(each, row, workloads, endedMs)),
-  );
+  const sinceEnd = (row: ErrorRow): readonly ErrorClue[] =>
+    (workloads.find(({ id }) => id === row.workload)?.errors ?? []).filter(
+      (each) => hasLine(each, row) && each.lastMs > endedMs + DRAIN_MS,
+    );
+  const outlasting = ofFault.filter((row) => sinceEnd(row).length > 0);
+  const ended = ofFault.filter((row) => !outlasting.includes(row));
+  const keepsOwnError = ({ id }: LoggingWorkload): boolean => {
+    const main = ofFault.find(({ workload }) => workload === id);
+    return main?.history === 'New' && sinceEnd(main).some(({ continues }) => continues);
+  };
+  // Two programs word one failure differently. A class alone is too common to count against a workload that was fixed.
+  const keepsOthersError = ({ id, errors, keepsDeploy }: LoggingWorkload): boolean =>
+    errors
+      .filter((each) => each.continues && !outlasting.some((row) => hasLine(each, row)))
+      .some((each) =>
+        ended.some(
+          (row) =>
+            row.workload !== id && (hasLine(each, row) || (keepsDeploy && hasClass(each, row))),
+        ),
+      );
+  const failing = workloads.find((each) => keepsOwnError(each) || keepsOthersError(each));
   if (failing === undefined) return undefined;
   const { name, keepsDeploy } = failing;
   return {
-    type: 'LoggedError',
+    type: keepsDeploy ? 'KeptDeploy' : 'LoggedError',
     workload: name,
     message: `${name} still ${keepsDeploy ? 'runs the suspected deploy, and ' : ''}logs the error of this fault`,
   };
@@ -126,10 +121,10 @@ export const inLogs = (
 
 /** Dates what remains. The time limit counts from the first finding, whichever came after it. */
 export const dated = (
-  found: Remainder,
+  remainder: Remainder,
   known: RemainingHarm | undefined,
   nowMs: UnixMs,
-): RemainingHarm => ({ ...found, since: known?.since ?? timeText(nowMs) });
+): RemainingHarm => ({ ...remainder, since: known?.since ?? timeText(nowMs) });
 
 /** Returns the recovery of an Incident in which harm remains. */
 export const partialRecovery = ({ message, since }: RemainingHarm, nowMs: UnixMs): Recovery =>

@@ -7,7 +7,7 @@ import type { Update } from '../grouping/update.ts';
 import type { Findings } from '../model.ts';
 
 /** The kinds of cause that end with the alarms: the pods are Ready again. */
-const OF_PODS = ['Crash', 'Unavailable', 'Silent'];
+const POD_FAULTS = ['Crash', 'Unavailable', 'Silent'];
 
 /**
  * Returns whether the cause that an Incident names is gone: it was a restart or an outage of pods, or has been undone.
@@ -20,7 +20,7 @@ export const isRemoved = (
   sinceEndMs: number,
 ): boolean => {
   if (diagnosis?.check === 'BackendRestarted') return true;
-  const isGone = fix?.removesCause === true || OF_PODS.includes(diagnosis?.cause?.kind ?? '');
+  const isGone = fix?.removesCause === true || POD_FAULTS.includes(diagnosis?.cause?.kind ?? '');
   // The work that has piled up during a longer fault takes a while to drain.
   return isGone && !isDeployLeft && sinceEndMs > RECOVERY_LAG_MS;
 };
