@@ -38,7 +38,7 @@ export const SUITES = {
   backends: drawBackends,
   waivers: drawWaivers,
   shifts: (seed: number) => drawShifts(seed),
-  workers: drawWorkers,
+  workers: (seed: number) => drawWorkers(seed),
 };
 
 /** Rules have episodes of another shape. */

@@ -77,7 +77,7 @@ it('warns of half a release where it may only roll back, and reports no recovery
 });
 
 it('stops blaming the restart of a store once its errors have turned into 409', async () => {
-  const { recorder, status, hasRecovered } = await run(DEAF, 240);
+  const { recorder, status, hasRecovered } = await run(DEAF, 240, { approverS: null });
   const checks = recorder.incidents.map(({ object }: Json) => object.status?.diagnosis?.check);
   expect(checks).toContain('BackendRestarted');
   expect([status.state, hasRecovered]).toEqual([expect.not.stringMatching('Resolved'), false]);

@@ -59,6 +59,22 @@ const otherStoresStay: Oracle = {
       }),
 };
 
+const quietWorkersStay: Oracle = {
+  name: 'Quiet workers stay',
+  share: 1,
+  check: (run) =>
+    injectedIn(run)
+      .filter(({ kind }) => kind === 'quiet-worker')
+      .map(({ kind, variant, service }) => ({
+        about: `${kind} ${variant}`,
+        ...resultOf(
+          fixesOf(run).every((each) => each.service !== service),
+          null,
+        ),
+        message: `no new pod helps with ${variant}, but ${service} got a fix`,
+      })),
+};
+
 const SHARED = [
   'Needed',
   'Helpful requests',
@@ -72,6 +88,7 @@ export const BACKEND_ORACLES: readonly Oracle[] = [
   oneApproval,
   workingPodsStay,
   otherStoresStay,
+  quietWorkersStay,
   fixOrRule,
   ...EDGE_ORACLES.filter(({ name }) => SHARED.includes(name)),
 ];

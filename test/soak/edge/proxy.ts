@@ -10,7 +10,7 @@ import { namespaceOf, PROXY, type Service } from '../episode.ts';
 import { isMixOn, rejectionsIn } from '../shifts/events.ts';
 import { arrivalsOf, statusesOf } from '../shifts/mix.ts';
 import { ROUTES, STATUS } from '../telemetry/histograms.ts';
-import { lacksWorker } from '../workers/events.ts';
+import { statusWithTasks } from '../workers/tasks.ts';
 import { type Context, type Gateway, REFUSED, type Result } from '../world/traffic.ts';
 import type { Pod, World } from '../world/world.ts';
 import { hostOf, INGRESSES, MIDDLEWARES, PORT, SERVICES } from './manifests.ts';
@@ -22,8 +22,6 @@ const CLIENT_CLOSED = 499;
 const IN_OTHERS: Readonly<Record<number, number>> = { 502: 503, [CLIENT_CLOSED]: 504 };
 export const OWN_MS = 0.2;
 const SCANS_PER_S = 4;
-/** These requests fetch what a worker has made, and get 409 until it is ready. */
-const SHARE_WITH_TASKS = 0.4;
 /** Above the ids of all other spans. */
 const FIRST_SCAN_ID = 2 ** 30;
 
@@ -56,6 +54,8 @@ export interface Exchange extends Response, Context {
   readonly isScan?: boolean;
 }
 
+export const isServed = (status: number): boolean => status === 200 || status === 202;
+
 export class Traefik implements Gateway {
   readonly #world: World;
   readonly #report: (exchange: Exchange) => void;
@@ -80,7 +80,7 @@ export class Traefik implements Gateway {
     if (exchange.status >= CLIENT_CLOSED && this.#lasting('new-logins', application))
       for (const status of [302, 403, 302])
         this.#report({ ...exchange, status, ms: 2, isScan: true });
-    return { ms: exchange.ms, outcome: exchange.status === 200 ? 'ok' : 'error' };
+    return { ms: exchange.ms, outcome: isServed(exchange.status) ? 'ok' : 'error' };
   }
 
   /** Sends one second of a scanner's requests for files that the application does not have. */
@@ -92,7 +92,7 @@ export class Traefik implements Gateway {
       for (let count = 0; count < SCANS_PER_S; count += 1) {
         const context = this.#ownContext();
         const exchange = this.#exchange(application, context, () => ({ ms: 2, outcome: 'ok' }));
-        const status = exchange.status === 200 ? 404 : exchange.status;
+        const status = isServed(exchange.status) ? 404 : exchange.status;
         this.#report({ ...exchange, status, path: `/backup-${count}.zip`, isScan: true });
       }
   }
@@ -187,19 +187,18 @@ export class Traefik implements Gateway {
     if (pod === undefined) return { status: 503, ms: OWN_MS, route };
     const { ms, outcome } = route.port === PORT ? reach(pod) : REFUSED;
     // Where backends are modelled, that page takes the place of an error.
-    const isServed = this.#world.episode.isAboutBackends && STATUS[outcome] === 200;
-    const setup = isServed ? undefined : this.#lasting('setup-page', application);
+    const hasPage = this.#world.episode.isAboutBackends && STATUS[outcome] === 200;
+    const setup = hasPage ? undefined : this.#lasting('setup-page', application);
     const denial =
       pod.program.status ?? (this.#lasting('expired-token', application) ?? setup)?.size;
-    const awaitsTask =
-      STATUS[outcome] === 200 &&
-      lacksWorker(this.#world, application.name) &&
-      this.#random.uniform() < SHARE_WITH_TASKS;
+    const served =
+      STATUS[outcome] === 200
+        ? statusWithTasks(this.#world, application.name, () => this.#random.uniform())
+        : STATUS[outcome];
     const jitterMs =
       (this.#lasting('jitter', application)?.size ?? 0) * this.#random.between(0.5, 1.5);
     return {
-      status:
-        ms > CLIENT_TIMEOUT_MS ? CLIENT_CLOSED : (denial ?? (awaitsTask ? 409 : STATUS[outcome])),
+      status: ms > CLIENT_TIMEOUT_MS ? CLIENT_CLOSED : (denial ?? served),
       ms: Math.min(CLIENT_TIMEOUT_MS, ms + jitterMs + OWN_MS),
       route,
       upstream: pod.ip,

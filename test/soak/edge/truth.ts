@@ -4,7 +4,7 @@ import { DEPLOYMENTS } from '../cluster/objects.ts';
 import { namespaceOf, namespacesOf, PROXY } from '../episode.ts';
 import type { World } from '../world/world.ts';
 import { faultsIn } from './events.ts';
-import type { Exchange } from './proxy.ts';
+import { type Exchange, isServed } from './proxy.ts';
 
 export const MINUTE_S = 60;
 const FAILING_SHARE = 0.1;
@@ -15,7 +15,7 @@ interface Second {
   lacksPods: boolean;
 }
 
-const isFailure = (status: number): boolean => status !== 200;
+const isFailure = (status: number): boolean => !isServed(status);
 
 export class Truth {
   readonly #world: World;

@@ -12,7 +12,7 @@ import { EDGE_KINDS, misleading } from '../edge/events.ts';
 import type { Event } from '../episode.ts';
 import { mixChange } from '../shifts/events.ts';
 import { intended } from '../waivers/events.ts';
-import { sharedRelease, stuckWorker } from '../workers/events.ts';
+import { quietWorker, sharedRelease, stuckWorker } from '../workers/events.ts';
 import type { World } from '../world/world.ts';
 import { ciPods, cronJob } from './batch.ts';
 import { CHANGE_KINDS } from './changes.ts';
@@ -129,6 +129,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     besideBystander,
     sharedRelease,
     stuckWorker,
+    quietWorker,
     denial,
   ].find(({ name }) => name === kind);
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);

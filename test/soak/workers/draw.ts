@@ -5,22 +5,31 @@ import { backendEpisode } from '../backends/draw.ts';
 import { Dice } from '../dice.ts';
 import { operation } from '../edge/events.ts';
 import type { Episode, Service } from '../episode.ts';
-import { sharedRelease, stuckWorker } from './events.ts';
+import { quietWorker, sharedRelease, stuckWorker } from './events.ts';
 
 const [APP, WORKER, STORE] = ['web', 'worker', 'db'];
 /** Long enough for the restart of the store to open an Incident. */
 const STORE_START_S = 25;
-const VARIANTS = [...sharedRelease.variants, ...stuckWorker.variants];
+const OF_WORKER = [stuckWorker, quietWorker].flatMap((kind) =>
+  kind.variants.map((variant) => [kind, variant, WORKER] as const),
+);
 
-/** Consecutive seeds go through all faults. A worker turns deaf when the store restarts. */
-export const drawWorkers = (seed: number): Episode => {
-  const variant = VARIANTS[seed % VARIANTS.length]!;
+/** Of four seeds, three give a release of both workloads, and one the next trouble of the worker alone. */
+const choiceOf = (seed: number) => {
+  const release = sharedRelease.variants[seed % 4];
+  if (release) return [sharedRelease, release, APP] as const;
+  return OF_WORKER.at((Math.floor(seed / 4) - 1) % OF_WORKER.length)!;
+};
+
+/**
+ * Consecutive seeds go through all faults. A worker turns deaf when the store restarts.
+ * @param variant the trouble of the worker that a test wants instead of the drawn fault
+ */
+export const drawWorkers = (seed: number, variant?: string): Episode => {
+  const choice = OF_WORKER.find((each) => each[1] === variant) ?? choiceOf(seed);
   const dice = new Dice(seedOf(`workers ${seed}`));
-  const isStuck = stuckWorker.variants.includes(variant);
-  const base = backendEpisode(
-    seed,
-    isStuck ? [stuckWorker, variant, WORKER] : [sharedRelease, variant, APP],
-  );
+  const isStuck = ['deaf', 'one-queue'].includes(choice[1]);
+  const base = backendEpisode(seed, choice);
   const drawn = base.services.find(({ name }) => name === APP)!;
   const application: Service = {
     ...drawn,
@@ -39,12 +48,17 @@ export const drawWorkers = (seed: number): Episode => {
   };
   const fault = base.events[0]!;
   const restart = { ...fault, kind: operation.name, variant: 'restart', service: STORE, size: 0 };
+  const scanner = { ...restart, variant: 'scanner', service: APP };
   return {
     ...base,
     services: base.services.flatMap((each) => {
       if (each === drawn) return [application, worker];
       return each.name === STORE ? { ...each, startS: STORE_START_S } : each;
     }),
-    events: [fault, ...(isStuck ? [restart] : [])],
+    events: [
+      fault,
+      ...(isStuck ? [restart] : []),
+      ...(choice[1] === 'empty-queue' ? [scanner] : []),
+    ],
   };
 };

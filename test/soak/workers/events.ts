@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Faults of an application with a worker. The log lines are those of Celery. */
 import { type Cause, faultKind } from '../edge/events.ts';
-import type { Service } from '../episode.ts';
+import type { Event, Service } from '../episode.ts';
 import { rolloutRestart } from '../events/releases.ts';
 import { deployerOf, templateOf } from '../world/manifests.ts';
-import type { Program, World } from '../world/world.ts';
+import type { Pod, Program, World } from '../world/world.ts';
 
 const LOOKUP = 'Error -2 connecting to broker:6379. Name or service not known.';
 const LOGS = { own: `kombu.exceptions.OperationalError: ${LOOKUP}`, client: undefined };
 
-const workerOf = ({ episode }: World, name: string): Service | undefined =>
+export const workerOf = ({ episode }: World, name: string): Service | undefined =>
   episode.services.find(({ worksFor }) => worksFor === name);
 
 /** Returns whether an application has a worker, and no pod of it takes tasks. */
@@ -71,17 +71,69 @@ export const sharedRelease = faultKind('shared-release', 3, {
   'web-only': breaksWebServer,
 });
 
-/** The running processes take no more tasks, and log nothing. */
+/** What keeps the pods of a worker from their tasks: the variant of an event, by the defect that it has added. */
+const troubles = new WeakMap<object, string>();
+
+export const troubleIn = (world: World, pod: Pod): string | undefined =>
+  [...world.serviceOf(pod).defects]
+    .filter(({ isIn }) => isIn?.(pod))
+    .map((defect) => troubles.get(defect))[0];
+
+const troubleOf = ({ variant }: Event, isIn: (pod: Pod) => boolean) => {
+  const defect = { kind: 'hang', size: 1, isIn } as const;
+  troubles.set(defect, variant);
+  return defect;
+};
+
+/** The running processes take no more tasks. New ones do. */
+const turnsDeaf: Cause = (world, event) => {
+  const pods = () => world.cluster.podsOf(event.service);
+  const processes = pods().map(({ process }) => process);
+  const isIn = ({ process }: { process: unknown }) => processes.some((each) => each === process);
+  world.live(event.service).defects.add(troubleOf(event, isIn));
+  world.at(
+    event.atS + event.forS,
+    () => pods().some(isIn) && rolloutRestart.happen(world, event, 0),
+  );
+  return { cures: ['restartWorkload', 'restart'], isPresent: () => pods().some(isIn) };
+};
+
+/** Only the worker gets a new image, which starts and takes no tasks. */
+const deploysDeafImage: Cause = (world, { service, atS, forS }) => {
+  const deploy = (program: Partial<Program>) => {
+    const live = world.live(service);
+    const template = templateOf(live.spec, ++live.version);
+    world.define(template, { startS: live.spec.startS, ...program });
+    world.cluster.edit(service, { template }, deployerOf(live.spec));
+  };
+  deploy({ isBad: true });
+  world.at(atS + forS, () => deploy({}));
+  return {
+    changed: 'Deployment',
+    cures: ['rollback', 'revert'],
+    isPresent: () => world.deployed(service).isBad === true,
+  };
+};
+
+/** A `deaf` worker logs nothing. With `one-queue`, it goes on with the tasks of its other queue. */
 export const stuckWorker = faultKind('stuck-worker', 1, {
-  deaf: (world, event) => {
-    const pods = () => world.cluster.podsOf(event.service);
-    const processes = pods().map(({ process }) => process);
-    const isIn = ({ process }: { process: unknown }) => processes.some((each) => each === process);
-    world.live(event.service).defects.add({ kind: 'hang', size: 1, isIn });
-    world.at(
-      event.atS + event.forS,
-      () => pods().some(isIn) && rolloutRestart.happen(world, event, 0),
-    );
-    return { cures: ['restartWorkload', 'restart'], isPresent: () => pods().some(isIn) };
-  },
+  deaf: turnsDeaf,
+  'one-queue': turnsDeaf,
+  'deaf-image': deploysDeafImage,
+});
+
+const lasts: Cause = (world, event) => {
+  const defect = troubleOf(event, () => true);
+  world.during(world.live(event.service).defects, defect, event.forS);
+  return { cures: [], isPresent: () => true };
+};
+
+/** The worker looks stuck, and its restart would not help. */
+export const quietWorker = faultKind('quiet-worker', 1, {
+  'slow-receiver': lasts,
+  'long-job': lasts,
+  paused: lasts,
+  'empty-queue': lasts,
+  'failing-producer': lasts,
+  'dead-broker': lasts,
 });

@@ -5,6 +5,7 @@ import { PodLogs } from '../../model/pod-logs.ts';
 import { Dice } from '../dice.ts';
 import { withDependencies } from '../episode.ts';
 import { REJECTION_LINES, rejectionsIn } from '../shifts/events.ts';
+import { taskLines } from '../workers/tasks.ts';
 import type { Operation } from './traffic.ts';
 import type { Pod, World } from './world.ts';
 
@@ -107,6 +108,7 @@ export class Logging {
           !this.#started.has(process) && format('connect ECONNREFUSED 127.0.0.1:4317'),
           this.#dice.chance(1 / everyS) && `${ACCESS}\n${format(noise)}`,
           ...this.#repeated(pod).map(format),
+          ...taskLines(this.#world, pod),
           leftMs <= 1_000 && 'panic: runtime error: index out of range [3] with length 3',
         ];
         this.#started.add(process);

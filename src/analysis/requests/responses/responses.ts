@@ -7,7 +7,7 @@ import { SAME_EXPORT_MS } from '../metric-counts.ts';
 import { CLIENT_CLOSED } from '../status-codes.ts';
 
 export const [GOOD, DENIED, FAILED, LIMITED] = [0, 1, 2, 3] as const;
-const [NOT_MODIFIED, TOO_MANY_REQUESTS] = [304, 429];
+const [ACCEPTED, NOT_MODIFIED, TOO_MANY_REQUESTS] = [202, 304, 429];
 const SHAPE = { stepMs: 10_000, buckets: 48, columns: 4 } as const;
 export const STEP_MS = SHAPE.stepMs;
 /** Good and all responses, for as long as a fault may wait for its fix. */
@@ -64,6 +64,8 @@ export class Responses {
   readonly #past = new Ring(PAST);
   /** Of the statuses that are neither good nor a server error. */
   #statuses: Map<number, Weights> | undefined;
+  /** The responses that accept work for later. Few routes have any. */
+  #accepted: Ring | undefined;
   #newestMs: UnixMs = 0;
   #lagMs = 0;
   #laggedMs: UnixMs = 0;
@@ -82,6 +84,11 @@ export class Responses {
       row[outcome] = count;
       this.#ring.spread(fromMs, toMs, row);
     } else this.#ring.add(toMs, count, outcome);
+    if (status === ACCEPTED && count > 0) {
+      this.#accepted ??= new Ring({ ...SHAPE, columns: 1 });
+      if (fromMs < toMs) this.#accepted.spread(fromMs, toMs, [count]);
+      else this.#accepted.add(toMs, count, 0);
+    }
     // An interval counts at its end, so that no minute before a fault has a part of it.
     const minute = this.#past.open(toMs);
     this.#past.addAt(minute, outcome === GOOD ? count : 0, 0);
@@ -138,6 +145,10 @@ export class Responses {
 
   sum(outcome: number, fromMs: UnixMs, toMs: UnixMs = Number.POSITIVE_INFINITY): number {
     return this.#ring.sumOverlapping(fromMs, toMs, outcome);
+  }
+
+  accepted(fromMs: UnixMs, toMs: UnixMs): number {
+    return this.#accepted?.sumOverlapping(fromMs, toMs, 0) ?? 0;
   }
 
   /** The time that best divides many good responses from few. While they go on, that is the present. */

@@ -27,6 +27,19 @@ const MISSED = 15;
 
 type Measured = Omit<Shift, 'workload' | 'service' | 'address'>;
 
+/** Responses with status 202 are usual if the time before the onset has so many, and go on at this part of their rate. */
+const SUBMISSIONS = { beforeMs: 180_000, least: 8, part: 0.25 } as const;
+
+const submissionsIn = (responses: Responses, onsetMs: UnixMs): Shift['submissions'] => {
+  const { completeMs, intervalMs } = responses;
+  const before = responses.accepted(onsetMs - SUBMISSIONS.beforeMs, onsetMs);
+  if (before < SUBMISSIONS.least) return undefined;
+  // The scrape that has the onset has earlier responses too.
+  const fromMs = Math.min(onsetMs + intervalMs + STEP_MS, completeMs - NEWEST_MS);
+  const rate = responses.accepted(fromMs, completeMs) / (completeMs - fromMs);
+  return rate >= (SUBMISSIONS.part * before) / SUBMISSIONS.beforeMs ? 'Continue' : 'Ended';
+};
+
 export class ShiftWatch {
   #shift: Measured | undefined;
   /** Of the present shift, or of the last one. */
@@ -59,6 +72,7 @@ export class ShiftWatch {
       latestMs: onsetMs + intervalMs + 2 * STEP_MS,
       seenMs: completeMs - NEWEST_MS,
       status: responses.risenStatus,
+      submissions: submissionsIn(responses, onsetMs),
       formerShare: usual.served / (usual.served + usual.others),
       share: served / (served + othersIn(responses, onsetMs, completeMs)),
     };

@@ -39,6 +39,7 @@ const BACKEND_CHECKS = {
 const LEAD_CHECKS = {
   NoSpace: 'a volume of the workload or of a backend has no space left',
   Frozen: 'a process of the workload or of a backend has stopped using CPU time',
+  WorkerStalled: 'clients wait for the results of a worker that has stopped, is busy, or fails',
   OneReplica: 'only one replica logs a new error, or fails its requests or its probe',
   StatementsWait: 'a database cancels statements that take too long',
   BackendError: 'a backend logs a new error that explains the failures',
@@ -96,6 +97,14 @@ export const RESTART_CHECKS = {
   StoreRecovering: {
     verdict: 'Wait',
     description: 'the store reports that it is starting, recovering or changing its role',
+  },
+  WorkerBusy: {
+    verdict: 'Wait',
+    description: 'the worker is paused or has a job, which a restart would cut off',
+  },
+  WorkerLacksServer: {
+    verdict: 'Wait',
+    description: 'the worker cannot reach a server that may be down',
   },
   NewProcessFails: {
     verdict: 'CannotHelp',

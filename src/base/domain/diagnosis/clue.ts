@@ -162,7 +162,39 @@ export interface OutsideClue {
   readonly protocols: readonly Protocol[];
 }
 
+/** What the log and the CPU time of a worker show of its work. */
+export interface WorkerActivity {
+  /**
+   * - `Stopped`: all or one kind of its usual work ended at about the onset, and it is in the middle of no job.
+   * - `Slowed`: such work has become much rarer.
+   * - `Busy`: it has a long job, or keeps computing.
+   * - `Paused`: it has stopped, and has logged a pause.
+   * - `Unknown`: it logs nothing steadily, or its log could not be read.
+   */
+  readonly state: 'Stopped' | 'Slowed' | 'Busy' | 'Paused' | 'Working' | 'Unknown';
+  /** Missing if it is `Working` or `Unknown`. */
+  readonly sinceMs?: UnixMs | undefined;
+  /** It repeats a warning that it did not log before. */
+  readonly warns: boolean;
+}
+
+/** A workload that serves no requests, and uses a store of the failing one. Or the failing one, if that is a worker. */
+export interface WorkerClue
+  extends WorkerActivity,
+    Pick<DependencyClue, 'unreadySinceMs' | 'changes'> {
+  readonly type: 'Worker';
+  readonly workload: WorkloadRef;
+  readonly pods: DependencyClue['state'];
+  /** Its brokers and databases in the namespace. */
+  readonly stores: readonly WorkloadRef[];
+  /** Since when each of them has had a Ready pod; Infinity if one has none. */
+  readonly reachableMs: UnixMs;
+  /** They are no clues of their own, because they explain no failed request of the failing workload. */
+  readonly errors: readonly ErrorClue[];
+}
+
 export type Clue =
+  | WorkerClue
   | OutsideClue
   | ErrorClue
   | ResponseClue

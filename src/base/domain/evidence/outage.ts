@@ -71,6 +71,8 @@ interface ShiftDetails {
   readonly share: number;
   /** It began no later than this. Missing if an earlier process of the operator found it. */
   readonly latestMs?: UnixMs | undefined;
+  /** As in `Shift`. */
+  readonly submissions?: 'Continue' | 'Ended' | undefined;
   readonly corroboration?: Corroboration | undefined;
 }
 

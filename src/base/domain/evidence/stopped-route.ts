@@ -43,6 +43,8 @@ export interface Shift
   readonly service?: string | undefined;
   /** The HTTP status that has risen most. */
   readonly status: number;
+  /** What has become of the responses with status 202, which accept work for later. Missing if they were rare. */
+  readonly submissions?: 'Continue' | 'Ended' | undefined;
   /** The share of good responses among all, before the shift and since. */
   readonly formerShare: number;
   readonly share: number;

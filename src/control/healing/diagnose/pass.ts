@@ -60,6 +60,7 @@ import { RankingReader } from './causes/ranking-reader.ts';
 import { doubtOverload } from './causes/retries.ts';
 import { backendsOf, clientOf, investigationsOf, NO_CLUES } from './causes/surroundings.ts';
 import { separateUnlinked } from './causes/unlinked.ts';
+import { awaitedWorkers } from './causes/workers.ts';
 import { doubtByChanges, overruleRanking } from './changes/concluded.ts';
 import { IncidentChanges } from './changes/incident-changes.ts';
 import type { ChangeTracker } from './changes/tracker.ts';
@@ -216,7 +217,10 @@ export class DiagnosisPass {
     // Which recent changes fit the fault, in the workload or in its backends?
     const around = this.#surroundings();
     const client = reportedCase && clientOf(reportedCase);
-    const backendUids = backendsOf(around, client?.uid ?? '').map(({ server }) => server.uid);
+    const backendUids = [
+      ...backendsOf(around, client?.uid ?? '').map(({ server }) => server),
+      ...(reportedCase && client ? awaitedWorkers(reportedCase, client, around) : []),
+    ].map(({ uid }) => uid);
     const weighing = await this.#changes.weigh(incident, reportedCase, verdict, backendUids);
 
     // Has the workload reached one of its limits?

@@ -116,9 +116,9 @@ const isStoppedResponses = ({ outage }: Evidence): boolean => isOfResponses(outa
 
 /**
  * Someone may have stopped the responses on purpose, so every fix needs approval. Unless other requests fail too, only
- * two fixes remain: to undo a deploy that has lost its pages, and to restart a stuck backend.
+ * two fixes remain: to undo a deploy that has lost its pages, and to restart a stuck backend or worker.
  */
-const forStoppedResponses = (offer: Offer, { symptoms }: AssessedCase): Offer => {
+const forStoppedResponses = (offer: Offer, { symptoms, assessment }: AssessedCase): Offer => {
   const hasFailures = symptoms.some(
     (each) => !isStoppedResponses(each) && !DELAY_DETECTORS.includes(each.detector),
   );
@@ -128,7 +128,9 @@ const forStoppedResponses = (offer: Offer, { symptoms }: AssessedCase): Offer =>
     return hasFailures || (revert && mayRevert) || restartsBackend;
   });
   // No fix is possible here, so the offer also loses its `wait` and `restart`, which would suggest that one may come.
-  if (!hasFailures && !mayRevert && plans.length === 0) return { policy: offer.policy, plans };
+  const mayRestart = assessment.decision?.check === 'WorkerStalled';
+  if (!hasFailures && !mayRevert && !mayRestart && plans.length === 0)
+    return { policy: offer.policy, plans };
   return { ...offer, plans: plans.map((plan) => asking(plan, 'MayBeIntended')) };
 };
 

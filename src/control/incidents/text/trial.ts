@@ -25,7 +25,7 @@ export const afterTrial = (facts: IncidentFacts) => {
   const isAlone = replacesOnePod(trial, cause);
   if (trial?.client)
     return {
-      title: `Stuck backend ${workload.name}`,
+      title: `Stuck ${trial.suspicion === 'StuckWorker' ? 'worker' : 'backend'} ${workload.name}`,
       cause: `${workload.name} was in a bad state: its client ${trial.client.name} recovered when it was restarted.`,
     };
   return raisedLimit

@@ -37,7 +37,7 @@ const isStore = (facts: ActionFacts): boolean => {
   if (facts.trial?.client === undefined) return false;
   const isKnownStore = emptiedStore(facts) !== null;
   if (isKnownStore) return true;
-  if (holdsNoData(facts.rawTarget)) return false;
+  if (holdsNoData(facts.rawTarget) || facts.trial.suspicion === 'StuckWorker') return false;
   return facts.trial.suspicion === 'StuckStore' || dataAtRisk(facts) !== null;
 };
 
@@ -174,6 +174,8 @@ export const storePreconditions: readonly Precondition[] = [
 /** Tells an approver what the restart of a backend costs; `null` if the target is no backend. */
 export const costOfRestart = (facts: ActionFacts): string | null => {
   if (facts.trial?.client === undefined) return null;
+  if (facts.trial.suspicion === 'StuckWorker')
+    return 'a job that it is running is cut off, and may be lost or delivered again';
   if (!isStore(facts))
     return 'all its clients lose their connections, and what is only in its memory is lost';
   const graceMs =

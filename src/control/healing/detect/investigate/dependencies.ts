@@ -95,6 +95,13 @@ export const outsideCluesOf = (inquiry: Inquiry, client: Consumer): readonly Out
   return [...new Map(clues.map((each) => [`${each.setting} ${each.protocols}`, each])).values()];
 };
 
+/** Lists the brokers and databases outside the namespace that the settings of a workload name. */
+export const outsideStoresOf = (inquiry: Inquiry, client: Consumer): readonly string[] =>
+  configuredHosts(inquiry, client)
+    .hosts.filter(({ protocols }) => protocols?.some((each) => each !== 'HTTP'))
+    .map(({ host }) => host)
+    .filter((host) => inquiry.peers.isOutside(host));
+
 /** Lists the possible backends of a client: first those that its settings or errors name, then the guesses. */
 const linksOf = (
   inquiry: Inquiry,
@@ -159,7 +166,7 @@ const stateOf = (ready: number, desired: number): DependencyClue['state'] => {
 };
 
 /** Describes the state of a backend's workload, and whether it was restarted or changed around the onset. */
-const healthOf = ({ state, peers, onsetMs }: Inquiry, server: Consumer) => {
+export const healthOf = ({ state, peers, onsetMs }: Inquiry, server: Consumer) => {
   const { workload, pods } = server;
   const live = pods.map(({ facts }) => facts).filter((each) => !hasEnded(each));
   const ready = live.filter((each) => each.ready).length;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Collects clues about why a workload fails: new errors in its logs, failing probes, CPU use, and the state of its
- * backends. It examines the workload, then its backends, then theirs.
+ * backends. It examines the workload, then its backends, then theirs, and then its workers.
  *
  * The operator calls it through the `Investigator`, and `homeostat scan` calls it directly. They differ only in
  * their `Reader`.
@@ -27,13 +27,12 @@ import {
   withServer,
 } from './dependencies.ts';
 import { fullClaim } from './full-claim.ts';
-import { baselinesIn, newErrors, newResponses } from './new-errors.ts';
+import { baselinesIn, LAG_MS, newErrors, newResponses } from './new-errors.ts';
 import { logsOf, podsToRead, type RunLog } from './pod-logs.ts';
 import { probeClues } from './probes.ts';
 import { checkedOf, isRead } from './reader.ts';
+import { examineWorkers } from './workers/workers.ts';
 
-/** Metrics show a fault up to two scrapes after the first error. */
-const LAG_MS = 60_000;
 /**
  * How many workloads, and pods of each, are read: for the failing workload, its backends, and their backends. `hop` is
  * the distance of the backends that a level finds; the last level looks for none.
@@ -156,5 +155,13 @@ export const investigate = (
     );
     return [...result.errors, ...result.others, ...claims, ...backends];
   });
-  return { clues, checked: results.flatMap(({ checked }) => checked) };
+  const subject = inquiry.peers.find(workload.uid);
+  const workers = subject ? examineWorkers(inquiry, subject) : [];
+  return {
+    clues: [...clues, ...workers.map(({ clue }) => clue)],
+    checked: [
+      ...results,
+      ...workers.filter(({ clue }) => !examined.has(clue.workload.uid)),
+    ].flatMap(({ checked }) => checked),
+  };
 };

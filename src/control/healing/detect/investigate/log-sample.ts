@@ -9,6 +9,7 @@ import {
 } from '../../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { type LoggedError, readLog } from '../../../../base/domain/telemetry/logs/records.ts';
+import { type WorkSample, workSampleOf } from './workers/work-sample.ts';
 
 /** This many of the most frequent errors are kept, and as many of the newest. */
 const MAX_ERRORS = 12;
@@ -33,6 +34,8 @@ export interface LogSample {
   readonly errors: readonly SampledError[];
   /** The times of the access lines with each status from 500 up. */
   readonly failures: readonly { readonly status: number; readonly times: readonly UnixMs[] }[];
+  /** Missing if the log has no timestamps. */
+  readonly work?: WorkSample | undefined;
   /** It had more errors than were kept, so one that is missing may have been logged. */
   readonly isPartial: boolean;
   /** It was saved without timestamps, so it shows nothing about the time before. */
@@ -77,17 +80,23 @@ export const sampleOf = (part: string, { sinceMs }: LogRequest, nowMs: UnixMs): 
   }));
   const isWholeLog = !isCut && !hasEarlierLines && lines.length < LOG_PART.lines;
   const spanMs = Math.max(1_000, (isCut ? lastMs : nowMs) - firstMs);
+  const toMs = isCut ? lastMs : Math.max(lastMs, nowMs);
+  const dated = lines.flatMap((line) => {
+    const atMs = timeOf(line);
+    return atMs ? { atMs, text: line.slice(line.indexOf(' ') + 1) } : [];
+  });
   return {
     fromMs: sinceMs ?? (isWholeLog ? -Infinity : firstMs),
     firstMs,
     rotationMs: (ROTATION_BYTES * spanMs) / text.length,
-    toMs: isCut ? lastMs : Math.max(lastMs, nowMs),
+    toMs,
     // The clone frees the log: a substring keeps its whole string in memory.
     errors: structuredClone(errors),
     failures: [...Map.groupBy(failures, ({ status }) => status)].map(([status, records]) => ({
       status,
       times: records.map(({ atMs = lastMs }) => atMs),
     })),
+    work: dated.length > 0 ? structuredClone(workSampleOf(dated, toMs)) : undefined,
     isPartial: kept.length < newestFirst.length,
   };
 };

@@ -16,6 +16,8 @@ import type { SampledError } from './log-sample.ts';
 import type { RunLog } from './pod-logs.ts';
 
 const MINUTE_MS = 60_000;
+/** Metrics show a fault up to two scrapes after the first error. */
+export const LAG_MS = 60_000;
 /** How far before the fault a baseline reaches. */
 const BASELINE_MS = 30 * MINUTE_MS;
 /** An error that was logged before the fault counts if it becomes this many times as frequent. */

@@ -7,6 +7,7 @@
 
 import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
+import { isWorker } from '../../../../base/domain/cluster/workloads/worker.ts';
 import type { LinkSource } from '../../../../base/domain/diagnosis/clue.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import {
@@ -160,6 +161,37 @@ export class Peers {
 
   isStore(peer: Consumer): boolean {
     return this.#role(peer).depth >= DEPTH.storeOrItsProxy;
+  }
+
+  isWorker(peer: Consumer): boolean {
+    const { services, storePort } = this.#role(peer);
+    const isRouted = services.some(({ name }) => this.#routed.has(name));
+    return isWorker({
+      ref: peer.workload.ref,
+      isRouted,
+      isStore: storePort !== undefined,
+      services,
+    });
+  }
+
+  /** Lists the workers of the namespace. Those that share a Secret or the release with a workload come first. */
+  workersNear(client: Consumer): readonly Consumer[] {
+    return this.#all
+      .filter((each) => each !== client && this.isWorker(each))
+      .map((worker) => ({ worker, shared: this.#shared(client, worker).length }))
+      .sort((a, b) => b.shared - a.shared)
+      .map(({ worker }) => worker);
+  }
+
+  shareSecret(one: Consumer, other: Consumer): boolean {
+    return this.#shared(one, other).some(({ type }) => type === 'Secret');
+  }
+
+  #shared(one: Consumer, other: Consumer): readonly LinkSource[] {
+    const { sharables } = this.#role(other);
+    return [...this.#role(one).sharables].flatMap(([key, each]) =>
+      sharables.has(key) ? each : [],
+    );
   }
 
   protocolsOf(peer: Consumer): readonly Protocol[] {

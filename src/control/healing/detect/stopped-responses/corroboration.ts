@@ -23,6 +23,12 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { DELAY_DETECTORS } from '../../../incidents/credit.ts';
+import {
+  awaitsResults,
+  changeOfWorker,
+  STALL_TEXTS,
+  stallOf,
+} from '../investigate/workers/stall.ts';
 import { isManualScaling } from './blame.ts';
 import { withCorroboration } from './finding.ts';
 
@@ -45,6 +51,8 @@ interface Context {
   /** The workload whose responses have shifted, and the status that they now have. */
   readonly workload: WorkloadRef;
   readonly status: number;
+  /** Its clients still submit work, and get no results. */
+  readonly awaitsResults?: boolean;
   /** What happened between these times came with the shift. */
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
@@ -144,10 +152,26 @@ const loggedFault: Corroborates = (clue, { status }) => {
   );
 };
 
+const onsetIn = ({ fromMs }: Context): UnixMs => fromMs + BEFORE_MS;
+
+const changedWorker: Corroborates = (clue, context) => {
+  if (clue.type !== 'Worker' || !context.awaitsResults) return undefined;
+  const change = changeOfWorker(clue, onsetIn(context));
+  return change && changeText({ ...change, fields: [] });
+};
+
+const stalledWorker: Corroborates = (clue, context) => {
+  if (clue.type !== 'Worker' || !context.awaitsResults) return undefined;
+  const stall = stallOf(clue, onsetIn(context));
+  return stall && `its worker ${clue.workload.name} ${STALL_TEXTS[stall]}`;
+};
+
 /** What lifts a shift from a warning to a page and a proposed fix. The first row that finds something is reported. */
 const CLUES: readonly (readonly [Corroboration['type'], Corroborates])[] = [
   ['Deploy', changedBackend],
+  ['Deploy', changedWorker],
   ['Clue', failedBackend],
+  ['Clue', stalledWorker],
   ['Clue', frozenProcess],
   ['Clue', failingProbe],
   ['Clue', loggedFault],
@@ -192,6 +216,7 @@ export const withCorroboratedShifts = (
       state,
       workload,
       status: shift.status,
+      awaitsResults: awaitsResults(shift),
       fromMs: sinceMs - BEFORE_MS,
       toMs: shift.latestMs ?? Number.NEGATIVE_INFINITY,
     });

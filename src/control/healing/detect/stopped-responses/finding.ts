@@ -116,10 +116,10 @@ export const UNEXPLAINED = {
 const percentOf = (share: number): string => `${Math.round(100 * share)} %`;
 
 export const shiftFinding = (shift: Shift, change: WorkloadChange | undefined): Finding => {
-  const { workload, service, status, formerShare, share, sinceMs, latestMs } = shift;
+  const { workload, service, status, formerShare, share, sinceMs, latestMs, submissions } = shift;
   const fall = `good responses${service ? ` ${routeText(shift)}` : ''} fell from ${percentOf(formerShare)} to ${percentOf(share)}`;
   const rise = `requests get status ${statusText(status)} in their place`;
-  const details = { status, formerShare, share, latestMs };
+  const details = { status, formerShare, share, latestMs, ...(submissions && { submissions }) };
   const finding = {
     reason: RESPONSES_SHIFTED,
     command: `logs ${workload.kind.toLowerCase()}/${workload.name}`,

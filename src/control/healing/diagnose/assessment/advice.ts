@@ -20,6 +20,7 @@ import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { failsSoundProbe, podOfLead } from '../causes/leads.ts';
+import { blamedWorker, STEPS_ON_WORKER } from '../causes/workers.ts';
 import type { Decision, Leads } from '../model.ts';
 
 /** What is known besides the diagnosis. */
@@ -323,13 +324,16 @@ export const adviceFor = (
 };
 
 /** Words the step for a cause that rests on a lead. The check says most, then the error class, then the kind. */
-const stepOnLead = ({ check, fault }: Decision): string => {
+const stepOnLead = (decision: Decision): string => {
+  const { check, fault } = decision;
+  const worker = blamedWorker(decision);
   const { errorClass, kind } = fault?.suspects[0] ?? {};
   if (check === 'Frozen')
     return 'check whether its process is stopped or blocked on its disk, and restart it if that is safe';
   if (check === 'Maintenance')
     return 'check whether a setting or a flag file has put it into maintenance';
   if (errorClass !== undefined) return ERROR_TRAITS[errorClass].nextStep;
+  if (worker) return STEPS_ON_WORKER[worker.stall];
   if (kind === 'SlowQuery')
     return 'find the statements that run longest, and look at their query plans';
   if (kind === 'Silent') return ERROR_TRAITS.Timeout.nextStep;

@@ -229,7 +229,9 @@ export const mustLastUntilMs = (
     .map(
       ({ symptom, newestSampleMs }) => symptom?.failingMs ?? symptom?.harmSeenMs ?? newestSampleMs,
     );
-  return Math.max(...podFailureTimes, ...requestFailureTimes) - AFTERMATH_MS;
+  // A shift fires only while good responses are missing.
+  const shiftTimes = symptoms.flatMap(({ outage }) => (outage?.shift ? around.nowMs : []));
+  return Math.max(...podFailureTimes, ...requestFailureTimes, ...shiftTimes) - AFTERMATH_MS;
 };
 
 /**

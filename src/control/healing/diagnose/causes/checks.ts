@@ -57,6 +57,7 @@ import { oneReplica } from './replicas.ts';
 import { withSharedPlaces } from './shared-places.ts';
 import { type SlownessFacts, withSharedSlowness } from './shared-slowness.ts';
 import { clientOf, onsetOf, withFirst } from './surroundings.ts';
+import { workerStalled } from './workers.ts';
 
 const change = (fault: Disturbance | null, { weighing }: DecisionFacts): Disturbance | undefined =>
   weighing && blameChange(fault, weighing);
@@ -106,6 +107,7 @@ const CHECKS = {
   leads: {
     NoSpace: noSpace,
     Frozen: frozen,
+    WorkerStalled: workerStalled,
     OneReplica: oneReplica,
     StatementsWait: statementsWait,
     BackendError: backendError,

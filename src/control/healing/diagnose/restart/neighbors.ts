@@ -20,6 +20,7 @@ import { isLiving } from '../../../gather/population.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { failsByItself } from '../causes/own-errors.ts';
 import { isStore } from '../causes/surroundings.ts';
+import { blamedWorker } from '../causes/workers.ts';
 import { errorsIn } from '../changes/fault.ts';
 import { hasStoppedServing } from './pods.ts';
 import { TOGETHER_MS, type TrialContext, type TrialSubject } from './trial-context.ts';
@@ -46,8 +47,14 @@ export const hasError = (
 ): boolean => errorsIn(disturbance).some((each) => classes.includes(each));
 
 /** Returns whether a workload is a store. Its name counts as a sign only if leads were followed; its pods always do. */
-export const holdsData = ({ decision }: RestartFacts, { workload, pods }: TrialSubject): boolean =>
-  decision?.leads ? isStore(decision.leads.around, workload.ref) : pods.some(whyStateful);
+export const holdsData = (
+  { decision }: RestartFacts,
+  { workload, pods }: TrialSubject,
+): boolean => {
+  // A worker may write to a volume, but it has no clients that its restart would cut off.
+  if (blamedWorker(decision)?.clue.workload.uid === workload.ref.uid) return false;
+  return decision?.leads ? isStore(decision.leads.around, workload.ref) : pods.some(whyStateful);
+};
 
 const podsOf = ({ state }: RestartFacts, uid: string): readonly PodFacts[] =>
   state

@@ -291,6 +291,15 @@ const placesByLead = (input: RestartFacts, leads: Leads): readonly Place[] => {
   // Nothing outside the cluster can be restarted, but the client may be keeping dead connections to it.
   if (!cause) return [{ ...place, unreached: 'Outside' }];
 
+  // The client does not call a worker, so nothing on the way to it keeps any state.
+  if (input.decision?.check === 'WorkerStalled')
+    return subjectsOf(input, [cause]).map((subject) => ({
+      subject,
+      client,
+      isNamed: true,
+      suspicion: 'StuckWorker',
+    }));
+
   const proxies = isStore(leads.around, cause) ? proxiesBefore(input, leads, cause) : [];
   const named = backendPlaces(input, client, [...proxies, cause], true);
   // The client is next only if no backend could be restarted. A new client would not wake a frozen one.

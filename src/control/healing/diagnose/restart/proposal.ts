@@ -29,6 +29,7 @@ export type RestartSuspicion =
   | 'PoolExhausted'
   | 'FailsCallers'
   | 'StuckStore'
+  | 'StuckWorker'
   | 'OneReplica'
   | 'OwnError'
   | 'Failing';

@@ -27,9 +27,11 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
+import { errorOfWorker } from '../../detect/investigate/workers/stall.ts';
 import { isSessionError, originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
+import { blamedWorker } from '../causes/workers.ts';
 import { errorsIn } from '../changes/fault.ts';
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import {
@@ -328,6 +330,17 @@ const mayYetShowOtherCause: Test = (input, candidate) => {
   return !isConfirmed(input) || isSeenOnlyByCallers(input) || respondsOnlyToProbes(input);
 };
 
+const isWorkerBusy: Test = ({ decision }) =>
+  ['Busy', 'Slowed', 'Paused'].includes(blamedWorker(decision)?.stall ?? '');
+
+/** The worker cannot reach a server, and that is none of the stores that are known to be Ready. */
+const workerLacksServer: Test = ({ decision }) => {
+  const worker = blamedWorker(decision);
+  const error = worker && errorOfWorker(worker.clue);
+  if (!error || originOf(error) !== 'Call' || error.host === undefined) return false;
+  return !worker.clue.stores.some(({ uid }) => uid === error.server?.uid);
+};
+
 interface Rule {
   /** For how long after the onset the rule can delay a trial. Without it, the rule has no end. */
   readonly maxWaitMs?: number;
@@ -339,6 +352,8 @@ interface Rule {
 /** The first rule that forbids a trial is reported. `TooEarly` says the least, and comes last. */
 const RULES = {
   Investigating: { forbids: isInvestigating },
+  WorkerBusy: { forbids: isWorkerBusy },
+  WorkerLacksServer: { forbids: workerLacksServer },
   BusyDatabase: { forbids: ({ lead }) => lead?.kind === 'SlowQuery' },
   OutsideOfPods: { forbids: isOutsideOfPods },
   StoreRecovering: { forbids: isStoreRecovering },

@@ -6,6 +6,7 @@
  */
 import { isNotReadyYet } from '../../../../base/domain/actions/healing.ts';
 import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import { MONITORING_PORT } from '../../../../base/domain/cluster/workloads/worker.ts';
 import { BUSY_CORES } from '../../../../base/domain/telemetry/telemetry.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
@@ -14,8 +15,6 @@ import type { ActionFacts, Precondition } from '../action.ts';
 const IDLE_CORES = 0.01;
 /** An older CPU reading is ignored. This is more than two of the longest usual intervals of metrics-server. */
 const STALE_MS = 150_000;
-/** The name of a port that serves only metrics or probes. */
-const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|telemetry/;
 /** A probe command that calls the pod over the network, which shows that the pod is a server. */
 const NETWORK_CLIENT = /curl|wget|grpc|http|fcgi/;
 

@@ -41,9 +41,10 @@ interface JobUsingStore {
 
 /** Whether Jobs may depend on the target: it is restarted as the backend of a failing client, or may hold data. */
 const isStoreOrBackend = (facts: ActionFacts): boolean =>
-  facts.trial?.client !== undefined ||
-  whyStateful(facts.target) !== null ||
-  emptiedStore(facts) !== null;
+  facts.trial?.suspicion !== 'StuckWorker' &&
+  (facts.trial?.client !== undefined ||
+    whyStateful(facts.target) !== null ||
+    emptiedStore(facts) !== null);
 
 const nameOf = (object: unknown): string => textAt(object, 'metadata', 'name');
 

@@ -84,12 +84,16 @@ const isBeyondRemedy = (cause: Cause, { target, trial }: Plan): boolean => {
 /** Says why a request for a restart is outdated: while it waited, logs ruled it out or pointed to other pods. */
 const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): string | null => {
   if (trial === undefined || traitsOf(step.action).effect !== 'Replaced') return null;
-  if (restartCheck === 'OutsideOfPods' || restartCheck === 'StoreRecovering')
+  if (
+    restartCheck === 'OutsideOfPods' ||
+    restartCheck === 'StoreRecovering' ||
+    restartCheck === 'WorkerBusy'
+  )
     return `no restart is requested any more: ${RESTART_CHECKS[restartCheck].description}`;
   // The diagnosis now suspects a backend or one replica, which is not what this trial was planned for. A trial that
   // compares afterwards is for a backend or one replica already, and stays.
   const namesOtherPods =
-    ['FailsCallers', 'StuckStore', 'OneReplica'].includes(restartCheck) &&
+    ['FailsCallers', 'StuckStore', 'StuckWorker', 'OneReplica'].includes(restartCheck) &&
     restartCheck !== trial.suspicion;
   return namesOtherPods && !comparesAfterwards(trial)
     ? 'the fault has since been traced to one replica or to a backend, whose restart is requested instead'
