@@ -36,6 +36,20 @@ it.each(ofLength([1, 4, 8], [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]))(
   },
 );
 
+it("explains the start of clients that all lost their containers in a store's restart", async () => {
+  const episode = restartAfterEdit(4);
+  const { recorder } = await play({
+    ...episode,
+    seconds: episode.events[0]!.atS + 160,
+    events: episode.events.map((each) => ({ ...each, size: 2 })),
+    services: episode.services.map((each) =>
+      each.name === 'web' ? { ...each, probes: 'all' as const, startS: 55 } : each,
+    ),
+  });
+  const wrong = causesIn(recorder).filter((name) => name !== 'db');
+  expect([wrong, recorder.pages]).toEqual([[], []]);
+});
+
 it('pages for a restarted store that is not back after two minutes', async () => {
   const episode = withStore(restartAfterEdit(4), 170);
   const { atS } = episode.events[0]!;

@@ -181,7 +181,7 @@ export const restartAfterEdit = (seed: number, variant = 'restart'): Episode => 
   return besides(withApplication(episode, { replicas: 2, strategy: 'default' }), {
     variant: 'probe-kill',
     atS,
-    size: 0,
+    size: 1,
   });
 };
 

@@ -248,7 +248,9 @@ export const meanwhile = kindWith('meanwhile', 0, {
 export const misleading = kindWith('misleading', 0, {
   'new-logins': atProxy,
   // Probes strike replicas at different moments, so a short gap may cost only one of them its container.
-  'probe-kill': ({ cluster }, { service }) => cluster.podsOf(service)[0]?.kill('Error', 137),
+  'probe-kill': ({ cluster }, { service, size }) => {
+    for (const pod of cluster.podsOf(service).slice(0, size)) pod.kill('Error', 137);
+  },
   'early-exits': (world, { service, atS, size }) => {
     for (const pod of world.cluster.podsOf(service))
       for (let exit = 0; exit < size; exit += 1)

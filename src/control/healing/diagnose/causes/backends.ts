@@ -26,7 +26,7 @@ import {
 import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { endOfPlannedGap } from '../faults/backend-restart.ts';
+import { endOfEffects, endOfPlannedGap } from '../faults/backend-restart.ts';
 import { detectsRequestFaults, isFinding, isLeaking } from '../faults/cases.ts';
 import type { Backend, Fault, Surroundings } from '../model.ts';
 import { failsByItself } from './own-errors.ts';
@@ -252,11 +252,9 @@ export const backendRestarted: Check = (fault, around) => {
     if (restartMs === undefined || failsByItself(around, client.uid, server.uid, restartMs))
       return false;
     // A pod that was back before this time explains neither the onset nor the latest failures.
-    const downUntilMs = Math.max(
-      onsetOf(fault) - AFTER_MS.steps,
-      mustLastUntilMs(client, fault, around),
-    );
-    return pod.readySinceMs >= downUntilMs;
+    if (pod.readySinceMs < onsetOf(fault) - AFTER_MS.steps) return false;
+    const endMs = endOfEffects(livingPods(around, client.uid), pod.readySinceMs, fault);
+    return endMs >= mustLastUntilMs(client, fault, around);
   };
   const backend = calledBackendsOf(client, around).find(restartedAtOnset);
   if (backend === undefined) return undefined;

@@ -10,6 +10,7 @@ import { isHomeostatChange } from '../../../../base/domain/diagnosis/change.ts';
 import { AFTER_MS, POD_CLOCK_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import { AFTERMATH_MS, beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Fault, Surroundings } from '../model.ts';
 
 /** The time for the old pod to stop and the new one to become Ready. A longer gap is reported. */
@@ -47,6 +48,28 @@ export const endOfPlannedGap = (
   return isStuck || Math.min(readyMs, nowMs) >= change.atMs + RESTART_MS ? undefined : readyMs;
 };
 
+/**
+ * Returns until when a gap that ended at `backMs` has kept a client from serving. If it cost the client all its
+ * containers, the first of their successors must start too.
+ */
+export const endOfEffects = (
+  clientPods: readonly ObservedPod[],
+  backMs: UnixMs,
+  { symptoms }: Fault,
+): UnixMs => {
+  const onsetMs = Math.min(...symptoms.map(beganAtMs));
+  const servesAgainMs = ({ facts, readySinceMs }: ObservedPod): UnixMs => {
+    const endedMs = Math.max(
+      ...facts.containers.map(({ lastTermination }) => lastTermination?.finishedAtMs ?? 0),
+    );
+    const endedInGap = endedMs >= onsetMs && endedMs <= backMs + AFTERMATH_MS;
+    return endedInGap ? Math.min(readySinceMs ?? Infinity, backMs + AFTERMATH_MS) : backMs;
+  };
+  return clientPods.length === 0
+    ? backMs
+    : Math.max(backMs, Math.min(...clientPods.map(servesAgainMs)));
+};
+
 /** Returns whether a backend is blamed for a planned gap that is under way, or has only just ended. */
 export const awaitsRestart = (fault: Fault, around: Surroundings): boolean => {
   const { disturbance, symptoms } = fault;
@@ -59,5 +82,7 @@ export const awaitsRestart = (fault: Fault, around: Surroundings): boolean => {
     ({ subject }) =>
       !around.state.podsOf(subject.workload?.uid ?? '').some(({ facts }) => facts.ready),
   );
-  return isClientDown && around.nowMs < endMs + AFTERMATH_MS;
+  return (
+    isClientDown && around.nowMs < Math.max(endMs + AFTERMATH_MS, disturbance.onsetMs + RESTART_MS)
+  );
 };
