@@ -94,33 +94,23 @@ const sharesOf = ({ analysis, clock }: Ports, update: Update, afterMs: UnixMs) =
   );
 };
 
-/** Takes back the recovery of an Incident if harm remains. A recovery that has been reported is final. */
-export const withRemainingHarm = async (
+/** Adds the harm that remains after the given problems have ended, and corrects the recovery by it. */
+const afterAlarms = async (
   ports: Ports,
-  cluesOf: CluesOf,
   update: Update,
+  ended: Update['problems'],
+  remainderInLogs: (endedMs: UnixMs) => ReturnType<typeof inLogs>,
 ): Promise<Update> => {
-  const { before, problems, recovery, supersededBy, incidentCase } = update;
-  const { recoveredAt, remaining: known } = before.harm ?? {};
-  if (recoveredAt !== undefined || supersededBy !== undefined || recovery.state === 'Gone')
-    return update;
-  // The logs are read during the fault too, so that they are at hand when its alarms end.
-  const ofFault = errorsOfFault(update);
-  const workloads = ofFault.length > 0 ? loggingWorkloads(ports, cluesOf, update) : [];
-  // A shift of responses is the remaining harm itself, for a policy that has a trigger for it.
-  const isShifted = incidentCase?.symptoms.every(({ outage }) => outage?.shift) === true;
-  const ended = problems.filter(({ state }) => state !== 'Firing');
-  const isFiring = recovery.state === 'Firing' || ended.length < problems.length;
-  if ((isFiring && !isShifted) || ended.length === 0) return update;
-
+  const known = update.before.harm?.remaining;
   const endedMs = Math.max(...ended.map((each) => Date.parse(endOfProblem(each))));
   const shares = await sharesOf(ports, update, endedMs);
   const nowMs = ports.clock.wallMs();
   const remainder =
-    inLogs(workloads, ofFault, endedMs) ??
+    remainderInLogs(endedMs) ??
     shares.map((each) => inResponses(each.name, each, known)).find(Boolean);
   const remaining = remainder && dated(remainder, known, nowMs);
-  if (isShifted) return remaining ? { ...update, remaining } : update;
+  // A trigger still fires, and decides the recovery and the cause.
+  if (update.incidentCase !== null) return remaining ? { ...update, remaining } : update;
   if (remaining === undefined)
     return shares.some((each) => awaitsResponses(each, nowMs - endedMs))
       ? { ...update, recovery: COUNTING }
@@ -129,4 +119,24 @@ export const withRemainingHarm = async (
   const isCauseOutdated =
     remaining.type === 'Responses' && isRemoved(update, isDeployLeft, nowMs - endedMs);
   return { ...update, remaining, isCauseOutdated, recovery: partialRecovery(remaining, nowMs) };
+};
+
+/** Takes back the recovery of an Incident if harm remains. A recovery that has been reported is final. */
+export const withRemainingHarm = async (
+  ports: Ports,
+  cluesOf: CluesOf,
+  update: Update,
+): Promise<Update> => {
+  const { before, problems, recovery, supersededBy, incidentCase } = update;
+  const isOver = before.harm?.recoveredAt !== undefined || supersededBy !== undefined;
+  if (isOver || recovery.state === 'Gone') return update;
+  // The logs are read during the fault too, so that they are at hand when its alarms end.
+  const ofFault = errorsOfFault(update);
+  const workloads = ofFault.length > 0 ? loggingWorkloads(ports, cluesOf, update) : [];
+  // A shift of responses is the remaining harm itself, for a policy that has a trigger for it.
+  const isShifted = incidentCase?.symptoms.every(({ outage }) => outage?.shift) === true;
+  const ended = problems.filter(({ state }) => state !== 'Firing');
+  const isFiring = recovery.state === 'Firing' || ended.length < problems.length;
+  if ((isFiring && !isShifted) || ended.length === 0) return update;
+  return afterAlarms(ports, update, ended, (endedMs) => inLogs(workloads, ofFault, endedMs));
 };
