@@ -6,9 +6,9 @@ import { examine, failuresOf } from '../../soak/examine.ts';
 import { type PlayOptions, play } from '../../soak/play.ts';
 import { APPLICATION, drawShifts } from '../../soak/shifts/draw.ts';
 import { mixEventOf } from '../../soak/shifts/events.ts';
+import { withoutShifts, withPolicy } from '../../soak/shifts/policy.ts';
 
 type Choices = Parameters<typeof drawShifts>[1];
-const POLICIES = { group: 'homeostat.dev', resource: 'healingpolicies' } as const;
 
 const shifted = (choices: Choices, status = 409): Episode => {
   const episode = drawShifts(1, {
@@ -36,15 +36,6 @@ const outcomeOf = async (episode: Episode, options?: PlayOptions) => {
   return { status, incidents, isPaged: pages.length > 0, fixes };
 };
 
-// biome-ignore lint/suspicious/noExplicitAny: the model's objects are untyped
-const withPolicy = (edit: (spec: any) => void): PlayOptions => ({
-  watch: ({ cluster: { server }, nowS }) => {
-    if (nowS !== 1) return;
-    for (const { metadata } of server.all(POLICIES))
-      server.update(POLICIES, metadata, ({ spec }) => edit(spec));
-  },
-});
-
 const withRule = withPolicy((spec) =>
   spec.actions.push({ name: 'rule', triggers: ['outage'], restartWorkload: {} }),
 );
@@ -55,6 +46,7 @@ describe('a shift alone', () => {
     const { status, isPaged, fixes } = await outcomeOf(episode, withRule);
     expect(status).toMatchObject({
       state: 'Open',
+      title: `Fewer good responses from ${APPLICATION}`,
       outage: { reason: 'ResponsesShifted', shift: { status: 401 } },
       diagnosis: { cause: { name: APPLICATION }, doubt: expect.any(String) },
     });
@@ -62,10 +54,7 @@ describe('a shift alone', () => {
   });
 
   it('opens nothing without the field', async () => {
-    const without = withPolicy(({ triggers }) => {
-      for (const { unavailable } of triggers) if (unavailable) unavailable.shifts = false;
-    });
-    expect((await outcomeOf(shifted({ beside: 'scale' }), without)).incidents).toEqual([]);
+    expect((await outcomeOf(shifted({ beside: 'scale' }), withoutShifts)).incidents).toEqual([]);
   });
 
   it('lasts across a restart of the operator, until good responses are back', async () => {

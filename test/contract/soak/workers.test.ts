@@ -4,7 +4,8 @@ import { expect, it } from 'vitest';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { EDGE_ORACLES } from '../../soak/edge/oracles.ts';
 import type { Episode, Service } from '../../soak/episode.ts';
-import { play } from '../../soak/play.ts';
+import { type PlayOptions, play } from '../../soak/play.ts';
+import { withoutShifts } from '../../soak/shifts/policy.ts';
 import { drawWorkers } from '../../soak/workers/draw.ts';
 
 const [VARIABLE, IMAGE, DEAF] = [4, 5, 7];
@@ -15,6 +16,7 @@ const run = async (
   seed: number,
   forS: number,
   { worker, ...more }: Partial<Episode> & { worker?: Partial<Service> } = {},
+  options?: PlayOptions,
 ): Promise<Json> => {
   const drawn = drawWorkers(seed);
   const episode = {
@@ -25,7 +27,7 @@ const run = async (
     ...more,
     events: [...drawn.events.map((each) => ({ ...each, atS: AT_S })), ...(more.events ?? [])],
   };
-  const played = await play(episode);
+  const played = await play(episode, options);
   const { incidents, records } = played.recorder;
   return {
     ...played,
@@ -53,9 +55,9 @@ it.each([
 });
 
 it('warns of half a release where it may only roll back, and reports no recovery', async () => {
-  const played = await run(VARIABLE, 300, { lacksRevert: true });
+  const played = await run(VARIABLE, 300, { lacksRevert: true }, withoutShifts);
   const { actions, hasRecovered, recorder } = played;
-  const { status } = recorder.incidents.find(
+  const { status } = recorder.incidents.findLast(
     ({ object }: Json) => object.status?.harm?.remaining,
   ).object;
   expect(actions).toMatchObject([{ spec: { mode: 'Approve', action: { rollback: {} } } }]);
@@ -74,6 +76,15 @@ it('warns of half a release where it may only roll back, and reports no recovery
   const claim = { ...object, status: { harm: { recoveredAt: 'now' } } };
   recorder.incidents.push({ atS: AT_S + 260, object: claim });
   expect(oracle.check(played)).toMatchObject([{ result: 'failed' }]);
+});
+
+it('escalates half a release whose responses stay shifted', async () => {
+  const { status, hasRecovered } = await run(VARIABLE, 300, { lacksRevert: true });
+  expect([status.state, status.outage.reason, hasRecovered]).toEqual([
+    'Escalated',
+    'ResponsesShifted',
+    false,
+  ]);
 });
 
 it('stops blaming the restart of a store once its errors have turned into 409', async () => {

@@ -90,6 +90,14 @@ const outageTitle = (status: IncidentFacts['status']): string | undefined => {
   return title && `${title} ${outage?.workload}`;
 };
 
+/** A workload whose responses have shifted is not unavailable, even while the cause is in doubt. */
+const shiftTitle = ({ outage, diagnosis }: IncidentFacts['status']): string | undefined =>
+  outage?.shift &&
+  diagnosis?.cause?.kind === 'Unavailable' &&
+  diagnosis.cause.name === outage.workload
+    ? `${OUTAGE_TITLES.ResponsesShifted} ${outage.workload}`
+    : undefined;
+
 const symptomName = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
   const { concurrency: [finding] = [], diagnosis } = facts.status;
   if (finding !== undefined) return findingTitle(finding);
@@ -97,6 +105,8 @@ const symptomName = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
     ({ classification }) => classification === 'alert',
   )?.key;
   if (alert && detectorOf(facts) === 'Alert') return `Alert ${alert}`;
+  if (facts.status.outage?.shift && detectorOf(facts) === 'Unavailable')
+    return 'Fewer good responses';
   if (detectorOf(facts) === 'RolloutRegression') return 'Problems with new pods';
   // That detector also finds logins that fail.
   const mayFail = detectorOf(facts) === 'SlowQuery' && diagnosis?.cause?.kind === 'Configuration';
@@ -156,7 +166,7 @@ export const summaryOf = (stored: IncidentFacts, reading: Reading, program = PRO
   const { text, shown, confidence } = causeOf(facts, reading);
   const { todo, commands } = todoOf(facts, reading, program);
   return {
-    title: victimTitle(facts) ?? titleOf(facts),
+    title: victimTitle(facts) ?? shiftTitle(facts.status) ?? titleOf(facts),
     cause: confidence ? `${text} ${confidence}` : text,
     impact: impactText(facts, shown, reading),
     response: withClockTimes(responseText(facts, reading), reading),

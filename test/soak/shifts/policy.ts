@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Json } from '../cluster/objects.ts';
+import type { PlayOptions } from '../play.ts';
+
+const POLICIES = { group: 'homeostat.dev', resource: 'healingpolicies' } as const;
+
+/** Edits the `spec` of every policy at the start of an episode. */
+export const withPolicy = (edit: (spec: Json) => void): PlayOptions => ({
+  watch: ({ cluster: { server }, nowS }) => {
+    if (nowS !== 1) return;
+    for (const { metadata } of server.all(POLICIES))
+      server.update(POLICIES, metadata, ({ spec }) => edit(spec));
+  },
+});
+
+/** As in the policies before version 4. */
+export const withoutShifts = withPolicy(({ triggers }) => {
+  for (const { unavailable } of triggers) if (unavailable) unavailable.shifts = false;
+});
