@@ -4,7 +4,7 @@
 import { because, type Clause, present } from '../../base/domain/actions/approval-case.ts';
 import { ALERT } from '../../base/domain/evidence/alert.ts';
 import { ADVISORY_TEXT, type Evidence, LOG_TEXT } from '../../base/domain/evidence/evidence.ts';
-import { isOfResponses, UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
+import { restsOnResponses, UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
 
 /** These detectors read the API server. */
 export const API_SERVER_DETECTORS = [UNAVAILABLE, 'CrashLoop'];
@@ -43,7 +43,7 @@ const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
       'a client can cause any text in a log, so no setting lets this run without approval',
     );
   // These outages, and `RouteBackend`, rest on telemetry.
-  if (isOfResponses(outage))
+  if (restsOnResponses(outage))
     return because('MayBeIntended', 'the responses may have been stopped on purpose');
   if (
     trust.isTelemetryAuthenticated ||

@@ -112,11 +112,12 @@ export const isProgramFailure = (reason: string): boolean =>
 export const isRedirect = (status = 0): boolean => status >= 300 && status < 400;
 
 /** Returns whether an outage rests on the statuses of responses, and not on objects. It may then be intended. */
-export const isOfResponses = (outage: { readonly reason: string } | undefined): boolean =>
+export const restsOnResponses = (outage: { readonly reason: string } | undefined): boolean =>
   outage?.reason === RESPONSES_STOPPED || outage?.reason === RESPONSES_SHIFTED;
 
 /** Returns whether the pods are missing or not Ready, as opposed to their Service or their responses being wrong. */
-export const isOfPods = ({ service, shift }: Outage): boolean => service === undefined && !shift;
+export const concernsPods = ({ service, shift }: Outage): boolean =>
+  service === undefined && !shift;
 
 /** Returns whether an outage is a shift that nothing corroborates. It calls nobody, and gets no fix. */
 export const isLoneShift = (
@@ -147,4 +148,5 @@ export const isTotal = ({
   readonly ready: number;
   readonly service?: string | undefined;
 }): boolean =>
-  ready === 0 || (service !== undefined && reason !== 'RouteBackend' && !isOfResponses({ reason }));
+  ready === 0 ||
+  (service !== undefined && reason !== 'RouteBackend' && !restsOnResponses({ reason }));

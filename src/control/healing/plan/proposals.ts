@@ -30,7 +30,11 @@ import {
   LOG_TEXT,
   subjectKey,
 } from '../../../base/domain/evidence/evidence.ts';
-import { hasLostPages, isLoneShift, isOfResponses } from '../../../base/domain/evidence/outage.ts';
+import {
+  hasLostPages,
+  isLoneShift,
+  restsOnResponses,
+} from '../../../base/domain/evidence/outage.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import {
   isAwaitingApproval,
@@ -112,7 +116,7 @@ const untilFirstWaitingRevert = (plans: readonly Plan[]): Omit<Offer, 'policy'> 
 /** How the planner sees a fix that has not helped, although its verification is still running. */
 const AS_FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
 
-const isStoppedResponses = ({ outage }: Evidence): boolean => isOfResponses(outage);
+const isStoppedResponses = ({ outage }: Evidence): boolean => restsOnResponses(outage);
 
 /**
  * Someone may have stopped the responses on purpose, so every fix needs approval. Unless other requests fail too, only

@@ -25,7 +25,7 @@ import {
   isRefusedToCallers,
   subjectKey,
 } from '../../../base/domain/evidence/evidence.ts';
-import { isLoneShift, isOfResponses } from '../../../base/domain/evidence/outage.ts';
+import { isLoneShift, restsOnResponses } from '../../../base/domain/evidence/outage.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import {
@@ -223,7 +223,7 @@ const whyNoStep = (incidentCase: IncidentCase, shown: IncidentDiagnosis | null):
       'NoRemedy',
       'this is only a warning, because no change or other clue points to a fault',
     );
-  if (isOfResponses(outage) && !outage?.isUnexplained)
+  if (restsOnResponses(outage) && !outage?.isUnexplained)
     return open(
       'NoRemedy',
       'this is only reported, because the change may be meant to deny these requests',

@@ -8,7 +8,7 @@ import { isUndo } from '../../../base/domain/actions/action-traits.ts';
 import { EXPECTED_MEMORY } from '../../../base/domain/cluster/marks.ts';
 import type { Advice } from '../../../base/domain/diagnosis/advice.ts';
 import { isCausedByChange } from '../../../base/domain/diagnosis/fault.ts';
-import { isOfResponses } from '../../../base/domain/evidence/outage.ts';
+import { restsOnResponses } from '../../../base/domain/evidence/outage.ts';
 import { counted } from '../../../base/domain/text/format.ts';
 import { decisionArguments, requestOf } from '../../../kubernetes/objects/approval-request.ts';
 import {
@@ -150,7 +150,7 @@ const undoStep = (facts: IncidentFacts): Step | null => {
   const change = status.changes?.find(({ suspect }) => suspect);
   // The advice undoes the whole deploy with its owner's tool, and a patch would take the field from that.
   const { command: advised = 'kubectl' } = status.diagnosis?.nextStep ?? {};
-  const advisesOtherTool = isOfResponses(status.outage) && !advised.startsWith('kubectl');
+  const advisesOtherTool = restsOnResponses(status.outage) && !advised.startsWith('kubectl');
   if (change?.undoCommand === undefined || advisesOtherTool || isUndoneInVain(facts)) return null;
   const { kind, name, undoCommand } = change;
   const { origin, undo } = status.deploy ?? {};

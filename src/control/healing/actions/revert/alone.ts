@@ -18,7 +18,7 @@ import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/actions
 import { isHomeostatChange, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
 import { isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
-import { isOfResponses } from '../../../../base/domain/evidence/outage.ts';
+import { restsOnResponses } from '../../../../base/domain/evidence/outage.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';
@@ -164,7 +164,7 @@ const whyIntended = (facts: RevertInput, isSeenByKubernetes: boolean): string | 
   if (editsOf(facts).some(isDeleted)) return 'a deletion is seldom a mistake';
   if (!editsTo(facts, 'Service').every(isOnlyWrongPort))
     return 'the Service may have been cut off on purpose';
-  if (isOfResponses(facts.evidence?.outage))
+  if (restsOnResponses(facts.evidence?.outage))
     return 'the responses may have been stopped on purpose';
   // An operator on call may edit a ConfigMap or Service by hand to switch something off. That is unlikely for a
   // ConfigMap edit after which pods crash or cannot start, so such an edit is left out.

@@ -23,7 +23,7 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
-import { isOfPods } from '../../../../base/domain/evidence/outage.ts';
+import { concernsPods } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
@@ -157,7 +157,7 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
     // callers report and an outage of its pods, but no fault of a Service.
     const explainsAll = symptoms.every((each) => {
       if (subjectKey(each) !== ref.uid) return showsInRequests(each);
-      const isPodOutage = each.outage !== undefined && isOfPods(each.outage);
+      const isPodOutage = each.outage !== undefined && concernsPods(each.outage);
       // This symptom still fires for a moment after a slow pod has become Ready.
       const hasEnded = each.classification === 'never-ready' && Number.isFinite(firstReadyMs);
       return isReportedByCallers(each) || isPodOutage || hasEnded;
@@ -239,7 +239,7 @@ export const awaitedBy = (
  */
 const mayBeRolledBack = ({ first, suspect, context: { symptoms } }: Scope): boolean =>
   suspect.check !== 'BadStatements' &&
-  symptoms.every(({ outage }) => !outage || isOfPods(outage)) &&
+  symptoms.every(({ outage }) => !outage || concernsPods(outage)) &&
   (first.readyReplicas < first.presentReplicas ||
     symptoms.some((each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each)));
 

@@ -164,7 +164,7 @@ const possibleBackends = (
 };
 
 /** If the only symptom is a shift of responses, what the rejected requests leave in the logs on their way is no lead. */
-const isOfShiftedRequests = (
+const followsFromShift = (
   error: ErrorClue,
   { symptoms }: Fault,
   client: WorkloadRef,
@@ -192,7 +192,7 @@ export const leadsOf = (
   const errors = clues
     .filter((each) => each.type === 'Error')
     .filter((each) => (each.continues || each.lastMs >= lastedUntilMs) && isSignificant(each))
-    .filter((each) => !isOfShiftedRequests(each, fault, client, around));
+    .filter((each) => !followsFromShift(each, fault, client, around));
   const hangs =
     ['Silent', 'Slow'].includes(fault.disturbance?.suspects[0].kind ?? '') ||
     fault.symptoms.some(detectsDelay) ||

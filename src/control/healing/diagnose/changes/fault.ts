@@ -22,7 +22,7 @@ import {
   type Evidence,
   outlastedMs,
 } from '../../../../base/domain/evidence/evidence.ts';
-import { isOfPods } from '../../../../base/domain/evidence/outage.ts';
+import { concernsPods } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { outagesIn } from '../faults/outages.ts';
@@ -101,7 +101,7 @@ const wasOomKilled = ({ containers }: PodFacts): boolean =>
  * Returns whether a symptom says only that pods are not Ready. An outage that names a Service is about that Service.
  */
 const isReadinessSymptom = ({ outage, classification }: Evidence): boolean =>
-  outage ? isOfPods(outage) : classification === 'never-ready';
+  outage ? concernsPods(outage) : classification === 'never-ready';
 
 export const faultOf = (observed: Observed): FaultFacts => {
   const { namespace, disturbance, symptoms, release, detectedMs } = observed;

@@ -7,7 +7,7 @@
 import { isOnlyUnready, type PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { replacesOnePod } from '../../../../base/domain/actions/trial.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
-import { isOfResponses } from '../../../../base/domain/evidence/outage.ts';
+import { restsOnResponses } from '../../../../base/domain/evidence/outage.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { originOf } from '../causes/error-meanings.ts';
@@ -202,7 +202,7 @@ export const clientSymptomOf = (client: TrialSubject): Evidence | undefined => {
   const own = client.symptoms.filter((each) => subjectKey(each) === client.workload.ref.uid);
   const errors = own.find(({ detector }) => detector === 'ErrorRate');
   if (errors && client.pods.some(({ ready }) => ready)) return errors;
-  const ofResponses = own.find(({ outage }) => isOfResponses(outage));
+  const ofResponses = own.find(({ outage }) => restsOnResponses(outage));
   return outageOf(client, FAILING_POD_REASONS) ?? errors ?? ofResponses;
 };
 
