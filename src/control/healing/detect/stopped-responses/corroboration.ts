@@ -128,9 +128,12 @@ const frozenProcess: Corroborates = (clue) =>
   clue.stopped.some(({ isProbed }) => isProbed) &&
   `a pod of ${clue.workload.name} uses no CPU time`;
 
+/** An error whose earlier rate is not known may be chronic, as in the log of a pod that an autoscaler has added. */
 const isFrequent = ({ source, count, perMinute: { before, after } }: ErrorClue): boolean =>
   source !== 'Log' ||
-  (count >= FREQUENT.count && after >= Math.max(FREQUENT.perMinute, FREQUENT.rise * (before ?? 0)));
+  (before !== null &&
+    count >= FREQUENT.count &&
+    after >= Math.max(FREQUENT.perMinute, FREQUENT.rise * before));
 
 /** Returns whether an error may be only what a program logs about a request that it has rejected with a status. */
 export const mayBeOfRejection = (error: ErrorClue, status: number): boolean => {

@@ -81,6 +81,11 @@ it.each<[string, object, string | undefined, object?, object[]?]>([
     error('Unreachable', { perMinute: { before: 9, after: 20 } }),
     undefined,
   ],
+  [
+    'an error that may be usual',
+    error('Unreachable', { perMinute: { before: null, after: 20 } }),
+    undefined,
+  ],
 ])('%s', (_, clue, type, pod, changes = []) => {
   const facts = { uid: 'pod', createdAtMs: OLD_MS, ready: true, containers: [], ...pod };
   const state = { podsOf: () => [{ facts }], changes: { of: () => changes } } as never;
