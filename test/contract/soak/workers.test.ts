@@ -57,7 +57,7 @@ it.each([
 it('warns of half a release where it may only roll back, and reports no recovery', async () => {
   const played = await run(VARIABLE, 300, { lacksRevert: true }, withoutShifts);
   const { actions, hasRecovered, recorder } = played;
-  const { status } = recorder.incidents.findLast(
+  const { status } = recorder.incidents.find(
     ({ object }: Json) => object.status?.harm?.remaining,
   ).object;
   expect(actions).toMatchObject([{ spec: { mode: 'Approve', action: { rollback: {} } } }]);
