@@ -30,6 +30,7 @@ spec:
     - { name: stuck, deadlock: {} }
     - { name: loops, livelock: {} }
     - { name: leak, memoryLeak: {} }
+    - { name: queues, backlog: {} } # watches the queues that a workload names in homeostat.dev/queue or in a KEDA ScaledObject; every fix asks
     # Add this if your Collector sends volume metrics (examples/collector/volumes.yaml):
     # - { name: volumes, volumeFilling: {} }
     # race and staleRead only report: see data-consistency.yaml.

@@ -16,7 +16,7 @@ export const trialSchema = z
     measure: z
       .enum(TRIAL_MEASURES)
       .describe(
-        'What the trial pod must do better: fail fewer requests, serve them faster, stay Ready, or run without a restart.',
+        'What the trial pod must do better: fail fewer requests, serve them faster, stay Ready, or run without a restart. Backlog: its queue must drain.',
       ),
     minSeconds: count('How long the trial pod is observed at least, once it is Ready.'),
     slowMs: count('For Latency: a request that takes longer than this counts as slow.').optional(),

@@ -63,6 +63,9 @@ export interface EdgeSpec {
 }
 
 /** A workload with its Service and its program. */
+export const QUEUE_EXPORTERS = ['rabbitmq', 'bullmq', 'kafka', 'redis'] as const;
+export type QueueExporter = (typeof QUEUE_EXPORTERS)[number];
+
 export interface Service {
   readonly name: string;
   /** It is a data store, with a patient startup probe; missing: it is a stateless Deployment. */
@@ -101,6 +104,8 @@ export interface Service {
   readonly hasManagedDatabase?: boolean;
   /** It does the background work of this application, with its image and in its Helm release. */
   readonly worksFor?: string;
+  /** With `worksFor`: its annotation names a queue, which this exports. The application's clients wait for no results. */
+  readonly queue?: QueueExporter | undefined;
   /** It works in an emptyDir. */
   readonly hasScratch?: boolean;
   readonly strategy: 'default' | 'surge' | 'in-place' | 'recreate';

@@ -48,6 +48,8 @@ triggers:
     livelock: {}
   - name: leak
     memoryLeak: {}
+  - name: queues
+    backlog: {}
 actions:
   - name: back
     rollback:

@@ -43,6 +43,7 @@ const FAMILY_OF_DETECTOR: Readonly<Record<string, Family>> = {
   RolloutRegression: 'regression',
   NewLogPattern: 'logs',
   Latency: 'slow',
+  Backlog: 'backlog',
   RequestRate: 'idle',
 };
 /** These detectors find wrong data while requests succeed, or a text that any client can cause, so they explain no failure. */

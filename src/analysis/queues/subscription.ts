@@ -6,14 +6,10 @@
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { Backlog } from './backlog.ts';
+import { SHORT_WAIT_MS, UsualWait } from './usual-wait.ts';
 
 /** A workload is a regular consumer once it has consumed in this many exports, over this long. */
 const ESTABLISHED = { exports: 6, ms: 90_000 } as const;
-/** Shorter waits are ignored: export delays alone cause them. */
-const SHORT_WAIT_MS = 15_000;
-const KEPT_WAITS = 8;
-/** A wait is remembered for ten times its length, and for at least a day. */
-const WAIT_MEMORY = { times: 10, leastMs: 86_400_000 } as const;
 /** The counts behind the consumed share are halved when this many messages were published. */
 const SHARE_MEMORY = 1_000;
 
@@ -58,7 +54,7 @@ export class Subscription {
   #exports = 1;
   #published = 0;
   #consumed = 0;
-  #waits: readonly { readonly ms: number; readonly untilMs: UnixMs }[] = [];
+  readonly #usual = new UsualWait();
 
   constructor(nowMs: UnixMs) {
     this.#firstMs = nowMs;
@@ -76,9 +72,8 @@ export class Subscription {
     return Math.min(1, this.#consumed / Math.max(1, this.#published));
   }
 
-  /** The longest normal wait. It is the second longest observed, so that a single outage does not count. */
   usualWaitMs(nowMs: UnixMs): number {
-    return this.#waits.filter(({ untilMs }) => untilMs > nowMs)[1]?.ms ?? 0;
+    return this.#usual.ms(nowMs);
   }
 
   /** @param isConsumed the consumer span arrived before this producer span */
@@ -106,7 +101,7 @@ export class Subscription {
     if (waiting !== null) {
       const waitMs = waiting.newestMs - waiting.oldestMs;
       // A wait that ended with a new container is not evidence of a schedule.
-      if (podSinceMs <= this.consumedMs) this.#remember(waitMs, nowMs);
+      if (podSinceMs <= this.consumedMs) this.#usual.add(waitMs, nowMs, !this.isEstablished);
       if (waitMs > SHORT_WAIT_MS && waiting.exports >= ESTABLISHED.exports) {
         this.backlog.samples.length = 0;
       }
@@ -129,17 +124,7 @@ export class Subscription {
     this.byParent += Number(isParent);
     this.backlog.add({ atMs: nowMs, messages, waitMs });
     // A consumer on a schedule may be in its first run, with no pause seen yet.
-    if (!this.isEstablished) this.#remember(waitMs, nowMs);
-  }
-
-  #remember(ms: number, nowMs: UnixMs): void {
-    if (ms <= SHORT_WAIT_MS) return;
-    const wait = { ms, untilMs: nowMs + Math.max(WAIT_MEMORY.leastMs, WAIT_MEMORY.times * ms) };
-    // Waits of a new consumer are added twice, so that they count as normal at once.
-    this.#waits = [...this.#waits, wait, ...(this.isEstablished ? [] : [wait])]
-      .filter(({ untilMs }) => untilMs > nowMs)
-      .sort((a, b) => b.ms - a.ms)
-      .slice(0, KEPT_WAITS);
+    if (!this.isEstablished) this.#usual.add(waitMs, nowMs, true);
   }
 }
 

@@ -109,6 +109,8 @@ export type Recheck = (
 /** Watches one workload for as long as it exists, across replacements of its pods. */
 export interface Watch extends Pick<BoundDetector, 'save' | 'restore'> {
   look(view: WorkloadView, nowMs: UnixMs): Finding;
+  /** False: the workload has nothing to watch, and gets no evidence unless it has had some. Missing: true. */
+  appliesTo?(view: WorkloadView): boolean;
   /**
    * Returns the check for the end of a fault that a previous process found. Missing or `null`: the first `fine` is
    * enough, even from a detector without history.
@@ -260,7 +262,9 @@ class BoundWatch implements BoundDetector {
     if (all.length === 0 || view.workload === undefined) return [];
     const staying = all.filter(({ podLeaving }) => podLeaving !== true);
     const containers = staying.length > 0 ? staying : all;
-    const finding = this.#find(workloadView(view.use, view.workload, containers), faults, nowMs);
+    const own = workloadView(view.use, view.workload, containers);
+    if (this.#reported === undefined && this.#watch.appliesTo?.(own) === false) return [];
+    const finding = this.#find(own, faults, nowMs);
     const subject = subjectOf(containers, finding, this.#reported?.subject);
     if (finding.state === 'firing')
       [this.#firedMs, this.#lastBadMs] = [nowMs, finding.lastBadMs ?? 0];

@@ -73,6 +73,14 @@ export const RECOMMENDED_CHANGES = `
   comment: warns when good responses turn into 3xx or 4xx; pages only with a
     change or another clue
 - path:
+    - triggers
+    - queues
+  value:
+    name: queues
+    backlog: {}
+  comment: watches the queues that a workload names in homeostat.dev/queue or in a
+    KEDA ScaledObject; every fix asks
+- path:
     - actions
     - back
     - rollback

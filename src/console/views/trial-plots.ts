@@ -13,6 +13,7 @@ const TITLES = {
   Latency: 'slow requests',
   Readiness: 'pods that are not Ready',
   Survival: 'pods that have restarted',
+  Backlog: 'waiting messages',
 } as const;
 
 const RESULTS: Readonly<Record<string, 'Effective' | 'Ineffective'>> = {

@@ -12,6 +12,7 @@ import { UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
 import { PLATFORM } from '../../base/domain/evidence/platform.ts';
 import type { QuorumVerdict } from '../../base/domain/reasons/controllers.ts';
 import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
+import { BACKLOG, BACKLOG_CLASSES } from '../../base/domain/telemetry/queue.ts';
 import { notServingIn } from './not-serving.ts';
 import { detectorOf } from './text/facts.ts';
 
@@ -65,6 +66,8 @@ const RATING_BY_DETECTOR: ReadonlyMap<string, Rating> = new Map(
     MemoryLeak: ofLeak,
     VolumeFilling: (status) => (shows(status, 'full') ? 'Failing' : 'AtRisk'),
     [PLATFORM]: ({ platform }) => platform?.impactLevel ?? 'Unknown',
+    // A consumer that may be working only delays its messages.
+    [BACKLOG]: (status) => (shows(status, BACKLOG_CLASSES.idle) ? 'Failing' : 'Degraded'),
     Alert: () => 'Unknown',
     LogText: () => 'Unknown',
     Race: () => 'AtRisk',

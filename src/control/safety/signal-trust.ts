@@ -5,6 +5,7 @@ import { because, type Clause, present } from '../../base/domain/actions/approva
 import { ALERT } from '../../base/domain/evidence/alert.ts';
 import { ADVISORY_TEXT, type Evidence, LOG_TEXT } from '../../base/domain/evidence/evidence.ts';
 import { restsOnResponses, UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
+import { BACKLOG } from '../../base/domain/telemetry/queue.ts';
 
 /** These detectors read the API server. */
 export const API_SERVER_DETECTORS = [UNAVAILABLE, 'CrashLoop'];
@@ -29,6 +30,9 @@ const isPolled = ({ measures, subject }: Signal, { workload }: TrustFacts): bool
   measures?.['polled'] === 1 &&
   (!workload || !subject || subject.workload?.uid === workload.ref.uid);
 
+const FROM_PROMETHEUS =
+  'its values come from Prometheus, and the chart value `prometheus.trusted` is not set';
+
 const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
   const { detector = '', outage } = signal;
   if (detector === ALERT)
@@ -45,6 +49,8 @@ const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
   // These outages, and `RouteBackend`, rest on telemetry.
   if (restsOnResponses(outage))
     return because('MayBeIntended', 'the responses may have been stopped on purpose');
+  if (detector === BACKLOG)
+    return because('UntrustedSignal', !trust.isPrometheusTrusted && FROM_PROMETHEUS);
   if (
     trust.isTelemetryAuthenticated ||
     (API_SERVER_DETECTORS.includes(detector) && outage?.reason !== 'RouteBackend')
@@ -53,8 +59,7 @@ const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
   return because(
     'UntrustedSignal',
     isPolled(signal, trust)
-      ? !trust.isPrometheusTrusted &&
-          'its values come from Prometheus, and the chart value `prometheus.trusted` is not set'
+      ? !trust.isPrometheusTrusted && FROM_PROMETHEUS
       : 'the senders of telemetry are not authenticated, which takes the chart value `otlp.auth`',
   );
 };

@@ -4,9 +4,11 @@
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { PrometheusStatus, SourceReading } from '../../base/domain/telemetry/polled.ts';
 import { proxyExporter } from '../../base/domain/telemetry/proxy-exporters.ts';
+import type { QueueReading, WatchedQueue } from '../../base/domain/telemetry/queue.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
 import { bucketsPart, PART, surveysOf } from './promql.ts';
 import { queryAt, type Row } from './query-api.ts';
+import { QueueReader } from './queue-reader.ts';
 import { RowMeter } from './row-meter.ts';
 import { isProxySource, type SeriesFilter, type Source } from './source.ts';
 import { SourceReader } from './source-reader.ts';
@@ -18,14 +20,17 @@ const SETTLE_MS = 3_000;
 const SURVEY_MS = 60_000;
 const NOT_READ: SourceReading = { series: 0, problem: null, oversized: [], untrusted: [] };
 
+type Task = SourceReader | 'survey' | 'queues';
+
 export class PrometheusPoller {
   readonly #api: RowMeter;
   readonly #filter: SeriesFilter;
   readonly #send: (request: string) => Promise<unknown>;
   readonly #sources: readonly Source[];
   readonly #readers: readonly SourceReader[];
+  readonly #queues: QueueReader;
   readonly #readings = new Map<string, SourceReading>();
-  readonly #running = new Set<SourceReader | 'survey'>();
+  readonly #running = new Set<Task>();
   readonly #between = new Map<SourceReader, Promise<void>>();
   #found: ReadonlySet<string | undefined> | null = null;
   #surveyedMs: UnixMs = Number.NEGATIVE_INFINITY;
@@ -39,6 +44,7 @@ export class PrometheusPoller {
     this.#send = send;
     this.#sources = sourcesWith(filter.declaredMetrics);
     this.#readers = this.#sources.map((source) => new SourceReader(source, this.#api, filter));
+    this.#queues = new QueueReader(this.#api, filter);
   }
 
   /** Reads what is new in some namespaces. What an earlier call is still reading is skipped. */
@@ -75,6 +81,18 @@ export class PrometheusPoller {
         return read;
       });
     await Promise.all(reads);
+  }
+
+  /** Reads the queues that workloads name. Returns none while an earlier call is still reading. */
+  async pollQueues(
+    queues: readonly WatchedQueue[],
+    nowMs: UnixMs,
+  ): Promise<readonly QueueReading[]> {
+    let readings: readonly QueueReading[] = [];
+    await this.#once('queues', async () => {
+      readings = await this.#queues.read(queues, nowMs - SETTLE_MS);
+    });
+    return readings;
   }
 
   /** What was found, and what went wrong. */
@@ -130,7 +148,7 @@ export class PrometheusPoller {
     return this.#found?.has(part) ?? this.#problem !== null;
   }
 
-  async #once(key: SourceReader | 'survey', work: () => Promise<void>): Promise<void> {
+  async #once(key: Task, work: () => Promise<void>): Promise<void> {
     if (this.#running.has(key)) return;
     this.#running.add(key);
     try {

@@ -109,6 +109,9 @@ export class Telemetry {
       prometheus && new PrometheusPoller(prometheus, filter, (each) => this.#take(each));
     const pollMetrics = async (from: PrometheusPoller) => {
       await from.poll(namespaces(), this.nowMs());
+      const { queues } = await this.direct.query({ kind: 'wanted-queues' });
+      const readings = await from.pollQueues(queues, this.nowMs());
+      await this.direct.query({ kind: 'queue-readings', readings });
       this.#note('Prometheus', problemOf(from.status()));
     };
     while (!signal.aborted)

@@ -27,6 +27,7 @@ import { Availability } from '../../control/healing/detect/availability/availabi
 import { EvidenceStore } from '../../control/healing/detect/evidence-store.ts';
 import { InvariantTriggers } from '../../control/healing/detect/invariant-triggers.ts';
 import { PlatformWatch } from '../../control/healing/detect/platform/platform-watch.ts';
+import { QueueConsumers } from '../../control/healing/detect/queues/consumers.ts';
 import { ResourceMetricsPoll } from '../../control/healing/detect/resource-metrics-poll.ts';
 import { ChangeTracker } from '../../control/healing/diagnose/changes/tracker.ts';
 import { Opener } from '../../control/healing/diagnose/grouping/opener.ts';
@@ -137,6 +138,7 @@ export class Loop {
   readonly #groups: QuorumController;
   readonly #coverage: CoveragePoll;
   readonly #metricsPoll: ResourceMetricsPoll;
+  readonly #queues: QueueConsumers;
   readonly #verifications: Verifications | undefined;
   readonly #releases: ReleaseVerdicts | undefined;
   readonly #background: BackgroundTasks;
@@ -216,6 +218,7 @@ export class Loop {
     );
     this.#coverage = new CoveragePoll(ports);
     this.#metricsPoll = new ResourceMetricsPoll(ports, options);
+    this.#queues = new QueueConsumers(ports);
     this.#verifications = ports.verifier && new Verifications(ports, ports.verifier, options);
     this.#releases = options.comparesReleases === true ? new ReleaseVerdicts(ports) : undefined;
     this.#background = this.#createBackgroundTasks();
@@ -290,6 +293,7 @@ export class Loop {
       this.#versions?.round(watched);
       await this.#metricsPoll.round(namespaces);
       this.#coverage.round();
+      this.#queues.round(watched);
       this.#releases?.round(watched);
       const term = this.#term;
       this.#availability.round(watched, term?.signal.aborted === false);

@@ -68,12 +68,16 @@ export class PollingHost {
   #isReadingHistory = false;
   /** When requests are next read for deploys. */
   #deploysDueMs: number;
+  #queuesDueMs: number;
+  readonly #intervalMs: number;
 
   constructor(config: Config, parts: PollingParts) {
     const workerData = dataOf(config);
     this.#parts = parts;
     this.#deploysDueMs =
       workerData.prometheus && pollsAfterDeploys(workerData.intervalMs) ? -Infinity : Infinity;
+    this.#queuesDueMs = workerData.prometheus ? -Infinity : Infinity;
+    this.#intervalMs = workerData.intervalMs;
     this.#unknown = {
       prometheus: workerData.prometheus && { isSurveyed: false, problem: null, sources: [] },
       alertmanager: workerData.alertmanager && { isRead: false, problem: null },
@@ -115,6 +119,10 @@ export class PollingHost {
       const deployed = deployedAmong(namespaces);
       if (deployed.length > 0) this.#thread.post({ kind: 'deployed', namespaces: deployed });
     }
+    if (clock.monoMs() >= this.#queuesDueMs) {
+      this.#queuesDueMs = clock.monoMs() + this.#intervalMs;
+      void this.#requestQueues();
+    }
     if (this.#status.prometheus !== null && !this.#isReadingHistory) void this.#requestHistory();
   }
 
@@ -146,6 +154,12 @@ export class PollingHost {
     });
   }
 
+  async #requestQueues(): Promise<void> {
+    const asked = this.#parts.analysis.query({ kind: 'wanted-queues' });
+    const { queues } = await asked.catch(() => ({ queues: [] }));
+    if (queues.length > 0) this.#thread?.post({ kind: 'queues', queues });
+  }
+
   async #requestHistory(): Promise<void> {
     const { analysis, clock } = this.#parts;
     this.#isReadingHistory = true;
@@ -165,7 +179,7 @@ export class PollingHost {
         entity,
         error,
       });
-    }
+    } else if (report.kind === 'queue-readings') analysis.query(report).catch(() => undefined);
     // An analysis that is restarting gets the alerts with the next poll, and asks for histories again.
     else analysis.query({ ...report, nowMs: clock.wallMs() }).catch(() => undefined);
   }

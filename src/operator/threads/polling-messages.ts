@@ -7,6 +7,7 @@ import type {
   PollingStatus,
   WorkloadHistory,
 } from '../../base/domain/telemetry/polled.ts';
+import type { QueueReading, WatchedQueue } from '../../base/domain/telemetry/queue.ts';
 import type { ApiAddress } from '../../ingestion/prometheus/http-api.ts';
 import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
 
@@ -23,6 +24,8 @@ export type PollingCommand =
   | { readonly kind: 'namespaces'; readonly namespaces: readonly string[] }
   /** These namespaces have just had a deploy, so the proxies are read once more. */
   | { readonly kind: 'deployed'; readonly namespaces: readonly string[] }
+  /** Answered with `queue-readings`. */
+  | { readonly kind: 'queues'; readonly queues: readonly WatchedQueue[] }
   /** Answered with `history` or `no-history`. */
   | { readonly kind: 'history'; readonly request: HistoryRequest }
   /** Replaces the port to the analysis worker; the port must be in the transfer list. */
@@ -31,6 +34,7 @@ export type PollingCommand =
 /** From the polling worker to the main thread. */
 export type PollingReport =
   | { readonly kind: 'status'; readonly status: Partial<PollingStatus> }
+  | { readonly kind: 'queue-readings'; readonly readings: readonly QueueReading[] }
   | { readonly kind: 'alerts'; readonly reading: AlertReading }
   | { readonly kind: 'history'; readonly workloadUid: string; readonly history: WorkloadHistory }
   | { readonly kind: 'no-history'; readonly workload: string; readonly error: string };

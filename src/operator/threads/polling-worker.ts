@@ -113,6 +113,10 @@ port.on('message', (command: PollingCommand) => {
   else if (command.kind === 'namespaces') namespaces = command.namespaces;
   else if (command.kind === 'deployed')
     void poller?.pollRequests(command.namespaces, systemClock.wallMs());
+  else if (command.kind === 'queues')
+    void poller
+      ?.pollQueues(command.queues, systemClock.wallMs())
+      .then((readings) => report({ kind: 'queue-readings', readings }));
   else if (archive !== null) void sendHistory(archive, command.request);
 });
 if (poller !== null) {

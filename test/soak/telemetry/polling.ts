@@ -46,12 +46,18 @@ export const connectPolling = (parts: PollingParts): Polling => {
   const read: string[] = [];
   const poller = new PrometheusPoller(prometheus, filter, async (request) => read.push(request));
   let [dueMs, deploysDueMs] = [clock.wallMs(), 0];
+  const poll = async (namespaces: readonly string[], nowMs: number): Promise<void> => {
+    await poller.poll(namespaces, nowMs);
+    const { queues } = engine.query({ kind: 'wanted-queues' });
+    if (queues.length > 0)
+      engine.query({ kind: 'queue-readings', readings: await poller.pollQueues(queues, nowMs) });
+  };
   const round = async (): Promise<void> => {
     const nowMs = clock.wallMs();
     const namespaces = () => [...new Set(parts.namespaces())].sort();
     if (nowMs >= dueMs) {
       [dueMs, deploysDueMs] = [nowMs + intervalMs, nowMs + AFTER_DEPLOY_MS];
-      await poller.poll(namespaces(), nowMs);
+      await poll(namespaces(), nowMs);
     } else if (parts.changes && pollsAfterDeploys(intervalMs) && nowMs >= deploysDueMs) {
       deploysDueMs = nowMs + AFTER_DEPLOY_MS;
       await poller.pollRequests(justDeployed(parts.changes, namespaces(), nowMs), nowMs);

@@ -4,6 +4,7 @@ import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.t
 import { Random } from '../../../src/theory/series/random.ts';
 import type { Process } from '../cluster/kubelet.ts';
 import { isScraped, NAMESPACE, namespaceOf, PROXY, type Service } from '../episode.ts';
+import { Broker } from '../workers/broker.ts';
 import { addBystander } from '../world/bystander.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import type { Operation, Outcome } from '../world/traffic.ts';
@@ -88,6 +89,7 @@ export class Scrapes {
       readonly cpu: TimeSeries | undefined;
     }
   >();
+  readonly #brokers: readonly Broker[];
   readonly #controller: string;
   readonly #forger: string;
   /** Where Prometheus finds the same counters of each pod. */
@@ -97,6 +99,9 @@ export class Scrapes {
     const { server } = world.cluster;
     [this.#world, this.#random] = [world, new Random(world.episode.seed)];
     this.#ports = world.episode.seed % 5 === 0 ? [8080, 9090] : [8080];
+    this.#brokers = world.episode.services
+      .filter(({ queue }) => queue)
+      .map((each) => new Broker(world, each, this.prometheus));
     this.#foreign = [...world.conditions].filter((each) => each.kind === 'foreign');
     const namesakes = this.#foreign.filter(({ how }) => how !== 'forged');
     this.#external = namesakes.length > 0 ? { cluster: 'prod' } : {};
@@ -136,6 +141,7 @@ export class Scrapes {
     const world = this.#world;
     const nowMs = world.clock.wallMs();
     for (const each of this.#foreign) this.#serveElsewhere(each);
+    for (const each of this.#brokers) each.step();
     this.prometheus.isAway = world.condition('away', 'prometheus') !== undefined;
     if (this.prometheus.isAway) return;
     for (const [key, { name, isUp, isOver, histograms }] of this.#targets) {

@@ -4,7 +4,7 @@ import { seedOf } from '../../../src/theory/series/random.ts';
 import { backendEpisode } from '../backends/draw.ts';
 import { Dice } from '../dice.ts';
 import { operation } from '../edge/events.ts';
-import type { Episode, Service } from '../episode.ts';
+import { type Episode, QUEUE_EXPORTERS, type Service } from '../episode.ts';
 import { quietWorker, sharedRelease, stuckWorker } from './events.ts';
 
 const [APP, WORKER, STORE] = ['web', 'worker', 'db'];
@@ -19,6 +19,13 @@ const choiceOf = (seed: number) => {
   const release = sharedRelease.variants[seed % 4];
   if (release) return [sharedRelease, release, APP] as const;
   return OF_WORKER.at((Math.floor(seed / 4) - 1) % OF_WORKER.length)!;
+};
+
+/** In every other round of those troubles, only the metrics of a queue show them. */
+const queueOf = (seed: number): Service['queue'] => {
+  const round = Math.floor(seed / 4 / OF_WORKER.length);
+  if (sharedRelease.variants[seed % 4] || round % 2 === 0) return undefined;
+  return QUEUE_EXPORTERS[(round >> 1) % QUEUE_EXPORTERS.length];
 };
 
 /**
@@ -40,6 +47,7 @@ export const drawWorkers = (seed: number, variant?: string): Episode => {
     ...application,
     name: WORKER,
     worksFor: APP,
+    queue: variant ? undefined : queueOf(seed),
     rps: 0,
     probes: 'none',
     hasBudget: false,

@@ -18,7 +18,7 @@ const diceOf = oncePer(({ episode }: World) => new Dice(seedOf(`tasks ${episode.
 /** @param chance uniform in [0, 1) */
 export const statusWithTasks = (world: World, application: string, chance: () => number) => {
   const worker = workerOf(world, application);
-  if (worker === undefined) return 200;
+  if (worker === undefined || worker.queue) return 200;
   const trouble = world.cluster.podsOf(worker.name).map((pod) => troubleIn(world, pod))[0];
   if (trouble === 'empty-queue') return 200;
   const waits = trouble !== 'failing-producer' && lacksWorker(world, application);

@@ -38,6 +38,10 @@ export const metadataOf = (service: Service) => {
     annotations: {
       'meta.helm.sh/release-name': service.worksFor ?? name,
       'meta.helm.sh/release-namespace': namespace,
+      ...(service.queue && {
+        'homeostat.dev/queue':
+          service.queue === 'redis' ? 'redis_key_size{key="default"}' : 'default',
+      }),
     },
   };
 };

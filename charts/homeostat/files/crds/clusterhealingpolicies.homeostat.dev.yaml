@@ -348,6 +348,18 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!has(self.about) || self.about != 'Target' || (has(self.names) && !has(self.workloadLabel))"
                             message: "must have `names` and no `workloadLabel` for `about: Target`: list the alerts that are about the target"
+                      backlog:
+                        type: object
+                        properties:
+                          allowedWait:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('30s') && duration(self) <= duration('24h')
+                                message: must be a duration from 30s to 24h, such as 90s or 1h30m
+                            description: For how long a queue may keep its messages. Raise it for a consumer that works in batches. Defaults to 50s.
+                        description: Watches the queues that a workload names in the annotation `homeostat.dev/queue` or in a KEDA ScaledObject. Needs the chart value `prometheus.url`.
                       crashLoop:
                         type: object
                         properties:
@@ -639,8 +651,8 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.alert), has(self.crashLoop), has(self.deadlock), has(self.errorRate), has(self.latency), has(self.livelock), has(self.logText), has(self.memoryLeak), has(self.newLogPattern), has(self.race), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.staleRead), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.replicationFailure), has(self.invariantViolated), has(self.unavailable), has(self.detector)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one detector: `alert`, `crashLoop`, `deadlock`, `errorRate`, `latency`, `livelock`, `logText`, `memoryLeak`, `newLogPattern`, `race`, `requestRate`, `rolloutRegression`, `slowQuery`, `staleRead`, `volumeFilling`, `quorumLoss`, `networkPartition`, `replicationFailure`, `invariantViolated`, `unavailable` or `detector`; without settings write `memoryLeak: {}`"
+                      - rule: "[has(self.alert), has(self.backlog), has(self.crashLoop), has(self.deadlock), has(self.errorRate), has(self.latency), has(self.livelock), has(self.logText), has(self.memoryLeak), has(self.newLogPattern), has(self.race), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.staleRead), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.replicationFailure), has(self.invariantViolated), has(self.unavailable), has(self.detector)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one detector: `alert`, `backlog`, `crashLoop`, `deadlock`, `errorRate`, `latency`, `livelock`, `logText`, `memoryLeak`, `newLogPattern`, `race`, `requestRate`, `rolloutRegression`, `slowQuery`, `staleRead`, `volumeFilling`, `quorumLoss`, `networkPartition`, `replicationFailure`, `invariantViolated`, `unavailable` or `detector`; without settings write `memoryLeak: {}`"
                   maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:

@@ -853,7 +853,8 @@ spec:
                         - Latency
                         - Readiness
                         - Survival
-                      description: "What the trial pod must do better: fail fewer requests, serve them faster, stay Ready, or run without a restart."
+                        - Backlog
+                      description: "What the trial pod must do better: fail fewer requests, serve them faster, stay Ready, or run without a restart. Backlog: its queue must drain."
                     minSeconds:
                       type: integer
                       format: int32

@@ -4,10 +4,18 @@
  * found from what the producers and the broker report.
  */
 
-import type { ContainerFacts } from '../../../base/domain/cluster/entity.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import { BACKLOG_CLASSES } from '../../../base/domain/telemetry/queue.ts';
 import { humanDuration } from '../../../base/domain/text/duration.ts';
 import type { BacklogSample } from '../../queues/backlog.ts';
+import {
+  ALLOWED_WAIT,
+  BacklogAlarms,
+  GROWTH,
+  isGrowing,
+  RECENT_MS,
+  spaced,
+} from '../../queues/backlog-alarms.ts';
 import type { Consumption } from '../../queues/consumption.ts';
 import { QueueStore } from '../../queues/queue-store.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
@@ -15,33 +23,15 @@ import { type Finding, faultKey, type Recheck, type WorkloadView } from '../../t
 import { mostSevere } from '../excess.ts';
 import { observedFor } from '../rechecks.ts';
 
-/** Messages may wait three times as long as usual, and always for longer than a Kafka rebalance takes. */
-const ALLOWED_WAIT = { times: 3, leastMs: 50_000 } as const;
 /** Publishing must go on over this many exports: one that comes early after a gap in telemetry proves nothing. */
 const EXPORTS = 5;
 /** ln of the odds against a working consumer leaving no span. */
 const EVIDENCE = 12;
 /** A consumer that misses its export of metrics by this much has stopped. */
 const OVERDUE_MS = 15_000;
-/** Telemetry that is older than this does not show what happens now. */
-const RECENT_MS = 90_000;
-/** A new pod gets `ready` to join its consumer group once it is Ready, and `starting` to become Ready. */
-const JOIN_MS = { ready: 60_000, starting: 300_000 } as const;
-/** Pods that keep being replaced, or never finish terminating, excuse waiting messages for no longer than this. */
-const EXCUSED_MS = 300_000;
-/** A backlog grows if it has risen by a tenth, and by ten messages, in each of three successive periods. */
-const GROWTH = { periods: 3, periodMs: 40_000, factor: 1.1, messages: 10 } as const;
-
-const CLASSIFICATION = 'stalled-consumer';
 
 const allowedWaitMs = ({ usualWaitMs }: Consumption): number =>
   Math.max(ALLOWED_WAIT.leastMs, ALLOWED_WAIT.times * usualWaitMs);
-
-const isJoining = (facts: ContainerFacts, nowMs: UnixMs): boolean => {
-  const { podLeaving, podReady, podCreatedAtMs, readyAfterMs = 0 } = facts;
-  const joinMs = podReady ? readyAfterMs + JOIN_MS.ready : JOIN_MS.starting;
-  return podLeaving === true || nowMs < podCreatedAtMs + joinMs;
-};
 
 const found = (
   destination: string,
@@ -49,7 +39,7 @@ const found = (
   detail: string,
 ): Finding => ({
   state: 'firing',
-  classification: CLASSIFICATION,
+  classification: BACKLOG_CLASSES.stalled,
   key: destination,
   summary: `${Math.round(messages)} messages to ${destination} are waiting, the oldest for ${humanDuration(waitMs)}; ${detail}`,
   sinceMs: atMs - waitMs,
@@ -97,34 +87,18 @@ const stalled = (each: Consumption, nowMs: UnixMs): Finding | undefined => {
   };
 };
 
-/** Returns the samples at the ends of the last periods, newest first; fewer if there are none so old. */
-const spaced = (samples: readonly BacklogSample[]): readonly BacklogSample[] => {
-  const ends: BacklogSample[] = [];
-  for (const sample of samples.toReversed()) {
-    const laterMs = ends.at(-1)?.atMs ?? Number.POSITIVE_INFINITY;
-    if (laterMs - sample.atMs >= GROWTH.periodMs) ends.push(sample);
-  }
-  return ends.slice(0, GROWTH.periods + 1);
-};
-
-/**
- * Finds a backlog that keeps growing. A burst that is being drained does not count, however long that takes.
- * @param isFiring the finding then lasts until the backlog shrinks
- */
+/** Finds a backlog that keeps growing. */
 const behind = (each: Consumption, isFiring: boolean, nowMs: UnixMs): Finding | undefined => {
   const isReported = each.reported.some(({ waitMs }) => waitMs > 0);
   const ends = spaced(isReported ? each.reported : each.traced);
-  const [newest, previous] = ends;
-  if (newest === undefined || previous === undefined) return undefined;
+  const [newest] = ends;
+  if (newest === undefined) return undefined;
   // The further behind a consumer is, the less often it reaches a tracked message.
   const isRecent = nowMs - newest.atMs <= Math.max(RECENT_MS, isReported ? 0 : newest.waitMs / 4);
   if (!isRecent || newest.waitMs < allowedWaitMs(each)) return undefined;
-  const hasGrown = ({ messages }: BacklogSample, at: number): boolean =>
-    (ends[at]?.messages ?? 0) >= Math.max(GROWTH.factor * messages, messages + GROWTH.messages);
-  const isGrowing = isFiring
-    ? newest.messages >= previous.messages
-    : ends.length > GROWTH.periods && ends.slice(1).every(hasGrown);
-  return isGrowing ? found(each.destination, newest, 'it falls further behind') : undefined;
+  return isGrowing(ends, isFiring)
+    ? found(each.destination, newest, 'it falls further behind')
+    : undefined;
 };
 
 /**
@@ -142,36 +116,22 @@ export const consumesAgain = (destination: string | undefined): Recheck => {
 };
 
 export class WaitingMessages {
-  /** The destinations that have fired and not yet recovered. */
-  #firing: ReadonlySet<string> = new Set();
+  readonly #alarms = new BacklogAlarms();
   #hasFired = false;
-  /** Since when a change of pods has excused each destination. */
-  #excused: ReadonlyMap<string, UnixMs> = new Map();
 
   /** Returns the worst finding; `undefined` leaves the decision to request durations. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | undefined {
     const consumptions = view.use(QueueStore).read(view.workload, nowMs);
     if (consumptions.length === 0) return undefined;
-    const isRolling = view.containers.some((facts) => isJoining(facts, nowMs));
-    const findings = new Map<string, Finding>();
-    const excused = new Map<string, UnixMs>();
-    for (const each of consumptions) {
-      const wasFiring = this.#firing.has(each.destination);
-      const finding = mostSevere(
-        [stalled(each, nowMs) ?? [], behind(each, wasFiring, nowMs) ?? []].flat(),
-      );
-      if (finding === undefined) continue;
-      const sinceMs = this.#excused.get(each.destination) ?? nowMs;
-      excused.set(each.destination, sinceMs);
-      const isExcused = isRolling && nowMs - sinceMs < EXCUSED_MS;
-      if (finding.state === 'firing' && !isExcused) findings.set(each.destination, finding);
-      // Neither a restart nor a pause in publishing shows that the messages were consumed.
-      else if (wasFiring) findings.set(each.destination, { ...finding, state: 'suspect' });
-    }
-    this.#excused = isRolling ? excused : new Map();
-    this.#firing = new Set(findings.keys());
-    this.#hasFired ||= findings.size > 0;
-    return mostSevere([...findings.values()]) ?? this.#recovered(consumptions, nowMs);
+    const find = (each: Consumption) => (wasFiring: boolean) =>
+      mostSevere([stalled(each, nowMs) ?? [], behind(each, wasFiring, nowMs) ?? []].flat());
+    const findings = this.#alarms.next(
+      consumptions.map((each) => [each.destination, find(each)]),
+      view.containers,
+      nowMs,
+    );
+    this.#hasFired ||= findings.length > 0;
+    return mostSevere(findings) ?? this.#recovered(consumptions, nowMs);
   }
 
   /** Ends the signal even if the consumer has no baseline of durations. */

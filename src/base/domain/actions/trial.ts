@@ -5,7 +5,7 @@
  */
 import type { UnixMs } from '../runtime/clock.ts';
 
-export const TRIAL_MEASURES = ['Errors', 'Latency', 'Readiness', 'Survival'] as const;
+export const TRIAL_MEASURES = ['Errors', 'Latency', 'Readiness', 'Survival', 'Backlog'] as const;
 export const TRIAL_VERDICTS = [
   'Better',
   'NotBetter',
@@ -49,10 +49,12 @@ export const replacesOnePod = (
 
 /**
  * Returns whether a trial replaces its pods first, and then compares with the time before. That is needed where pods
- * cannot be compared: a client keeps its connections to an old pod, and an ingress does not say which pod has served.
+ * cannot be compared: a client keeps its connections to an old pod, and neither an ingress nor a queue says which pod has served.
  */
 export const comparesAfterwards = (trial: Pick<TrialSpec, 'suspicion' | 'client'>): boolean =>
-  trial.client !== undefined || trial.suspicion === 'OneReplica';
+  trial.client !== undefined ||
+  trial.suspicion === 'OneReplica' ||
+  trial.suspicion === 'StuckWorker';
 
 /**
  * Returns whether fewer failures are enough to replace the other pods too, after which the trial is judged. Users retry

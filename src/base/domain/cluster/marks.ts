@@ -22,6 +22,10 @@ export const NO_ROLLBACK = 'homeostat.dev/no-rollback';
 export const NO_LOG_QUOTES = 'homeostat.dev/no-log-quotes';
 /** Annotation of a pod: growth of its containers up to this amount of memory is no leak. */
 export const EXPECTED_MEMORY = 'homeostat.dev/expected-memory' as const;
+/** Annotation of a workload: the queues that it consumes, by name or as `metric{label="value"}`, separated by commas. */
+export const QUEUE = 'homeostat.dev/queue';
+/** Namespace annotation: the other namespaces whose workloads may name the queues of its brokers, or `*`. */
+export const QUEUE_READERS = 'homeostat.dev/queue-readers';
 /** Annotation of a ConfigMap: with exactly `true`, `revert.automatic` applies to it. */
 export const AUTO_REVERT = 'homeostat.dev/auto-revert';
 /**

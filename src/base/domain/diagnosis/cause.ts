@@ -38,6 +38,7 @@ const BACKEND_CHECKS = {
 /** The checks that follow a lead, which is a hint from logs, probes or CPU time. They never confirm a cause. */
 const LEAD_CHECKS = {
   NoSpace: 'a volume of the workload or of a backend has no space left',
+  QueueStalled: 'the queue of the workload no longer drains, because it has stopped or is busy',
   Frozen: 'a process of the workload or of a backend has stopped using CPU time',
   WorkerStalled: 'clients wait for the results of a worker that has stopped, is busy, or fails',
   OneReplica: 'only one replica logs a new error, or fails its requests or its probe',

@@ -176,6 +176,8 @@ export interface WorkerActivity {
   readonly sinceMs?: UnixMs | undefined;
   /** It repeats a warning that it did not log before. */
   readonly warns: boolean;
+  /** It has logged that it no longer consumes one of its queues. */
+  readonly hasLeftQueue?: boolean;
 }
 
 /** A workload that serves no requests, and uses a store of the failing one. Or the failing one, if that is a worker. */

@@ -26,6 +26,7 @@ import type { SpanLimit, WatchedCoverage, WorkloadCoverage } from '../telemetry/
 import type { IgnoredCounters } from '../telemetry/ignored-counters.ts';
 import type { Figures, RequestMinute, ServedRequests } from '../telemetry/measured.ts';
 import type { AlertReading, HistoryRequest, WorkloadHistory } from '../telemetry/polled.ts';
+import type { QueueReading, WatchedQueue } from '../telemetry/queue.ts';
 import type {
   MetricRedRow,
   RedRow,
@@ -266,6 +267,21 @@ export interface Queries {
   /** Replaces the worker's list of firing alerts. */
   readonly alerts: {
     readonly asks: { readonly reading: AlertReading; readonly nowMs: UnixMs };
+    readonly answer: unknown;
+  };
+  /** Replaces the list of the queues that workloads consume. */
+  readonly 'watch-queues': {
+    readonly asks: { readonly queues: readonly WatchedQueue[] };
+    readonly answer: unknown;
+  };
+  /** Those of them that should be read from Prometheus. */
+  readonly 'wanted-queues': {
+    readonly asks: unknown;
+    readonly answer: { readonly queues: readonly WatchedQueue[] };
+  };
+  /** Delivers what `wanted-queues` requested. */
+  readonly 'queue-readings': {
+    readonly asks: { readonly readings: readonly QueueReading[] };
     readonly answer: unknown;
   };
   /** The next workload whose history should be read from Prometheus. The same workload is returned again only much later. */

@@ -9,7 +9,7 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { isRule } from '../../../api/remediation-rule.ts';
-import { restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
+import { isUndo, restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
 import {
   asking,
   type Diagnosis,
@@ -35,6 +35,7 @@ import {
   isLoneShift,
   restsOnResponses,
 } from '../../../base/domain/evidence/outage.ts';
+import { BACKLOG } from '../../../base/domain/telemetry/queue.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import {
   isAwaitingApproval,
@@ -138,6 +139,20 @@ const forStoppedResponses = (offer: Offer, { symptoms, assessment }: AssessedCas
   return { ...offer, plans: plans.map((plan) => asking(plan, 'MayBeIntended')) };
 };
 
+/**
+ * Whoever can publish messages can make a queue grow, so a fix that rests on that needs approval. Only two can help: the
+ * undo of a deploy, and the restart of a consumer that has stopped.
+ */
+const forBacklog = (offer: Offer, { symptoms }: AssessedCase): Offer => {
+  const isAlone = symptoms.every(({ detector }) => detector === BACKLOG);
+  const plans = offer.plans.flatMap((plan) => {
+    if (!isAlone && plan.diagnosis.evidence.detector !== BACKLOG) return plan;
+    if (plan.trial) return plan.trial.measure === 'Backlog' ? plan : [];
+    return isUndo(plan.step.action) ? asking(plan, 'MayBeIntended') : [];
+  });
+  return { ...offer, plans };
+};
+
 /** Returns whether someone other than Homeostat has brought an earlier pod template back. */
 const isUndoByOthers = (change: WorkloadChange): boolean => {
   if (change.kind !== 'Template' || !change.isUndo) return false;
@@ -231,6 +246,8 @@ export class Proposals {
     // A text in a log leads to a fix only through a rule.
     if (symptoms.every(({ detector }) => detector === LOG_TEXT))
       return { policy: offer.policy, plans: [] };
+    if (symptoms.some(({ detector }) => detector === BACKLOG))
+      return forBacklog(offer, assessedCase);
     const { deadlock } = symptoms[0];
     if (deadlock?.kind !== 'Cycle') return offer;
 

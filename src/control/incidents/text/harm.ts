@@ -12,7 +12,7 @@ import { clockText, lengthText, periodText, type Reading } from './time.ts';
 const SLOW_SEVERITY = 500;
 
 const FAILURE_DETECTORS = ['ErrorRate', 'Unavailable', 'CrashLoop'];
-const REQUEST_DETECTORS = ['ErrorRate', 'Latency', 'SlowQuery'];
+const REQUEST_DETECTORS = ['ErrorRate', 'Latency', 'SlowQuery', 'Backlog'];
 
 /** A later diagnosis may rest on a later symptom. The harm began with the failure that opened the Incident, or when the last pod went down. */
 export const harmOnsetOf = ({ spec, status }: IncidentFacts): UnixMs => {
@@ -191,7 +191,9 @@ export const requestsText = (facts: IncidentFacts, reading: Reading): HarmText |
         each.workload === `${facts.metadata.namespace}/${workload}` &&
         each.detector === 'ErrorRate',
     );
-  const state = isFailing ? 'failing' : 'slow';
+  const ofQueue = symptoms.length > 0 && symptoms.every(({ detector }) => detector === 'Backlog');
+  const delayed = ofQueue ? 'behind' : 'slow';
+  const state = isFailing ? 'failing' : delayed;
   const own = (facts.status.problems ?? []).filter(
     (each) => each.workload === workload && REQUEST_DETECTORS.includes(each.detector),
   );

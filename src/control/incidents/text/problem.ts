@@ -173,6 +173,7 @@ const HARMS: Readonly<Record<string, string>> = {
   Race: 'requests succeed, but data may be wrong',
   StaleRead: 'requests succeed, but may return old data',
   SlowQuery: 'requests that use the database take longer',
+  Backlog: 'messages wait in its queue',
   errors: 'more requests fail than usual',
   unanswered: 'requests get no response',
   slow: 'requests take longer than usual',

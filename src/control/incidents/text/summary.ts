@@ -123,8 +123,17 @@ const faultTitle = ({
   return errorClass ? `${fault}: ${inWords(errorClass).toLowerCase()}` : fault;
 };
 
+const queueTitle = ({ diagnosis }: IncidentFacts['status']): string | undefined => {
+  if (diagnosis?.check !== 'QueueStalled' || diagnosis.cause === undefined) return undefined;
+  const { kind, name } = diagnosis.cause;
+  return `${kind === 'Slow' ? 'Busy consumer' : 'Queue not consumed by'} ${name}`;
+};
+
+const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string =>
+  queueTitle(facts.status) ?? generalTitle(facts);
+
 /** Names the problem by its cause, such as `Bad release of catalog`. Without a likely cause it names the symptom. */
-const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
+const generalTitle = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
   const { spec, status } = facts;
   const { name, uid } = spec.subject.workload;
   const detector = detectorOf(facts);

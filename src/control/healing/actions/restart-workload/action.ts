@@ -22,6 +22,7 @@ import {
 import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
+import { IDLE_CONSUMER } from '../../../../base/domain/telemetry/queue.ts';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
@@ -105,6 +106,14 @@ const planText = (facts: ActionFacts, isSinglePod: boolean): string => {
     : `${pod} is evicted before its replacement starts, and others follow only if that does clearly better`;
 };
 
+/** Says what the metrics of a queue cannot rule out. */
+const consumerDoubt = (evidence: ActionFacts['evidence']): string => {
+  const paused = 'a consumer that someone has paused on purpose looks the same';
+  return evidence?.measures[IDLE_CONSUMER]
+    ? paused
+    : `only its log or its CPU time shows that, and ${paused}, as may one that waits in a long job`;
+};
+
 /** The reasons to ask for approval. There are none only with `automatic: WhenNotReady`, and if nothing is at risk. */
 const whyAsk = (facts: ActionFacts): Clauses => {
   const { trial, evidence, workload, policyParams } = facts;
@@ -142,6 +151,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
       loggedError &&
         `but it logs ${loggedError}, which a restart ends only if a new session does not get it too`,
     ),
+    because('MayBeIntended', trial?.measure === 'Backlog' && consumerDoubt(evidence)),
     { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
     jobs,
     risk,
@@ -189,7 +199,8 @@ const mayStopReadyPod = ({ plan, policy }: Parameters<typeof minHealthy.check>[0
   // A value that the user has chosen, or may have chosen, is respected.
   if (policy.kind === 'unknown' || policy.value.spec.safety.minHealthy !== DEFAULT_MIN_HEALTHY)
     return false;
-  if (trial?.suspicion === 'OneReplica') return true;
+  // No pod of a stopped consumer takes messages.
+  if (trial?.suspicion === 'OneReplica' || trial?.measure === 'Backlog') return true;
   // A backend (`client` is set), or a pod that logs an error of its own, may be stopped if the harm is large enough.
   if (trial?.client || trial?.suspicion === 'OwnError')
     return evidence.detector === UNAVAILABLE || errorShare >= WORTH_A_RESTART;
@@ -223,7 +234,7 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   guards: {
     ...trialGuards,
     minHealthy: {
-      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already. Under the default value also for the one bad replica, and for a backend or a pod that logs an error of its own, if ${100 * WORTH_A_RESTART} % of the requests fail or the client is down.`,
+      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already. Under the default value also for the one bad replica, for a consumer that has stopped, and for a backend or a pod that logs an error of its own, if ${100 * WORTH_A_RESTART} % of the requests fail or the client is down.`,
       check: (input) => (mayStopReadyPod(input) ? null : refusalOf(minHealthy.check(input))),
     },
   },

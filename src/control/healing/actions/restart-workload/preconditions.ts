@@ -54,7 +54,7 @@ const hasRecovered = ({ trial, target, nowMs }: ActionFacts): boolean => {
  * unready without a restart does not count.
  */
 const isStartingAgain = ({ trial, target, record }: ActionFacts): boolean => {
-  if (!trial || !(isByRequests(trial) || trial.client)) return false;
+  if (!trial || !(isByRequests(trial) || comparesAfterwards(trial))) return false;
   const isFirstPod = target.uid === record.spec?.target.uid;
   return isFirstPod && !target.ready && !hasStoppedServing(target);
 };

@@ -171,11 +171,11 @@ export const storePreconditions: readonly Precondition[] = [
   }),
 ];
 
-/** Tells an approver what the restart of a backend costs; `null` if the target is no backend. */
+/** Tells an approver what the restart of a backend or a worker costs; `null` if the target is neither. */
 export const costOfRestart = (facts: ActionFacts): string | null => {
-  if (facts.trial?.client === undefined) return null;
-  if (facts.trial.suspicion === 'StuckWorker')
+  if (facts.trial?.suspicion === 'StuckWorker')
     return 'a job that it is running is cut off, and may be lost or delivered again';
+  if (facts.trial?.client === undefined) return null;
   if (!isStore(facts))
     return 'all its clients lose their connections, and what is only in its memory is lost';
   const graceMs =

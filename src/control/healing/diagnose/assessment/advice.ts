@@ -20,6 +20,7 @@ import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { failsSoundProbe, podOfLead } from '../causes/leads.ts';
+import { blamedConsumer, stepOnConsumer } from '../causes/queues.ts';
 import { blamedWorker, STEPS_ON_WORKER } from '../causes/workers.ts';
 import type { Decision, Leads } from '../model.ts';
 
@@ -328,6 +329,8 @@ const stepOnLead = (decision: Decision): string => {
   const { check, fault } = decision;
   const worker = blamedWorker(decision);
   const { errorClass, kind } = fault?.suspects[0] ?? {};
+  const consumer = blamedConsumer(decision);
+  if (consumer) return stepOnConsumer(consumer);
   if (check === 'Frozen')
     return 'check whether its process is stopped or blocked on its disk, and restart it if that is safe';
   if (check === 'Maintenance')

@@ -25,6 +25,7 @@ import {
 } from '../../../../base/domain/evidence/evidence.ts';
 import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { endOfEffects, endOfPlannedGap } from '../faults/backend-restart.ts';
 import { detectsRequestFaults, isFinding, isLeaking } from '../faults/cases.ts';
@@ -49,6 +50,7 @@ const CHANGED_MS = 90_000;
 const MAX_NEW_RESTARTS = 6;
 /** The symptoms that a failing backend can cause in its client. */
 const CLIENT_DETECTORS = [
+  BACKLOG,
   'ErrorRate',
   'Latency',
   'CrashLoop',
@@ -231,7 +233,13 @@ export const mustLastUntilMs = (
     );
   // A shift fires only while good responses are missing.
   const shiftTimes = symptoms.flatMap(({ outage }) => (outage?.shift ? around.nowMs : []));
-  return Math.max(...podFailureTimes, ...requestFailureTimes, ...shiftTimes) - AFTERMATH_MS;
+  const backlogTimes = symptoms.flatMap((each) =>
+    each.detector === BACKLOG ? each.newestSampleMs : [],
+  );
+  return (
+    Math.max(...podFailureTimes, ...requestFailureTimes, ...shiftTimes, ...backlogTimes) -
+    AFTERMATH_MS
+  );
 };
 
 /**

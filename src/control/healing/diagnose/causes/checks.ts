@@ -53,6 +53,7 @@ import {
 } from './measured.ts';
 import { type DecisionFacts, isReasonOpen } from './open-reason.ts';
 import type { PlacedFaults } from './placement-reader.ts';
+import { queueStalled } from './queues.ts';
 import { oneReplica } from './replicas.ts';
 import { withSharedPlaces } from './shared-places.ts';
 import { type SlownessFacts, withSharedSlowness } from './shared-slowness.ts';
@@ -106,6 +107,7 @@ const CHECKS = {
   // comes last.
   leads: {
     NoSpace: noSpace,
+    QueueStalled: queueStalled,
     Frozen: frozen,
     WorkerStalled: workerStalled,
     OneReplica: oneReplica,

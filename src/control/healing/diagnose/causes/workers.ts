@@ -16,6 +16,7 @@ import {
 import type { Decision, Fault, Leads, Surroundings } from '../model.ts';
 import { isSignificant } from './error-meanings.ts';
 import { blameSuspect, cluesAt, type FollowLead, LEAD_PROBABILITY } from './leads.ts';
+import { blamedConsumer } from './queues.ts';
 import { onsetOf, suspectAt } from './surroundings.ts';
 
 /** The order is that in which one of several stalled workers is named. */
@@ -82,10 +83,13 @@ export const workerStalled: FollowLead = (leads) => {
 };
 
 /** Returns the worker that a decision names as the cause, if it does. */
-export const blamedWorker = (decision: Decision | undefined): StalledWorker | undefined =>
-  decision?.check === 'WorkerStalled' && decision.leads
+export const blamedWorker = (decision: Decision | undefined): StalledWorker | undefined => {
+  const { clue, state = 'Unclear' } = blamedConsumer(decision) ?? {};
+  if (clue && state !== 'Unclear') return { clue, stall: state };
+  return decision?.check === 'WorkerStalled' && decision.leads
     ? stalledWorkerOf(decision.leads)
     : undefined;
+};
 
 /** What a user should do about each. */
 export const STEPS_ON_WORKER: Readonly<Record<Stall, string>> = {

@@ -18,6 +18,7 @@ import { fitsLabels } from '../../detect/availability/services.ts';
 import { isSessionError, originOf } from '../causes/error-meanings.ts';
 import { directBackendsOf, soleItem } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
+import { blamedWorker } from '../causes/workers.ts';
 import { calledServices, callersIn } from '../changes/fault.ts';
 import type { Backend, Leads } from '../model.ts';
 import {
@@ -285,6 +286,10 @@ const placesByLead = (input: RestartFacts, leads: Leads): readonly Place[] => {
   const client = input.subjectOf(leads.client.uid);
   const cause = input.lead?.party.workload;
   if (client === undefined || input.isShownAsVictim) return [];
+  if (input.decision?.check === 'QueueStalled')
+    return blamedWorker(input.decision)
+      ? [{ subject: client, isNamed: true, suspicion: 'StuckWorker' }]
+      : [];
   const place: Place = { subject: client, suspicion: suspicionOnLead(input, leads) };
   if (cause?.uid === leads.client.uid)
     return isLeftToRestartStep(input) ? [] : [{ ...place, isNamed: true }];

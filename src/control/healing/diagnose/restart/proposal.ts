@@ -12,6 +12,7 @@ import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt, soleItem } from '../causes/leads.ts';
+import { blamedConsumer } from '../causes/queues.ts';
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import { type RestartFacts, SETTLE_MS, type ServerState } from './neighbors.ts';
 import { loggedErrorOf, mayKeepBadFiles } from './new-process.ts';
@@ -233,6 +234,15 @@ const ofBackend = (
   };
 };
 
+/** Replaces the pods of a consumer, which is measured by whether its queue drains. */
+const ofConsumer = (input: RestartFacts, subject: TrialSubject): RestartProposal | undefined => {
+  const { workload, pods } = subject;
+  const evidence = blamedConsumer(input.decision)?.evidence;
+  const [pod] = pods.toSorted(inOrder);
+  if (!evidence || !pod || pods.some(({ ready }) => !ready)) return undefined;
+  return { workload, evidence, pod, measure: 'Backlog', suspicion: 'StuckWorker' };
+};
+
 /**
  * Returns the class of a logged error that points away from the pod, such as a server's refusal. The request then warns
  * of it, and always needs approval.
@@ -251,6 +261,7 @@ const doubtOf = (input: RestartFacts, subject: TrialSubject): string | undefined
 export const proposalAt = (input: RestartFacts, place: Place): RestartProposal | undefined => {
   const { subject, client, suspicion } = place;
   if (client) return ofBackend(input, place, client);
+  if (suspicion === 'StuckWorker') return ofConsumer(input, subject);
   const suspectsOwnFiles = suspicion === 'Failing' || suspicion === 'OwnError';
   const proposal = subject.pods.every(({ ready }) => ready)
     ? ofServing(input, place)

@@ -324,7 +324,8 @@ const toComparison = (context: Context, trial: TrialStatus, { facts }: ObservedP
   if (isOldPodPresent && !isLate(context)) return WAIT;
   const pod = { name: facts.name, uid: facts.uid, since: iso(nowMs) };
   // Redirects and denials do not count as failed requests, so only the trigger can tell whether they have ended.
-  if (isByRequests(spec) && record.spec.cause.type === UNAVAILABLE)
+  // The same goes for the backlog of a queue.
+  if (spec.measure === 'Backlog' || (isByRequests(spec) && record.spec.cause.type === UNAVAILABLE))
     return { kind: 'verify', trial: { ...trial, pod } };
   return { kind: 'record', trial: { ...trial, stage: 'Comparing', pod } };
 };

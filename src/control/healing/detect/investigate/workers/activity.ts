@@ -156,7 +156,7 @@ const stateOf = (
   signs: WorkerSigns,
   routines: readonly Routine[],
   present: Present,
-): Omit<WorkerActivity, 'warns'> => {
+): Pick<WorkerActivity, 'state' | 'sinceMs'> => {
   const ends = routines.flatMap((each) => endOf(each, present, signs) ?? []);
   const sinceMs = ends.length > 0 ? Math.min(...ends) : signs.onsetMs;
   // CPU time decides alone only for a worker that logs no routine.
@@ -182,6 +182,9 @@ export const activityOf = (signs: WorkerSigns): WorkerActivity => {
   const routines = kinds.flatMap((kind) => routineOf(kind, signs) ?? []);
   return {
     ...stateOf(signs, routines, present),
+    hasLeftQueue: tails.some(
+      ({ work }) => (work?.leftQueueMs ?? -Infinity) >= signs.onsetMs - NEAR_ONSET_MS.before,
+    ),
     warns: kinds.some((each) => isNewWarning(each, present, signs)),
   };
 };

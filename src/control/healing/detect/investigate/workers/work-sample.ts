@@ -26,6 +26,8 @@ export interface WorkSample {
   readonly longJobs: readonly { readonly fromMs: UnixMs; readonly toMs: UnixMs }[];
   /** When it announced a pause that it has not ended. */
   readonly pausedMs?: UnixMs | undefined;
+  /** When it announced that it leaves a queue, unless it has joined one since. */
+  readonly leftQueueMs?: UnixMs | undefined;
 }
 
 const MAX = { kinds: 24, words: 16, characters: 400, longJobs: 8 } as const;
@@ -40,6 +42,8 @@ const IDS =
 const WARNING = /\bWARN(?:ING)?\b|level["']?[=:] ?["']?warn/;
 const PAUSE = /\b(?:paused|pausing|quieting|no longer accepting new work)\b(?!["']?[=:] ?false)/i;
 const RESUME = /\b(?:resum(?:ed|ing)|unpaus(?:ed|ing))\b/i;
+const LEAVE = /\b(?:cancell?ing|unsubscrib(?:ed|ing) from) (?:queue|topic)\b/i;
+const JOIN = /\b(?:started consuming|subscrib(?:ed|ing) to)\b/i;
 
 const keyOf = (text: string): string =>
   (text.match(/[\p{L}\d][\p{L}\d_.-]*/gu) ?? [])
@@ -107,7 +111,9 @@ export const workSampleOf = (dated: readonly DatedLine[], endMs: UnixMs): WorkSa
     .sort((a, b) => b.times.length - a.times.length)
     .slice(0, MAX.kinds);
   const announced = lines.findLast(({ text }) => PAUSE.test(text) || RESUME.test(text));
+  const moved = lines.findLast(({ text }) => LEAVE.test(text) || JOIN.test(text));
   return {
+    leftQueueMs: moved && LEAVE.test(moved.text) ? moved.atMs : undefined,
     kinds: [kindOf('', lines), ...kinds],
     longJobs: longJobsIn(lines, endMs),
     pausedMs: announced && !RESUME.test(announced.text) ? announced.atMs : undefined,

@@ -4,6 +4,7 @@
  * workload names them, because it only leaves work in a store that both use.
  */
 
+import { QUEUE } from '../../../../../base/domain/cluster/marks.ts';
 import type {
   Checked,
   DependencyClue,
@@ -87,7 +88,8 @@ const examine = (inquiry: Inquiry, worker: Consumer, stores: readonly Dependency
 export const examineWorkers = (inquiry: Inquiry, client: Consumer) => {
   const { peers } = inquiry;
   if (peers.isStore(client)) return [];
-  if (peers.isWorker(client)) return [examine(inquiry, client, storesOf(inquiry, client))];
+  if (peers.isWorker(client) || QUEUE in client.workload.annotations)
+    return [examine(inquiry, client, storesOf(inquiry, client))];
   const candidates = peers.workersNear(client).slice(0, MAX.candidates);
   if (candidates.length === 0) return [];
   const storeUids = storesOf(inquiry, client).map(({ server }) => server?.uid);

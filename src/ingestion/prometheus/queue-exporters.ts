@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The metrics with which brokers and job libraries describe their queues. */
+
+import {
+  QUEUE_ROLES,
+  type QueueRole,
+  type QueueSeries,
+  type WatchedQueue,
+} from '../../base/domain/telemetry/queue.ts';
+import { equalTo, literally, quoted } from './promql.ts';
+import type { Labels, Selector } from './source.ts';
+
+/** The selectors of a role add up. */
+type Roles = { readonly waiting: readonly [Selector] } & Partial<
+  Record<QueueRole, readonly Selector[]>
+>;
+
+interface Exporter {
+  /** The label that has the name of the queue. */
+  readonly name: string;
+  /** Series that differ in these labels add up. Any others are copies, as from the replicas of an exporter. */
+  readonly parts: readonly string[];
+  readonly roles: Roles;
+}
+
+const rabbitMq = (prefix: string): Exporter => ({
+  name: 'queue',
+  parts: ['vhost', 'channel'],
+  roles: {
+    waiting: [`${prefix}_queue_messages_ready`],
+    // The plugin and the standalone exporter have different names for these.
+    active: [`${prefix}_queue_messages_unacked`, `${prefix}_queue_messages_unacknowledged`],
+    consumers: [`${prefix}_queue_consumers`],
+    done: [
+      `${prefix}_channel_messages_acked_total`,
+      `${prefix}_channel_messages_delivered_total`,
+      `${prefix}_channel_get_total`,
+      `${prefix}_queue_messages_ack_total`,
+    ],
+  },
+});
+
+const jobs = (states: string): Selector => `bullmq_job_count{state=~"${states}"}`;
+
+const EXPORTERS: readonly Exporter[] = [
+  rabbitMq('rabbitmq'),
+  rabbitMq('rabbitmq_detailed'),
+  {
+    name: 'queue',
+    parts: ['state'],
+    roles: {
+      waiting: [jobs('waiting|prioritized')],
+      active: [jobs('active')],
+      // These stop growing where only the newest jobs are kept.
+      done: [jobs('completed|failed')],
+      paused: [jobs('paused')],
+    },
+  },
+  {
+    name: 'consumergroup',
+    parts: ['topic', 'partition'],
+    roles: {
+      waiting: ['kafka_consumergroup_lag'],
+      consumers: ['kafka_consumergroup_members'],
+      done: ['kafka_consumergroup_current_offset'],
+    },
+  },
+];
+
+/** A metric, with all matchers that the queue needs. */
+interface Selected {
+  readonly role: QueueRole;
+  readonly selector: Selector;
+  readonly matchers: readonly string[];
+}
+
+/** One way in which Prometheus may have a queue. Its first series shows that the queue exists. */
+export interface QueueForm extends Pick<Exporter, 'parts'> {
+  readonly series: readonly Selected[];
+}
+
+/** The reader adds the matchers for the namespace. */
+const matchersOf = ({
+  labels: { namespace: _, ...labels },
+  prefixes = {},
+}: Omit<QueueSeries, 'metric'>) => [
+  ...equalTo(labels),
+  ...Object.entries(prefixes).map(
+    ([label, start]) => `${label}=~${quoted(`${literally(start)}.*`)}`,
+  ),
+];
+
+const formOf = ({ parts, roles }: Exporter, labels: Labels): QueueForm => ({
+  parts,
+  series: QUEUE_ROLES.flatMap((role) =>
+    (roles[role] ?? []).map((selector) => ({ role, selector, matchers: matchersOf({ labels }) })),
+  ),
+});
+
+export const formsOf = ({ name, series, brokerNamespace }: WatchedQueue): readonly QueueForm[] => {
+  if (series === undefined) return EXPORTERS.map((each) => formOf(each, { [each.name]: name }));
+  const { waiting, ...others } = series;
+  const known = EXPORTERS.find(({ roles }) => roles.waiting[0].split('{')[0] === waiting.metric);
+  if (known && Object.keys(others).length === 0) {
+    const { state: _, ...labels } = waiting.labels;
+    return [formOf(known, labels)];
+  }
+  // Another namespace has opened only its broker's queues, and not whatever else is scraped there.
+  if (brokerNamespace !== undefined) return [];
+  const named = QUEUE_ROLES.flatMap((role) => {
+    const own = series[role];
+    return own ? { role, selector: own.metric, matchers: matchersOf(own) } : [];
+  });
+  return [{ parts: [], series: named }];
+};
