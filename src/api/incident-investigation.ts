@@ -7,6 +7,7 @@ export const INVESTIGATION_LIMITS = {
   probes: 4,
   claims: 2,
   dependencies: 12,
+  workers: 3,
   checked: 14,
   name: 253,
   line: 400,
@@ -72,6 +73,19 @@ const dependencySchema = z.object({
   changedAt: timeSchema.optional().describe('Its last change near the fault.'),
 });
 
+const workerSchema = z.object({
+  workload,
+  state: word.describe(
+    '`Stopped`, `Slowed`, `Busy`, `Paused`, `Fails`, `Down`, `Working` or `Unknown`. Without waiting work, none of these is a fault.',
+  ),
+  errorClass: word.optional().describe('The class of the error that it repeats, if that has one.'),
+  line: z
+    .string()
+    .max(MAX.line)
+    .optional()
+    .describe('That error, without its data. Missing with `homeostat.dev/no-log-quotes`.'),
+});
+
 const checkedSchema = z.object({
   workload,
   what: word.describe('`Logs` or `Events`.'),
@@ -102,6 +116,12 @@ export const investigationSchema = z
       .max(MAX.dependencies)
       .meta(ATOMIC)
       .describe('Backends, and their backends.'),
+    workers: z
+      .array(workerSchema)
+      .max(MAX.workers)
+      .meta(ATOMIC)
+      .optional()
+      .describe('Workloads that use the same broker or database, and serve no requests.'),
     checked: z
       .array(checkedSchema)
       .max(MAX.checked)

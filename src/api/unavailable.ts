@@ -100,6 +100,11 @@ export const incidentOutageSchema = z.object({
       status: z.int32().min(0).describe('The HTTP status that has risen most.'),
       formerPercent: percent.describe('Good responses among all, before the shift.'),
       percent: percent.describe('Good responses among all, when the shift was found.'),
+      submissions: z
+        .string()
+        .max(63)
+        .optional()
+        .describe('`Continue` or `Ended`: the responses with status 202, if they were usual.'),
       corroboration: z
         .string()
         .max(OUTAGE_LIMITS.message)

@@ -37,6 +37,7 @@ const ofBackends = ({ investigation: found, workload: { kind, name } }: ScanProb
   return observationsOf({
     ...found,
     errors: others(found.errors),
+    workers: [],
     probes: others(found.probes),
     fullClaims: others(found.fullClaims),
     checked: others(found.checked).filter(({ result }) => result === 'Forbidden'),

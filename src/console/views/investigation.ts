@@ -35,13 +35,22 @@ export const investigationView = (
 ): InvestigationView | undefined => {
   const found = status?.investigation;
   if (found === undefined) return undefined;
-  const none = { errors: [], probes: [], fullClaims: [], dependencies: [], checked: [] };
+  const none = {
+    errors: [],
+    probes: [],
+    fullClaims: [],
+    dependencies: [],
+    workers: [],
+    checked: [],
+  };
   const worded = (part: Partial<IncidentInvestigation>) =>
     observationsOf({ ...found, ...none, ...part });
-  const { errors, probes, fullClaims, dependencies, checked } = found;
+  const { errors, probes, fullClaims, dependencies, workers = [], checked } = found;
+  const isCause = ({ workload }: { readonly workload: string }): boolean =>
+    nameOf(workload) === status?.diagnosis?.cause?.name;
   const path = pathTo(status?.diagnosis?.cause?.name, dependencies);
   return {
-    errors: worded({ errors, probes, fullClaims }),
+    errors: worded({ errors, probes, fullClaims, workers: workers.filter(isCause) }),
     path: path.map((hop) => ({
       from: nameOf(hop.workload),
       to: hop.server ? nameOf(hop.server) : hop.host,
@@ -50,6 +59,7 @@ export const investigationView = (
     })),
     checked: worded({
       checked,
+      workers: workers.filter((each) => !isCause(each)),
       dependencies: dependencies.filter((each) => !path.includes(each)),
     }).map(({ text }) => text),
   };

@@ -75,6 +75,7 @@ const explains = (path: string, status: IncidentStatus | undefined): boolean => 
   const lines = [
     logLineOf(status),
     ...(status?.investigation?.errors ?? []).map(({ line }) => line),
+    ...(status?.investigation?.workers ?? []).map(({ line }) => line),
   ];
   return (
     isFieldOfReason(path, status?.outage?.reason) ||

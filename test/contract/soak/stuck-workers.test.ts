@@ -14,6 +14,7 @@ const run = async (variant: string, forS: number, worker: Partial<Service> = {})
     ...drawn,
     seconds: AT_S + forS,
     approverS: 5,
+    waive: ['UndoesDeploy', 'TrialRestart'],
     services: drawn.services.map((each) => (each.worksFor ? { ...each, ...worker } : each)),
     events: drawn.events.map((each) => ({ ...each, atS: AT_S })),
   });
@@ -43,6 +44,9 @@ it.each([
       },
     ]);
     expect(status.diagnosis).toMatchObject({ check: 'WorkerStalled', cause: { name: 'worker' } });
+    expect(status.investigation.workers).toEqual([
+      { workload: 'Deployment/worker', state: 'Stopped' },
+    ]);
     expect(status.harm.recoveredAt).toBeDefined();
   },
 );
@@ -57,8 +61,6 @@ it('undoes the deploy of a worker that takes no tasks', async () => {
 
 it.each([
   ['slow-receiver', 'WorkerBusy'],
-  ['long-job', 'WorkerBusy'],
-  ['paused', 'WorkerBusy'],
   ['dead-broker', 'WorkerLacksServer'],
 ])('names the worker, and restarts nothing: %s', async (variant, rule) => {
   const { status, actions } = await run(variant, 180);
@@ -71,5 +73,6 @@ it.each([
 it('does not blame a worker that is quiet because submissions fail', async () => {
   const { status, actions } = await run('failing-producer', 200);
   expect([actions, status.diagnosis.cause.name]).toEqual([[], 'web']);
+  expect(status.outage.shift.submissions).toBe('Ended');
   expect(status.outage.shift.corroboration).toBeUndefined();
 });

@@ -593,6 +593,33 @@ spec:
                       maxItems: 12
                       x-kubernetes-list-type: atomic
                       description: Backends, and their backends.
+                    workers:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          workload:
+                            type: string
+                            maxLength: 320
+                            description: The workload, as `KIND/NAME`.
+                          state:
+                            type: string
+                            maxLength: 63
+                            description: "`Stopped`, `Slowed`, `Busy`, `Paused`, `Fails`, `Down`, `Working` or `Unknown`. Without waiting work, none of these is a fault."
+                          errorClass:
+                            type: string
+                            maxLength: 63
+                            description: The class of the error that it repeats, if that has one.
+                          line:
+                            type: string
+                            maxLength: 400
+                            description: That error, without its data. Missing with `homeostat.dev/no-log-quotes`.
+                        required:
+                          - workload
+                          - state
+                      maxItems: 3
+                      x-kubernetes-list-type: atomic
+                      description: Workloads that use the same broker or database, and serve no requests.
                     checked:
                       type: array
                       items:
@@ -1883,6 +1910,10 @@ spec:
                           minimum: 0
                           maximum: 100
                           description: Good responses among all, when the shift was found.
+                        submissions:
+                          type: string
+                          maxLength: 63
+                          description: "`Continue` or `Ended`: the responses with status 202, if they were usual."
                         corroboration:
                           type: string
                           maxLength: 448

@@ -186,6 +186,8 @@ export interface WorkerClue
     Pick<DependencyClue, 'unreadySinceMs' | 'changes'> {
   readonly type: 'Worker';
   readonly workload: WorkloadRef;
+  /** It is the failing workload itself. */
+  readonly isSubject?: true;
   readonly pods: DependencyClue['state'];
   /** Its brokers and databases in the namespace. */
   readonly stores: readonly WorkloadRef[];

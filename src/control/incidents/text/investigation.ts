@@ -4,8 +4,9 @@ import type { IncidentInvestigation } from '../../../api/incident-investigation.
 import { humanDuration } from '../../../base/domain/text/duration.ts';
 import { counted } from '../../../base/domain/text/format.ts';
 
-type Row<List extends Exclude<keyof IncidentInvestigation, 'since'>> =
-  IncidentInvestigation[List][number];
+type Row<List extends Exclude<keyof IncidentInvestigation, 'since'>> = NonNullable<
+  IncidentInvestigation[List]
+>[number];
 
 export interface Observation {
   readonly text: string;
@@ -43,6 +44,16 @@ const sourceText = wording({
   Secret: 'shared Secret',
   Release: 'same Helm release',
   Port: 'database port',
+});
+const workerText = wording({
+  Stopped: 'stopped all or one kind of its usual work',
+  Slowed: 'did much less of its usual work',
+  Busy: 'was busy with long jobs',
+  Paused: 'logged a pause, and stopped its usual work',
+  Fails: 'repeated a new error or warning',
+  Down: 'had no Ready pod',
+  Working: 'went on working',
+  Unknown: 'gave no sign of whether it works',
 });
 const unreadText = wording({
   Disabled: 'readPodLogs is not set, or --no-logs is given',
@@ -101,6 +112,11 @@ const ofDependency = (row: Row<'dependencies'>, since: string): Observation => {
   return { text: sentences.filter(Boolean).join(' ') };
 };
 
+const ofWorker = ({ workload, state, errorClass, line }: Row<'workers'>): Observation => ({
+  text: `The worker ${named(workload)} ${workerText(state)}${errorClass ? ` (${errorClass})` : ''}.`,
+  quote: line,
+});
+
 const ofChecks = ({ checked }: IncidentInvestigation): readonly Observation[] =>
   [...Map.groupBy(checked, ({ what, result }) => `${what} ${result}`).values()].map((same) => {
     const { what, result } = same[0] as Row<'checked'>;
@@ -121,6 +137,7 @@ export const observationsOf = (found: IncidentInvestigation | undefined): readon
     : [
         ...found.dependencies.map((each) => ofDependency(each, found.since)),
         ...found.errors.map(ofError),
+        ...(found.workers ?? []).map(ofWorker),
         ...found.fullClaims.map(({ workload, name }) => ({
           text: `${named(workload)} found no space on PersistentVolumeClaim ${name}.`,
         })),

@@ -17,16 +17,20 @@ import type {
   DependencyClue,
   ErrorClue,
   Investigation,
+  WorkerClue,
 } from '../../../../base/domain/diagnosis/clue.ts';
 import { beganAtMs, type Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { withholdsIn, withoutWithheldText } from './withheld.ts';
+import { errorOfWorker, STALL_TEXTS, stallOf } from './workers/stall.ts';
 
 /** Onsets that are closer than this are estimates for the same fault. */
 const SAME_FAULT_MS = 120_000;
 const MAX_ERRORS_OF_WORKLOAD = 2;
 const MAX_WORKLOADS = 3;
+
+type WorkerRow = NonNullable<IncidentInvestigation['workers']>[number];
 
 const idOf = ({ kind, name }: WorkloadRef): string => `${kind}/${name}`;
 const truncated = (text: string, length: number): string => text.slice(0, length).toWellFormed();
@@ -78,12 +82,26 @@ const dependencyRow = ({
   };
 };
 
+const workerRow = (clue: WorkerClue, onsetMs: UnixMs) => {
+  const { classes: [errorClass] = [], quote } = errorOfWorker(clue) ?? {};
+  return {
+    workload: idOf(clue.workload),
+    state: stallOf(clue, onsetMs) ?? (clue.state === 'Working' ? clue.state : 'Unknown'),
+    ...(errorClass && { errorClass }),
+    ...(quote && { line: truncated(quote, MAX.line) }),
+  };
+};
+
 export const investigationRows = (
   { clues, checked }: Omit<Investigation, 'isPending'>,
   onsetMs: UnixMs,
 ): IncidentInvestigation => {
   const cluesOfType = <T extends Clue['type']>(type: T) =>
     clues.filter((each): each is Extract<Clue, { type: T }> => each.type === type);
+  const workers = cluesOfType('Worker')
+    .filter(({ isSubject }) => !isSubject)
+    .slice(0, MAX.workers)
+    .map((each) => workerRow(each, onsetMs));
   return {
     since: timeText(onsetMs),
     errors: [...Map.groupBy(cluesOfType('Error'), ({ workload }) => workload.uid).values()]
@@ -103,6 +121,7 @@ export const investigationRows = (
       .slice(0, MAX.claims)
       .map(({ workload, claim }) => ({ workload: idOf(workload), name: claim })),
     dependencies: cluesOfType('Dependency').slice(0, MAX.dependencies).map(dependencyRow),
+    ...(workers.length > 0 && { workers }),
     checked: checked
       .slice(0, MAX.checked)
       .map((each) => ({ ...each, workload: idOf(each.workload) })),
@@ -138,6 +157,12 @@ const withEarlierState = (
   );
   const earlierState = storedRow?.earlierState ?? storedRow?.state ?? 'Ready';
   return row.state === 'Ready' && earlierState !== 'Ready' ? { ...row, earlierState } : row;
+};
+
+/** A new pod, or the end of the fault, must not erase what was wrong with a worker. */
+const withEarlierStall = (row: WorkerRow, before: IncidentInvestigation): WorkerRow => {
+  const stored = before.workers?.find(({ workload }) => workload === row.workload);
+  return stored && stored.state in STALL_TEXTS && !(row.state in STALL_TEXTS) ? stored : row;
 };
 
 /** Errors that continue say more than errors that have stopped, and those say more than none. */
@@ -200,6 +225,9 @@ const newestRows = (
     ...rows,
     since,
     dependencies: rows.dependencies.map((row) => withEarlierState(row, rowsOfThisFault)),
+    ...(rows.workers && {
+      workers: rows.workers.map((row) => withEarlierStall(row, rowsOfThisFault)),
+    }),
     probes: rows.probes.length > 0 ? rows.probes : rowsOfThisFault.probes,
     // A symptom goes on firing for a while after its fault has ended. The logs then say less, and must not replace the
     // errors that explained it.

@@ -56,6 +56,12 @@ export const withoutWithheldText = (
       const { line, ...rest } = row;
       return line !== undefined && isWithheld(row.workload) ? rest : row;
     }),
+    ...(investigation.workers && {
+      workers: investigation.workers.map((row) => {
+        const { line, ...rest } = row;
+        return line !== undefined && isWithheld(row.workload) ? rest : row;
+      }),
+    }),
     probes: investigation.probes.map((row) => {
       const { output, ...rest } = row;
       return output !== undefined && isWithheld(row.workload) ? rest : row;

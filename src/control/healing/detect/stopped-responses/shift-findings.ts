@@ -61,7 +61,7 @@ export class ShiftFindings {
   /** Takes over the finding in an open Incident. */
   recall(uid: string, { message, service, sinceMs, object, advice, shift }: Recalled): void {
     if (!shift || this.#followed.has(uid)) return;
-    const { status, formerPercent, percent, corroboration: text } = shift;
+    const { status, formerPercent, percent, submissions, corroboration: text } = shift;
     const finding: Finding = {
       reason: RESPONSES_SHIFTED,
       message,
@@ -75,6 +75,7 @@ export class ShiftFindings {
         status,
         formerShare: formerPercent / 100,
         share: percent / 100,
+        ...(submissions && { submissions: submissions === 'Continue' ? submissions : 'Ended' }),
         corroboration: text ? { type: 'Clue', text } : undefined,
       },
     };

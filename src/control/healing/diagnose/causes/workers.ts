@@ -48,7 +48,7 @@ const awaitedClues = (
     );
   return clues
     .filter((clue) => clue.type === 'Worker')
-    .filter(({ workload }) => isAwaited && workload.uid !== client.uid);
+    .filter(({ isSubject }) => isAwaited && !isSubject);
 };
 
 /** The changes of these workers are weighed like those of a backend. */

@@ -272,6 +272,7 @@ export const outageStatus = (
         status: shift.status,
         formerPercent: Math.round(100 * shift.formerShare),
         percent: Math.round(100 * shift.share),
+        ...(shift.submissions && { submissions: shift.submissions }),
         ...(shift.corroboration && {
           corroboration: shift.corroboration.text.slice(0, OUTAGE_LIMITS.message),
         }),

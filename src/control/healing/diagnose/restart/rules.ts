@@ -27,7 +27,6 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
-import { errorOfWorker } from '../../detect/investigate/workers/stall.ts';
 import { isSessionError, originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
@@ -335,10 +334,10 @@ const isWorkerBusy: Test = ({ decision }) =>
 
 /** The worker cannot reach a server, and that is none of the stores that are known to be Ready. */
 const workerLacksServer: Test = ({ decision }) => {
-  const worker = blamedWorker(decision);
-  const error = worker && errorOfWorker(worker.clue);
-  if (!error || originOf(error) !== 'Call' || error.host === undefined) return false;
-  return !worker.clue.stores.some(({ uid }) => uid === error.server?.uid);
+  const { errors = [], stores = [] } = blamedWorker(decision)?.clue ?? {};
+  return errors
+    .filter((error) => error.continues && error.host !== undefined && originOf(error) === 'Call')
+    .some(({ server }) => !stores.some(({ uid }) => uid === server?.uid));
 };
 
 interface Rule {

@@ -19,7 +19,7 @@ const ROUTINE = { seconds: 8, spanMs: 60_000, beforeMs: 30_000, lookBackMs: 300_
 const SILENCE = { ms: 45_000, longestGaps: 3, meanGaps: 10 } as const;
 /** The present, in which a routine has slowed to this part of so many expected lines. */
 const PRESENT = { ms: 60_000, part: 1 / 3, expected: 12 } as const;
-const MIN_WARNINGS = 4;
+const MIN_REPEATS = 4;
 /** CPU use has stopped if it has fallen to this part of at least so many cores. Timers keep using a little. */
 const CPU_STOP = { part: 0.1, cores: 0.02 } as const;
 
@@ -107,7 +107,7 @@ const isNewWarning = ({ isWarning, times }: LineKind, present: Present, signs: W
   return (
     isWarning &&
     wasAbsent &&
-    times.length >= MIN_WARNINGS &&
+    times.length >= MIN_REPEATS &&
     firstMs >= sinceMs &&
     lastMs >= Math.max(present.toMs - SILENCE.ms, signs.reachableMs + SILENCE.ms)
   );
@@ -179,7 +179,12 @@ export const activityOf = (signs: WorkerSigns): WorkerActivity => {
     toMs: Math.min(...tails.map(({ toMs }) => toMs)),
   };
   const kinds = tails.length > 0 ? kindsIn(signs.logs) : [];
-  const routines = kinds.flatMap((kind) => routineOf(kind, signs) ?? []);
+  const isKept = ({ key }: LineKind): boolean =>
+    tails.every(
+      ({ work }) =>
+        !work || work.droppedSeconds < MIN_REPEATS || work.kinds.some((each) => each.key === key),
+    );
+  const routines = kinds.filter(isKept).flatMap((kind) => routineOf(kind, signs) ?? []);
   return {
     ...stateOf(signs, routines, present),
     hasLeftQueue: tails.some(

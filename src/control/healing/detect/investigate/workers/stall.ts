@@ -51,14 +51,14 @@ export const changeOfWorker = ({ changes }: WorkerClue, onsetMs: UnixMs) =>
     .filter(({ atMs }) => isNear(atMs, onsetMs))
     .findLast((each) => (isDeploy(each) && !isRestartOnly(each)) || isManualScaling(each));
 
-/** Returns the error that a worker has begun to repeat. */
+/** Returns the error that a worker has begun to repeat. Without a log from before, it may be a usual one. */
 export const errorOfWorker = ({ errors, reachableMs }: WorkerClue): ErrorClue | undefined =>
   errors.find(
-    ({ continues, count, lastMs, perMinute, survivesRestart }) =>
+    ({ continues, count, lastMs, perMinute }) =>
       continues &&
       count >= MIN_ERRORS &&
       lastMs >= reachableMs + RECONNECT_MS &&
-      (perMinute.before !== null || survivesRestart),
+      perMinute.before !== null,
   );
 
 /** What is wrong with a worker, the most telling first, each as a clause that follows its name. */

@@ -22,6 +22,8 @@ export interface LineKind {
 
 export interface WorkSample {
   readonly kinds: readonly LineKind[];
+  /** A kind that is missing may have been logged in this many seconds, since only the commonest are kept. */
+  readonly droppedSeconds: number;
   /** The jobs that took long, or still have no end. */
   readonly longJobs: readonly { readonly fromMs: UnixMs; readonly toMs: UnixMs }[];
   /** When it announced a pause that it has not ended. */
@@ -63,8 +65,8 @@ const kindOf = (key: string, lines: readonly KeyedLine[]): LineKind => ({
 const jobsIn = (lines: readonly KeyedLine[]): readonly (readonly KeyedLine[])[] => {
   const ids = lines.map(({ text }) => text.match(IDS) ?? []);
   const linesOf = Map.groupBy(ids.flat(), (id) => id);
-  const isOfJob = (id: string) => 2 * (linesOf.get(id)?.length ?? 0) <= lines.length;
-  const byJob = Map.groupBy(lines, (_, index) => ids[index]?.find(isOfJob));
+  const namesJob = (id: string) => 2 * (linesOf.get(id)?.length ?? 0) <= lines.length;
+  const byJob = Map.groupBy(lines, (_, index) => ids[index]?.find(namesJob));
   byJob.delete(undefined);
   return [...byJob.values()];
 };
@@ -108,13 +110,13 @@ export const workSampleOf = (dated: readonly DatedLine[], endMs: UnixMs): WorkSa
   const kinds = [...Map.groupBy(lines, ({ key }) => key)]
     .filter(([key]) => key !== '')
     .map(([key, same]) => kindOf(key, same))
-    .sort((a, b) => b.times.length - a.times.length)
-    .slice(0, MAX.kinds);
+    .sort((a, b) => b.times.length - a.times.length);
   const announced = lines.findLast(({ text }) => PAUSE.test(text) || RESUME.test(text));
   const moved = lines.findLast(({ text }) => LEAVE.test(text) || JOIN.test(text));
   return {
     leftQueueMs: moved && LEAVE.test(moved.text) ? moved.atMs : undefined,
-    kinds: [kindOf('', lines), ...kinds],
+    kinds: [kindOf('', lines), ...kinds.slice(0, MAX.kinds)],
+    droppedSeconds: kinds[MAX.kinds]?.times.length ?? 0,
     longJobs: longJobsIn(lines, endMs),
     pausedMs: announced && !RESUME.test(announced.text) ? announced.atMs : undefined,
   };

@@ -88,8 +88,10 @@ const examine = (inquiry: Inquiry, worker: Consumer, stores: readonly Dependency
 export const examineWorkers = (inquiry: Inquiry, client: Consumer) => {
   const { peers } = inquiry;
   if (peers.isStore(client)) return [];
-  if (peers.isWorker(client) || QUEUE in client.workload.annotations)
-    return [examine(inquiry, client, storesOf(inquiry, client))];
+  if (peers.isWorker(client) || QUEUE in client.workload.annotations) {
+    const { clue, checked } = examine(inquiry, client, storesOf(inquiry, client));
+    return [{ clue: { ...clue, isSubject: true } as const, checked }];
+  }
   const candidates = peers.workersNear(client).slice(0, MAX.candidates);
   if (candidates.length === 0) return [];
   const storeUids = storesOf(inquiry, client).map(({ server }) => server?.uid);
