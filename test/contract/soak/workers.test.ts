@@ -94,3 +94,16 @@ it('stops blaming the restart of a store once its errors have turned into 409', 
   expect([status.state, hasRecovered]).toEqual([expect.not.stringMatching('Resolved'), false]);
   expect(status.diagnosis.cause?.name).not.toBe('db');
 });
+
+it('stops blaming a deploy that was undone, if requests are redirected all the same', async () => {
+  const denial = { kind: 'denial', variant: 'expired-token', service: 'web', size: 302 };
+  const { actions, recorder } = await run(VARIABLE, 330, {
+    events: [{ ...denial, atS: AT_S + 85, forS: 600 }],
+  });
+  const { uid } = recorder.incidents[0].object.metadata;
+  const { status } = recorder.incidents.findLast(
+    ({ object }: Json) => object.metadata.uid === uid,
+  ).object;
+  expect([actions.length, status.harm.recoveredAt]).toEqual([1, undefined]);
+  expect(status.diagnosis.cause?.kind).not.toBe('Rollout');
+});

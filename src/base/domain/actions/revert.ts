@@ -75,7 +75,7 @@ export interface RevertProposal {
   readonly deploy?: DeploySpan & { readonly count: number };
   /** The workloads whose pods the revert may replace, as `Kind/name`. The HealingAction's workload comes first. */
   readonly workloads?: readonly string[];
-  /** Those of them that were changed like the first, and that no Service selects. */
+  /** Those of them that were changed like the first, and serve no requests. */
   readonly workers?: readonly string[];
   /** Several workloads have the suspect setting, so a rollback of one would undo only half of the fault. */
   readonly isIndivisible?: true;

@@ -28,7 +28,7 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
-import { addressedBy } from '../../diagnose/changes/addresses.ts';
+import { Peers } from '../../detect/investigate/peers.ts';
 import {
   blamedIn,
   dependentsOf,
@@ -304,12 +304,15 @@ const takesPart = (
   return changed !== undefined || isRestarted(scope, workload);
 };
 
-/** Names the twins that no Service selects. No request fails while their pods are stopped: their work only waits. */
+/** Names the twins that are workers. No request fails while their pods are stopped: their work only waits. */
 const workersAmong = (scope: Scope, workloads: readonly WorkloadFacts[]) => {
-  const { state } = scope.context;
-  const hosts = new Set(state.services().map(({ name }) => name));
-  const hasService = addressedBy(state, scope.first.ref.namespace, { configMaps: [], hosts });
-  const workers = workloads.filter((each) => scope.likeness(each) && !hasService(each.ref.uid));
+  const workers = workloads
+    .filter((each) => scope.likeness(each))
+    .filter(({ ref }) => {
+      const peers = new Peers(scope.context.state, ref.namespace);
+      const peer = peers.find(ref.uid);
+      return peer !== undefined && peers.isWorker(peer);
+    });
   return workers.length > 0 && { workers: workers.map(({ ref }) => keyOf(ref)) };
 };
 

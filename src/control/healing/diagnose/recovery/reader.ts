@@ -3,6 +3,7 @@
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { CluesOf, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
+import { restsOnResponses } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { endOfProblem } from '../../../incidents/harm-end.ts';
@@ -109,16 +110,18 @@ const afterAlarms = async (
     remainderInLogs(endedMs) ??
     shares.map((each) => inResponses(each.name, each, known)).find(Boolean);
   const remaining = remainder && dated(remainder, known, nowMs);
-  // A trigger still fires, and decides the recovery and the cause.
-  if (update.incidentCase !== null) return remaining ? { ...update, remaining } : update;
-  if (remaining === undefined)
-    return shares.some((each) => awaitsResponses(each, nowMs - endedMs))
-      ? { ...update, recovery: COUNTING }
-      : update;
+  const hasTrigger = update.incidentCase !== null;
+  if (remaining === undefined) {
+    const waits = !hasTrigger && shares.some((each) => awaitsResponses(each, nowMs - endedMs));
+    return waits ? { ...update, recovery: COUNTING } : update;
+  }
   const isDeployLeft = workloadsOf(ports, update).some(({ keepsDeploy }) => keepsDeploy);
-  const isCauseOutdated =
+  const isOutlasted =
     remaining.type === 'Responses' && isRemoved(update, isDeployLeft, nowMs - endedMs);
-  return { ...update, remaining, isCauseOutdated, recovery: partialRecovery(remaining, nowMs) };
+  const isCauseOutdated = update.isCauseOutdated === true || isOutlasted;
+  // While a trigger fires, the Incident stays open anyway, and without a time limit.
+  const recovery = hasTrigger ? update.recovery : partialRecovery(remaining, nowMs);
+  return { ...update, remaining, isCauseOutdated, recovery };
 };
 
 /** Takes back the recovery of an Incident if harm remains. A recovery that has been reported is final. */
@@ -133,8 +136,8 @@ export const withRemainingHarm = async (
   // The logs are read during the fault too, so that they are at hand when its alarms end.
   const ofFault = errorsOfFault(update);
   const workloads = ofFault.length > 0 ? loggingWorkloads(ports, cluesOf, update) : [];
-  // A shift of responses is the remaining harm itself, for a policy that has a trigger for it.
-  const isShifted = incidentCase?.symptoms.every(({ outage }) => outage?.shift) === true;
+  // Good responses that have shifted or stopped are the remaining harm itself, seen by a trigger.
+  const isShifted = incidentCase?.symptoms.every(({ outage }) => restsOnResponses(outage)) === true;
   const ended = problems.filter(({ state }) => state !== 'Firing');
   const isFiring = recovery.state === 'Firing' || ended.length < problems.length;
   if ((isFiring && !isShifted) || ended.length === 0) return update;

@@ -15,12 +15,14 @@ const POD_FAULTS = ['Crash', 'Unavailable', 'Silent'];
  * @param sinceEndMs the time since the failures ended
  */
 export const isRemoved = (
-  { before: { diagnosis }, fix }: Update,
+  { before: { diagnosis }, fix, incidentCase }: Update,
   isDeployLeft: boolean,
   sinceEndMs: number,
 ): boolean => {
   if (diagnosis?.check === 'BackendRestarted') return true;
-  const isGone = fix?.removesCause === true || POD_FAULTS.includes(diagnosis?.cause?.kind ?? '');
+  // While a trigger fires, such a cause may be the very diagnosis of the remaining harm.
+  const arePodsBack = incidentCase === null && POD_FAULTS.includes(diagnosis?.cause?.kind ?? '');
+  const isGone = fix?.removesCause === true || arePodsBack;
   // The work that has piled up during a longer fault takes a while to drain.
   return isGone && !isDeployLeft && sinceEndMs > RECOVERY_LAG_MS;
 };
