@@ -18,7 +18,7 @@ import {
   TestSymbols,
 } from '../../../fixtures/traces/span-rows.ts';
 
-export type Signal = 'spans' | 'metrics' | 'own spans' | 'own metrics' | 'totals';
+export type Signal = 'spans' | 'metrics' | 'own spans' | 'own metrics' | 'totals' | 'nginx';
 /** `pod` is the one that was called: by default `NAMESPACE-1`; `null`: none. */
 type Respond = (
   namespace: string,
@@ -201,6 +201,13 @@ export class Edge {
     } else if (signal === 'metrics') {
       const attributes = [code, ['proxy.backend', `${namespace}-web-80@${this.provider}`] as const];
       this.#count({ claim: proxy, via: this.via, quantity: PROXY_METRIC, attributes }, count);
+    } else if (signal === 'nginx') {
+      const via = 'ingress-nginx';
+      const claim = { namespace, serviceName: 'web', polled: via, reporter: 'edge/edge-1' };
+      this.#count(
+        { claim, via, quantity: 'http.server.request.duration', attributes: [code] },
+        count,
+      );
     } else if (signal === 'totals') {
       this.#count(
         { claim: proxy, quantity: 'http.server.request.duration', attributes: [code] },

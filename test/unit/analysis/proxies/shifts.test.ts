@@ -110,32 +110,35 @@ it('finds a shift that begins with a short outage, whenever the scrapes come', (
   expect(new Set(SEEDS.slice(0, 30).map(foundAt))).toEqual(new Set([409]));
 });
 
-describe.each(['spans', 'metrics', 'own spans', 'own metrics'] as const)('from %s', (signal) => {
-  const shiftsIn = ({ engine }: Edge) =>
-    engine
-      .query({ kind: 'stopped-routes', workloadUids: [] })
-      .shifted.map(({ workload, status }) => [workload.uid, status]);
-  const partly = (namespace: string, index: number) =>
-    namespace === 'a' && index < 3 && { status: 409 };
+describe.each(['spans', 'metrics', 'nginx', 'own spans', 'own metrics'] as const)(
+  'from %s',
+  (signal) => {
+    const shiftsIn = ({ engine }: Edge) =>
+      engine
+        .query({ kind: 'stopped-routes', workloadUids: [] })
+        .shifted.map(({ workload, status }) => [workload.uid, status]);
+    const partly = (namespace: string, index: number) =>
+      namespace === 'a' && index < 3 && { status: 409 };
 
-  it("finds one tenant's shift, and its end", () => {
-    const edge = new Edge([signal]).run(200);
-    const beforeMs = edge.nowMs;
-    const isBack = (workloadUid: string) =>
-      edge.engine.query({ kind: 'good-shares', workloadUid, beforeMs, nowMs: edge.nowMs }).isBack;
-    edge.run(100, partly);
-    expect([shiftsIn(edge), edge.alarms]).toEqual([[['a', 409]], []]);
-    expect(['a', 'b', 'unknown'].map(isBack)).toEqual([false, true, null]);
-    edge.run(90);
-    expect([shiftsIn(edge), isBack('a')]).toEqual([[], true]);
-  });
+    it("finds one tenant's shift, and its end", () => {
+      const edge = new Edge([signal]).run(200);
+      const beforeMs = edge.nowMs;
+      const isBack = (workloadUid: string) =>
+        edge.engine.query({ kind: 'good-shares', workloadUid, beforeMs, nowMs: edge.nowMs }).isBack;
+      edge.run(100, partly);
+      expect([shiftsIn(edge), edge.alarms]).toEqual([[['a', 409]], []]);
+      expect(['a', 'b', 'unknown'].map(isBack)).toEqual([false, true, null]);
+      edge.run(90);
+      expect([shiftsIn(edge), isBack('a')]).toEqual([[], true]);
+    });
 
-  it('finds none in requests that come on top, which hold up no recovery either', () => {
-    const edge = new Edge([signal]).run(200);
-    const beforeMs = edge.nowMs;
-    edge.requests = 20;
-    edge.run(150, (_, index) => index >= 10 && { status: 404 });
-    const query = { kind: 'good-shares', workloadUid: 'a', beforeMs, nowMs: edge.nowMs } as const;
-    expect([shiftsIn(edge), edge.engine.query(query).isBack]).toEqual([[], true]);
-  });
-});
+    it('finds none in requests that come on top, which hold up no recovery either', () => {
+      const edge = new Edge([signal]).run(200);
+      const beforeMs = edge.nowMs;
+      edge.requests = 20;
+      edge.run(150, (_, index) => index >= 10 && { status: 404 });
+      const query = { kind: 'good-shares', workloadUid: 'a', beforeMs, nowMs: edge.nowMs } as const;
+      expect([shiftsIn(edge), edge.engine.query(query).isBack]).toEqual([[], true]);
+    });
+  },
+);
