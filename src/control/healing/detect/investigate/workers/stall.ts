@@ -75,11 +75,13 @@ export type Stall = keyof typeof STALL_TEXTS;
 
 /** Returns `undefined` if nothing is wrong with a worker, or if a store that it needs is down. */
 export const stallOf = (clue: WorkerClue, onsetMs: UnixMs): Stall | undefined => {
-  const { pods, state, reachableMs, unreadySinceMs } = clue;
+  const { pods, state, reachableMs, unreadySinceMs, hasLeftQueue, sinceMs = onsetMs } = clue;
   if (reachableMs === Infinity) return undefined;
   // An autoscaler stops a worker that has nothing to do.
   if (pods === 'Stopped') return changeOfWorker(clue, onsetMs) && 'Down';
   if (pods === 'Down') return isNear(unreadySinceMs, onsetMs) ? 'Down' : undefined;
+  // Leaving a queue is how some workers are paused. If a store has restarted since, that is the likelier reason.
+  if (state === 'Stopped' && hasLeftQueue && reachableMs < sinceMs) return 'Paused';
   if (state === 'Paused' || state === 'Busy' || state === 'Stopped') return state;
   if (clue.warns || errorOfWorker(clue)) return 'Fails';
   return state === 'Slowed' ? state : undefined;

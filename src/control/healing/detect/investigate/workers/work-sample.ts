@@ -34,6 +34,8 @@ export interface WorkSample {
 
 const MAX = { kinds: 24, words: 16, characters: 400, longJobs: 8 } as const;
 const LONG_JOB_MS = 10_000;
+/** Behind a long job, a worker may fetch many more than it has finished in the part that was read. */
+const OPEN_RATIO = 0.1;
 
 /** Words that differ between lines of one kind: those with a digit, hexadecimal ids, and parts of a date. */
 const VARIES =
@@ -72,7 +74,7 @@ const jobsIn = (lines: readonly KeyedLine[]): readonly (readonly KeyedLine[])[] 
 };
 
 /**
- * A job is open if its last line is of a kind that more lines of the job usually follow. It no longer counts once a
+ * A job is open if its last line is of a kind that more lines follow in other jobs. It no longer counts once a
  * later job has finished: it then holds nothing up, or was lost with a connection.
  */
 const longJobsIn = (lines: readonly KeyedLine[], endMs: UnixMs): WorkSample['longJobs'] => {
@@ -87,7 +89,7 @@ const longJobsIn = (lines: readonly KeyedLine[], endMs: UnixMs): WorkSample['lon
   );
   const spans = jobs.map((job) => {
     const { key, atMs: toMs } = job.at(-1) as KeyedLine;
-    const isOpen = (followed.get(key)?.length ?? 0) >= (last.get(key)?.length ?? 0);
+    const isOpen = (followed.get(key)?.length ?? 0) >= OPEN_RATIO * (last.get(key)?.length ?? 0);
     return { fromMs: job[0]?.atMs ?? toMs, toMs, isOpen, isWhole: job.length > 1 && !isOpen };
   });
   const lastFinished = spans.findLastIndex(({ isWhole }) => isWhole);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ErrorClue } from '../../../../../../src/base/domain/diagnosis/clue.ts';
+import type { ErrorClue, WorkerClue } from '../../../../../../src/base/domain/diagnosis/clue.ts';
 import { sampleOf } from '../../../../../../src/control/healing/detect/investigate/log-sample.ts';
 import type { RunLog } from '../../../../../../src/control/healing/detect/investigate/pod-logs.ts';
 import { investigationRows } from '../../../../../../src/control/healing/detect/investigate/status.ts';
@@ -10,6 +10,7 @@ import { activityOf } from '../../../../../../src/control/healing/detect/investi
 import {
   awaitsResults,
   isWaitForJob,
+  stallOf,
 } from '../../../../../../src/control/healing/detect/investigate/workers/stall.ts';
 import { Random } from '../../../../../../src/theory/series/random.ts';
 import { Namespaces, ONSET_MS, timeOf } from './namespace.ts';
@@ -99,6 +100,21 @@ describe('the activity of a worker', () => {
       const lines = [...jobs(format, 'export', -240, 0, gapS), ...job(format, 'export', 1, 600)];
       expect(activity(lines).state).toBe('Busy');
     }));
+
+  it('is busy while it only fetches jobs behind a long one', () => {
+    const fetched = jobs(celery, 'export', 0, NOW_S, () => 0.5).filter((_, at) => at % 2 === 0);
+    expect(activity([...before, ...fetched]).state).toBe('Busy');
+  });
+
+  it.each([
+    [-3_600, 'Paused'],
+    [10, 'Stopped'],
+    [Infinity, undefined],
+  ])('that has left its queue, with a broker that is Ready since %d s, is %s', (readyS, stall) => {
+    const signs = activity([...before, [0, 'INFO/MainProcess] Canceling queue default']]);
+    const clue = { ...signs, pods: 'Ready', reachableMs: ONSET_MS + 1_000 * readyS };
+    expect(stallOf(clue as WorkerClue, ONSET_MS)).toBe(stall);
+  });
 
   it('is a stop although a job was lost with the connection, once later ones have finished', () => {
     const lost = job(celery, 'export', 1, 600);
