@@ -385,6 +385,14 @@ describe('the oracles behind a shared ingress', () => {
       () => paged(withoutFixes(), 'docs', 400),
       attended,
     ],
+    [
+      'True recovery',
+      'a recovery while requests fail',
+      () =>
+        rewritten(unhealed, 'incidents', ({ status }) =>
+          Object.assign(status, { harm: { recoveredAt: status.openedAt } }),
+        ),
+    ],
   ];
 
   it('each have a planted bug', () => {

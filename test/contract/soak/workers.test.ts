@@ -2,7 +2,6 @@
 // Episodes of `npm run soak -- --workers`: a release goes back as a whole, and a recovery is reported only if it is one.
 import { expect, it } from 'vitest';
 import type { Json } from '../../soak/cluster/objects.ts';
-import { EDGE_ORACLES } from '../../soak/edge/oracles.ts';
 import type { Episode, Service } from '../../soak/episode.ts';
 import { type PlayOptions, play } from '../../soak/play.ts';
 import { withoutShifts } from '../../soak/shifts/policy.ts';
@@ -69,13 +68,6 @@ it('warns of half a release where it may only roll back, and reports no recovery
   ]);
 
   expect(status.summary.todo).toContain('helm rollback');
-
-  // The oracle notices a recovery that is claimed all the same.
-  const oracle = EDGE_ORACLES.find(({ name }) => name === 'True recovery')!;
-  const { object } = recorder.incidents.at(-1);
-  const claim = { ...object, status: { harm: { recoveredAt: 'now' } } };
-  recorder.incidents.push({ atS: AT_S + 260, object: claim });
-  expect(oracle.check(played)).toMatchObject([{ result: 'failed' }]);
 });
 
 it('escalates half a release whose responses stay shifted', async () => {
