@@ -95,6 +95,21 @@ it("asks before it restarts unready pods for a session's error, also with `autom
   expect(stage.records[0].spec.trial.suspicion).toBe('NotReady');
 });
 
+it("lets no log line start an automatic restart during a neighbor's outage", async () => {
+  const step = { name: 'try', restartWorkload: { automatic: 'WhenNotReady' } };
+  const own = { targets, triggers, actions: [step], mode: 'Auto' };
+  const { stage, faults, shares, requests } = await backendStage({ policy: own });
+  faults['web'] = () => 'ERROR accept: too many open files';
+  shares['web'] = () => 0;
+  for (const name of ['docs', 'web']) {
+    await stage.run(10);
+    for (const { process } of stage.cluster.podsOf(name)) process!.failsProbesMs = 0;
+  }
+  const isOnWeb = (request: string) => request.startsWith('try web');
+  await stage.run(150, () => requests().some(isOnWeb));
+  expect(requests().filter(isOnWeb)).toEqual([]);
+});
+
 it.each([
   ['BusyDatabase', 0.5, policy],
   [

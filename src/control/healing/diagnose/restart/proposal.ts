@@ -49,6 +49,10 @@ export interface Place {
 
 export type RestartProposal = TrialProposal & { readonly suspicion: RestartSuspicion };
 
+/** Returns whether a policy can let a trial run without approval. */
+export const mayRunAlone = ({ suspicion, singledOutBy }: RestartProposal): boolean =>
+  suspicion === 'NotReady' || singledOutBy !== undefined;
+
 /** The outages of a client that a stuck backend can cause. */
 const FAILING_POD_REASONS = ['NotReady', 'KilledByProbe', 'Crashing'];
 /** A container takes its time to crash or be killed again, so a trial watches for at least this long. */

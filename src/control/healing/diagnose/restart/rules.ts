@@ -49,7 +49,7 @@ import {
   oldestStartMs,
   trialsSinceOnset,
 } from './new-process.ts';
-import type { Place, RestartProposal } from './proposal.ts';
+import { mayRunAlone, type Place, type RestartProposal } from './proposal.ts';
 
 /** A trial that the rules have yet to allow. */
 type RestartCandidate = Place & { readonly proposal: RestartProposal };
@@ -187,7 +187,7 @@ const newProcessFails: Test = (input, candidate) => {
 /** A crash loop (`Survival`) is dated by the onset of the whole fault. */
 const followsNeighborsOutage: Test = (input, { subject, proposal }) => {
   const sinceMs = proposal.measure === 'Survival' ? input.onsetMs : beganAtMs(proposal.evidence);
-  return followsOutage(input, asSeenByClient(subject, proposal), sinceMs);
+  return followsOutage(input, asSeenByClient(subject, proposal), sinceMs, mayRunAlone(proposal));
 };
 
 /**

@@ -19,7 +19,13 @@ import { RESOURCES } from '../limits/resources.ts';
 import type { RestartFacts } from './neighbors.ts';
 import { hadUselessTrial, hasNewProcessFailed } from './new-process.ts';
 import { placesOf } from './places.ts';
-import { ofStuckUpdate, type Place, proposalAt, type RestartProposal } from './proposal.ts';
+import {
+  mayRunAlone,
+  ofStuckUpdate,
+  type Place,
+  proposalAt,
+  type RestartProposal,
+} from './proposal.ts';
 import { isCausedByEnvironment, ruleAgainst } from './rules.ts';
 import type { TrialContext, TrialProposal } from './trial-context.ts';
 
@@ -47,9 +53,8 @@ interface Outcome {
 const outcomeAt = (input: RestartFacts, place: Place): Outcome | undefined => {
   if (hadUselessTrial(input, place.subject)) return { place, rule: 'Tried' };
   const proposal = proposalAt(input, place);
-  const mayRunAlone = proposal?.suspicion === 'NotReady' || proposal?.singledOutBy !== undefined;
-  if (input.looksOverloaded && mayRunAlone) return undefined;
-  return proposal && { place, proposal, rule: ruleAgainst(input, { ...place, proposal }) };
+  if (!proposal || (input.looksOverloaded && mayRunAlone(proposal))) return undefined;
+  return { place, proposal, rule: ruleAgainst(input, { ...place, proposal }) };
 };
 
 /** Says why a fault has no trial to forbid. */
