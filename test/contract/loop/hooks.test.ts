@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { PROTECTED } from '../../../src/base/domain/cluster/marks.ts';
 import type { LogRequest } from '../../../src/base/domain/diagnosis/clue.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { NEWEST_POLICY } from '../../../tools/generate/newest-policy.ts';
@@ -175,6 +176,44 @@ it.each([
   expect(stage.cluster.templateOf('worker').spec.containers[0].image).toBe('web:1');
   expect(stage.records[0].spec.approvalReason).toMatch(
     /(?=.*Job shop-migrate)(?=.*Deployment worker)/,
+  );
+});
+
+it('reverts a web server without its protected worker, and says so', async () => {
+  const { stage, run, upgrade, outcome } = await installed(
+    (web, server) => {
+      const worker = JSON.parse(JSON.stringify(web).replaceAll('"web"', '"worker"'));
+      worker.metadata.labels = { ...worker.metadata.labels, [PROTECTED]: 'true' };
+      Object.assign(worker.spec.template.spec.containers[0], { args: ['work'], envFrom: [] });
+      server.put({ group: 'apps', resource: 'deployments' }, worker);
+    },
+    only('revert', VERSION_3),
+  );
+  stage.crashes = webCrashes;
+  upgrade(['web', 'worker'], true);
+  await run(420);
+  expect(outcome(), stage.incident.message).toEqual(healed('revert', 'PartialUndo'));
+});
+
+it('names a Job that may have migrated data, also beside a harmless hook', async () => {
+  const step = { name: 'back', rollback: { afterHook: 'RequireApproval' } };
+  const { stage, run, upgrade } = await installed(
+    (web) => {
+      web.spec.replicas = 1;
+      web.spec.strategy = { type: 'Recreate' };
+    },
+    [step],
+  );
+  stage.crashes = webCrashes;
+  const ends = [{ isHook: false }, { name: 'shop-warm', args: ['warm'] }].map((hook) =>
+    startHook(stage, hook),
+  );
+  await run(10);
+  for (const end of ends) end();
+  upgrade(['web'], false);
+  await run(240, () => stage.records.length > 0);
+  expect(stage.records[0]?.spec.approvalReason, stage.incident.message).toContain(
+    'Job shop-migrate',
   );
 });
 

@@ -25,7 +25,6 @@ import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { hasLostPages, type Outage } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
-import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { Peers } from '../../detect/investigate/peers.ts';
@@ -40,7 +39,14 @@ import { isMaintenanceSwitch } from '../../execute/shared/deploy/maintenance.ts'
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { ADAPTERS } from './adapters.ts';
 import { changesAddress, decisionsIn, nameOf, pathsOf } from './changed-objects.ts';
-import { changesWorkload, hasNewImage, isSameChange, needsUndo, type Scope } from './scope.ts';
+import {
+  changesWorkload,
+  hasNewImage,
+  isSameChange,
+  isTarget,
+  needsUndo,
+  type Scope,
+} from './scope.ts';
 
 const MAX_SUMMARY = 400;
 
@@ -64,9 +70,6 @@ const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
     scope.context.symptoms.every(({ outage }) => outage?.service === undefined);
   return needsUndo(change) && !isCosmetic;
 };
-
-const isTarget = ({ context }: Scope, { ref }: WorkloadFacts): boolean =>
-  healableIn(context.targets).some((each) => each.ref.uid === ref.uid);
 
 /**
  * Whether another workload that reads a restored ConfigMap is restarted too. It must have started with the edit, and

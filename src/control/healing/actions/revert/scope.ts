@@ -12,6 +12,7 @@
  */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { protectingMark } from '../../../../base/domain/cluster/marks.ts';
 import {
   isEdit,
   isHomeostatChange,
@@ -33,6 +34,7 @@ import { type Likeness, likenessOf } from '../../../../base/domain/diagnosis/twi
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
@@ -73,6 +75,9 @@ export const showsInRequests = ({ detector, classification }: Evidence): boolean
   detector === 'RolloutRegression'
     ? ['errors', 'slow'].includes(classification)
     : ['ErrorRate', 'Latency'].includes(detector);
+
+export const isTarget = ({ context }: Scope, { ref }: WorkloadFacts): boolean =>
+  healableIn(context.targets).some((each) => each.ref.uid === ref.uid);
 
 export class Scope {
   readonly context: ChangeContext;
@@ -141,8 +146,12 @@ export class Scope {
     // Start with the workloads at fault and their twins, and grow until the scope is complete.
     this.#sharing.add(first);
     this.workloads.add(first);
+    // A twin that may not be written stays out, and the request names it. In scope, it would rule the revert out.
+    const mayBeWritten = (workload: WorkloadFacts): boolean =>
+      isTarget(this, workload) && protectingMark(workload) === null;
     for (const each of this.#otherWorkloads())
-      if (this.isAtFault(each) || this.likeness(each)) this.workloads.add(each);
+      if (this.isAtFault(each) || (this.likeness(each) && mayBeWritten(each)))
+        this.workloads.add(each);
     while (this.#grow());
   }
 

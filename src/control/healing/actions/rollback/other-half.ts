@@ -198,6 +198,11 @@ export const possibleMigration = (plan: RollbackPlan, facts: ActionFacts & Facts
     ? undefined
     : migrationIn(plan, undoOf(plan, facts), !hasNotRun(verdictOn(facts)));
 
+/** Like `possibleMigration`, without the Jobs that `afterHook` has a warning for. */
+export const unexcusedMigration = (plan: RollbackPlan, facts: ActionFacts & Facts) =>
+  possibleMigration(plan, facts) &&
+  migrationIn(plan, withExcuses(undoOf(plan, facts), facts), !hasNotRun(verdictOn(facts)));
+
 /** Names a migration that rules the rollback out. */
 export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
   const plan = planRollback(facts);

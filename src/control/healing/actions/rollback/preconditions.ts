@@ -60,6 +60,7 @@ import {
   otherHalf,
   possibleMigration,
   stepOfOwner,
+  unexcusedMigration,
 } from './other-half.ts';
 import type { RollbackParams } from './params.ts';
 import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
@@ -162,9 +163,9 @@ const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
       'Migration',
       `has persistent data that revision ${from.number} may have changed${slowStartNote}`,
     );
-  const migration = possibleMigration(plan, facts);
   // `outageRisks` words the warning about a hook.
-  if (migration && hookWarning(undoOf(plan, facts), facts) === null)
+  const migration = unexcusedMigration(plan, facts);
+  if (migration)
     return because(
       'Migration',
       `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`,
