@@ -68,19 +68,21 @@ const reportFailure = (world: World, pod: Pod, result: Result, forMs: number): v
     report(world, pod, 'Killing', 'Container app failed liveness probe, will be restarted');
 };
 
+const probePod = (world: World, pod: Pod, nowMs: number): void => {
+  const { process } = pod;
+  if (process === null || nowMs < process.listensMs) return;
+  const { spec } = world.serviceOf(pod);
+  // The kernel accepts the connections of a TCP probe for a frozen process.
+  const result = spec.role === 'backend' ? undefined : resultOf(world, pod);
+  process.failsProbesMs = result ? Math.min(process.failsProbesMs ?? Infinity, nowMs) : Infinity;
+  if (spec.awaitsBackend)
+    process.isHeldAtStart = result !== undefined && process.isHeldAtStart !== false;
+  if (result && world.nowS % 5 === 0)
+    reportFailure(world, pod, result, nowMs - process.failsProbesMs);
+};
+
 export const runProbes = (world: World): void => {
   if (!world.episode.isAboutBackends) return;
   const nowMs = world.clock.wallMs();
-  for (const pod of world.cluster.pods.values()) {
-    const { process } = pod;
-    if (process === null || nowMs < process.listensMs) continue;
-    const { spec } = world.serviceOf(pod);
-    // The kernel accepts the connections of a TCP probe for a frozen process.
-    const result = spec.role === 'backend' ? undefined : resultOf(world, pod);
-    process.failsProbesMs = result ? Math.min(process.failsProbesMs ?? Infinity, nowMs) : Infinity;
-    if (spec.awaitsBackend)
-      process.isHeldAtStart = result !== undefined && process.isHeldAtStart !== false;
-    if (result && world.nowS % 5 === 0)
-      reportFailure(world, pod, result, nowMs - process.failsProbesMs);
-  }
+  for (const pod of world.cluster.pods.values()) probePod(world, pod, nowMs);
 };
