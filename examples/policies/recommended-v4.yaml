@@ -56,4 +56,6 @@ spec:
         fewReplicas: RequireApproval # while requests fail, also asks if a workload with one or two replicas has to stop a pod first
         workers: RequireApproval # also asks if a worker of the same release has to stop its pods first
     - { name: try-more, raiseLimit: { maxMemory: 4Gi, maxCpu: 4000m } } # asks to try a higher limit after repeated OOM kills, or when CPU is throttled
-    - { name: try-restart, restartWorkload: {} } # asks to try a new pod when all pods fail, and replaces the others if that helps
+    - name: try-restart # asks to try a new pod when all pods fail, and replaces the others if that helps
+      restartWorkload:
+        onlyPod: RequireApproval # also asks if an only pod has to stop first, once a fifth of the requests have failed for a minute

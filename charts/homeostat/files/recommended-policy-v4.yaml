@@ -74,4 +74,5 @@ actions:
       maxMemory: 4Gi
       maxCpu: 4000m
   - name: try-restart
-    restartWorkload: {}
+    restartWorkload:
+      onlyPod: RequireApproval

@@ -168,7 +168,7 @@ export const RECOMMENDED_CHANGES = `
     - try-restart
   value:
     name: try-restart
-    restartWorkload: {}
-  comment: asks to try a new pod when all pods fail, and replaces the others if
-    that helps
+    restartWorkload:
+      onlyPod: RequireApproval
+  comment: ""
 `;

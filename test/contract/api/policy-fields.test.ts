@@ -446,14 +446,14 @@ describe('every field of a HealingPolicy changes what happens', () => {
     // Those of `autoscale` have theirs in ../scaling/fields.test.ts, those of a quorum in ../quorum and ../replication,
     // those for GitOps in ../gitops, those of `unavailable` in ../loop/outages.test.ts,
     // those of rules in ../loop/rule*.test.ts,
-    // those of `revert` in ../loop/revert.test.ts, `afterHook` in ../loop/hooks.test.ts, `afterMigration` in the unit tests of `rollback`, and `metricsServerOnly` in ../loop/no-telemetry.test.ts.
+    // those of `revert` in ../loop/revert.test.ts, `afterHook` in ../loop/hooks.test.ts, `onlyPod` in ../loop/only-pod.test.ts, `afterMigration` in the unit tests of `rollback`, and `metricsServerOnly` in ../loop/no-telemetry.test.ts.
     expect(
       leaves
         .filter((path) => !symptoms.includes(path.split('.')[1] ?? ''))
         .filter(
           (path) =>
             !told.includes(path) &&
-            !/\.(autoscale|revert|quorum|moveLeader|steer|fence|reload|replaceMember|recoverQuorum)\.|\]\.triggers|runbook|addReplicas|additive|causes|waive|invariantViolated|quorumLoss|networkPartition|replicationFailure|unavailable|metricsServerOnly|rollback\.(afterMigration|afterHook|pullRequest|suspendFor|requireRecognizableFix)/.test(
+            !/\.(autoscale|revert|quorum|moveLeader|steer|fence|reload|replaceMember|recoverQuorum)\.|\]\.triggers|runbook|addReplicas|additive|causes|waive|invariantViolated|quorumLoss|networkPartition|replicationFailure|unavailable|metricsServerOnly|onlyPod|rollback\.(afterMigration|afterHook|pullRequest|suspendFor|requireRecognizableFix)/.test(
               path,
             ),
         ),

@@ -752,6 +752,12 @@ spec:
                               - Never
                               - WhenNotReady
                             description: "When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. Any other trial asks, unless the step waives TrialRestart."
+                          onlyPod:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - Refuse
+                            description: "What to do if the only pod still serves some requests, and must stop before its replacement starts. RequireApproval: under the default `minHealthy`, it asks once about a fifth of the requests have failed for a minute. Refuse (the default): `minHealthy` and its usual exceptions decide."
                         description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.
                       revert:
                         type: object

@@ -53,6 +53,8 @@ const LEAD_CHECKS = {
   NewProcessHangs: 'a new process hangs too, and the workload has one backend',
   ReplicasHang: 'probes time out in all replicas, and the workload has one backend',
   ProbeTimesOut: 'the probe of its only pod has begun to time out, and it has no known backend',
+  StaleState:
+    'the errors of a backend have ended, and the same process of the workload still fails',
   Maintenance: 'the workload responds with status 503, and nothing logs an error',
 } as const;
 
@@ -124,6 +126,11 @@ export const RESTART_CHECKS = {
     verdict: 'Wait',
     description:
       'nothing shows which replicas fail, and one that works might be stopped before its replacement starts',
+  },
+  NotWorthOutage: {
+    verdict: 'Wait',
+    description:
+      'its only pod still serves and may have to stop first, and a restart seldom helps against damaged data, a full volume or an outside service that refuses connections',
   },
   MayNotStart: {
     verdict: 'Wait',

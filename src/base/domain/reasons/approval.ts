@@ -121,7 +121,7 @@ export const APPROVAL_REASONS = {
   ServiceGap: {
     when: 'Pods stop before their replacements are Ready, or the default cooldown is skipped.',
     example: 'The strategy is `Recreate`.',
-    fields: ['revert.fewReplicas', 'revert.workers'],
+    fields: ['revert.fewReplicas', 'revert.workers', 'restartWorkload.onlyPod'],
   },
   NodeAgent: {
     when: 'Other pods of a node may depend on the pods of this DaemonSet.',

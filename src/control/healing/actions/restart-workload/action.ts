@@ -40,6 +40,7 @@ import { evict } from '../../execute/shared/writes.ts';
 import { trialGuards } from '../../execute/trial/guards.ts';
 import { asTrial } from '../../execute/trial/trial.ts';
 import { planTrial } from '../../plan/trials.ts';
+import { isWorthAnOutage } from './only-pod.ts';
 import { preconditions } from './preconditions.ts';
 import { isReplacementFirst, restartRemedy } from './remedy.ts';
 import { costOfRestart, storeReads } from './store.ts';
@@ -51,6 +52,12 @@ const params = z
       .optional()
       .describe(
         'When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. Any other trial asks, unless the step waives TrialRestart.',
+      ),
+    onlyPod: z
+      .enum(['RequireApproval', 'Refuse'])
+      .optional()
+      .describe(
+        'What to do if the only pod still serves some requests, and must stop before its replacement starts. RequireApproval: under the default `minHealthy`, it asks once about a fifth of the requests have failed for a minute. Refuse (the default): `minHealthy` and its usual exceptions decide.',
       ),
   })
   .describe(
@@ -153,6 +160,13 @@ const whyAsk = (facts: ActionFacts): Clauses => {
     ),
     because('MayBeIntended', trial?.measure === 'Backlog' && consumerDoubt(evidence)),
     { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
+    because(
+      'ServiceGap',
+      workload.desiredReplicas === 1 &&
+        facts.target.ready &&
+        !isReplacementFirst(facts) &&
+        `${workload.ref.name} is down until the new pod is Ready`,
+    ),
     jobs,
     risk,
     because(
@@ -188,7 +202,8 @@ const whyNotAlone = (facts: ActionFacts): Clauses => {
  * Returns whether the guard `minHealthy` is skipped. That is safe because a trial that stops a Ready pod first always
  * asks for approval. The first case holds under any `minHealthy`, and the later ones only under the default value.
  */
-const mayStopReadyPod = ({ plan, policy }: Parameters<typeof minHealthy.check>[0]): boolean => {
+const mayStopReadyPod = (input: Parameters<typeof minHealthy.check>[0]): boolean => {
+  const { plan, policy } = input;
   const { trial, target } = plan;
   const { evidence } = plan.diagnosis;
   const errorShare = evidence.measures['errorShare'] ?? 0;
@@ -199,6 +214,7 @@ const mayStopReadyPod = ({ plan, policy }: Parameters<typeof minHealthy.check>[0
   // A value that the user has chosen, or may have chosen, is respected.
   if (policy.kind === 'unknown' || policy.value.spec.safety.minHealthy !== DEFAULT_MIN_HEALTHY)
     return false;
+  if (isWorthAnOutage(input, policy.value)) return true;
   // No pod of a stopped consumer takes messages.
   if (trial?.suspicion === 'OneReplica' || trial?.measure === 'Backlog') return true;
   // A backend (`client` is set), or a pod that logs an error of its own, may be stopped if the harm is large enough.
@@ -234,7 +250,7 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   guards: {
     ...trialGuards,
     minHealthy: {
-      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already. Under the default value also for the one bad replica, for a consumer that has stopped, and for a backend or a pod that logs an error of its own, if ${100 * WORTH_A_RESTART} % of the requests fail or the client is down.`,
+      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already. Under the default value also for the one bad replica, for a consumer that has stopped, and for a backend or a pod that logs an error of its own, if ${100 * WORTH_A_RESTART} % of the requests fail or the client is down. With \`onlyPod: RequireApproval\` also for an only pod, once about a fifth have failed for a minute.`,
       check: (input) => (mayStopReadyPod(input) ? null : refusalOf(minHealthy.check(input))),
     },
   },

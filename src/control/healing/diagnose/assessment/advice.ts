@@ -333,6 +333,7 @@ const stepOnLead = (decision: Decision): string => {
   if (consumer) return stepOnConsumer(consumer);
   if (check === 'Frozen')
     return 'check whether its process is stopped or blocked on its disk, and restart it if that is safe';
+  if (check === 'StaleState') return 'restart it, and find out why it does not recover by itself';
   if (check === 'Maintenance')
     return 'check whether a setting or a flag file has put it into maintenance';
   if (errorClass !== undefined) return ERROR_TRAITS[errorClass].nextStep;

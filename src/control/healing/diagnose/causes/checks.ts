@@ -40,6 +40,7 @@ import {
   noSpace,
   outsideService,
   ownError,
+  staleState,
 } from './logged.ts';
 import {
   cpuLimit,
@@ -122,6 +123,7 @@ const CHECKS = {
     NewProcessHangs: newProcessHangs,
     ReplicasHang: replicasHang,
     ProbeTimesOut: probeTimesOut,
+    StaleState: staleState,
     Maintenance: maintenance,
     NotKnown: notKnown,
   } satisfies Record<LeadCheck | 'NotKnown', unknown>,

@@ -80,6 +80,12 @@ const UNIX_SOCKET = /\bunix[: ]|\.sock\b|(?:on|through|domain) socket|\[2002\] n
 export const isAboutLocalServer = (error: ErrorClue): boolean =>
   originOf(error) === 'Call' && UNIX_SOCKET.test(textOfError(error));
 
+const REFUSED_CONNECTION = /ECONNREFUSED|connection ?(?:to \S+ )?refused|actively refused/i;
+
+/** Returns whether a host has refused a new connection. It exists, so the client's address is not just outdated. */
+export const isRefusedConnection = (error: ErrorClue): boolean =>
+  originOf(error) === 'Call' && REFUSED_CONNECTION.test(textOfError(error));
+
 /**
  * How databases report a statement that they have ended. In the order of the alternatives:
  * - PostgreSQL: "canceling statement due to user request" or "due to statement timeout";

@@ -18,7 +18,7 @@ import {
   type Suspect,
 } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
-import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { AFTERMATH_MS, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { rankOfClass } from '../../../../base/domain/telemetry/logs/error-classes.ts';
 import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
@@ -52,6 +52,8 @@ export const PROBE_PROVEN_MS = 120_000;
  * start of a scrape, so the fault may have begun later, and a sample takes up to a minute to arrive.
  */
 const CPU_DUE_MS = { from: 70_000, until: 120_000 } as const;
+/** How long a sound client may take to replace the connections that its server has closed. */
+const RECONNECT_MS = 20_000;
 /** A failed call ranks after every error that gives a reason. */
 const CALL_RANK_OFFSET = 100;
 /** An error may be this many times rarer than the most frequent one. A usual error may have risen by chance. */
@@ -175,6 +177,14 @@ const followsFromShift = (
     ({ uid }) => uid === error.workload.uid,
   );
 
+/** Returns whether the client went on logging its error after another workload's error had ended. */
+const isOutlastedBy = (own: ErrorClue | undefined, error: ErrorClue): boolean => {
+  if (!own?.continues || error.continues || error.workload.uid === own.workload.uid) return false;
+  // A lost connection shows at once, while other errors may come only after a timeout.
+  const lagMs = own.classes[0] === 'ConnectionLost' ? RECONNECT_MS : AFTERMATH_MS;
+  return error.lastMs < own.lastMs - lagMs;
+};
+
 export const leadsOf = (
   fault: Fault,
   client: WorkloadRef,
@@ -189,10 +199,12 @@ export const leadsOf = (
     mustLastUntilMs(client, fault, around),
     lastRequestsMs(around, client),
   );
-  const errors = clues
+  const recentErrors = clues
     .filter((each) => each.type === 'Error')
     .filter((each) => (each.continues || each.lastMs >= lastedUntilMs) && isSignificant(each))
     .filter((each) => !followsFromShift(each, fault, client, around));
+  const own = mainErrorOf(recentErrors, client);
+  const errors = recentErrors.filter((each) => !isOutlastedBy(own, each));
   const hangs =
     ['Silent', 'Slow'].includes(fault.disturbance?.suspects[0].kind ?? '') ||
     fault.symptoms.some(detectsDelay) ||
@@ -209,7 +221,7 @@ export const leadsOf = (
     wasTried,
     hangs,
     awaitsCpu: hangs && around.nowMs < onsetMs + CPU_DUE_MS.until && lacksCpuSample,
-    own: mainErrorOf(errors, client),
+    own,
     backends: possibleBackends(around, client, errors),
   };
 };

@@ -9,9 +9,10 @@ import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
-import type { Leads } from '../model.ts';
+import { AFTERMATH_MS } from '../../../../base/domain/evidence/evidence.ts';
+import type { Backend, Leads } from '../model.ts';
 import { isNearOnset } from './backends.ts';
-import { originOf, quotesServerError } from './error-meanings.ts';
+import { isSignificant, originOf, quotesServerError } from './error-meanings.ts';
 import {
   blameSuspect,
   cluesAt,
@@ -259,6 +260,29 @@ export const backendNotReady: FollowLead = (leads) => {
   const text = `it has had no Ready pod since about when ${leads.client.name} began to fail`;
   const suspect = suspectAt(backend.server, 'Unavailable', LEAD_PROBABILITY, text);
   return blameSuspect(leads, suspect, 'nothing observes the calls to it');
+};
+
+/**
+ * Blames what the client's processes have kept from a short fault of a backend, such as dead connections or a cached
+ * failure. The backend's errors have ended, and the client's error began with them and goes on.
+ */
+export const staleState: FollowLead = (leads) => {
+  const { own, client, clues, errors, backends } = leads;
+  if (!own?.continues || own.source !== 'Log' || own.survivesRestart || leads.wasTried)
+    return undefined;
+  // Any other error says that a server fails now, or that the client still waits for one.
+  if (own.classes.length > 0 && own.classes[0] !== 'ConnectionLost') return undefined;
+  const isWell = ({ server, state }: Backend): boolean =>
+    state === 'Ready' && cluesAt(errors, 'Error', server).length === 0;
+  if (!backends.every(isWell)) return undefined;
+  const cameWithOwn = (error: ErrorClue): boolean =>
+    isSignificant(error) &&
+    error.classes.length > 0 &&
+    Math.abs(error.firstMs - own.firstMs) <= AFTERMATH_MS;
+  const backend = backends.find(({ server }) => cluesAt(clues, 'Error', server).some(cameWithOwn));
+  if (backend === undefined) return undefined;
+  const text = `it has kept failing since a short fault of ${backend.server.name}, whose errors have ended, so its process seems to hold state from that time`;
+  return blameSuspect(leads, suspectFromError(client, 'Code', own, text));
 };
 
 /**

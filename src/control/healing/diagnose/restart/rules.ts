@@ -27,7 +27,7 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
-import { isSessionError, originOf } from '../causes/error-meanings.ts';
+import { isRefusedConnection, isSessionError, originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
 import { blamedWorker } from '../causes/workers.ts';
@@ -312,6 +312,29 @@ const mayNotStartAgain: Test = ({ decision }, candidate) =>
   !canSurge(candidate) &&
   failsLessThan(FAILS_ALL, candidate);
 
+/** Returns whether the named cause is outside the pod's process, and outside the files that end with the pod. */
+const isSeldomCured: Test = (input, { subject, proposal: { pod } }) => {
+  const { lead, decision } = input;
+  const error = loggedErrorOf(input, subject);
+  if (decision?.check === 'OutsideService')
+    return error !== undefined && isRefusedConnection(error);
+  if (lead?.errorClass !== 'DamagedData' && lead?.errorClass !== 'NoSpace') return false;
+  if (pod.writableVolume || lead.party.workload?.uid !== subject.workload.ref.uid) return true;
+  // A pod without any volume has its data in its store, if it has one.
+  const { leads } = decision ?? {};
+  const hasStore = leads?.backends.some(({ server }) => isStore(leads.around, server)) === true;
+  return lead.errorClass === 'DamagedData' && hasStore && !pod.hasEmptyDir;
+};
+
+/** The access mode of a claim is not known here, and most claims are for one node. */
+const stopsOnlyPod: Test = (_, candidate) => {
+  const { subject, client, proposal } = candidate;
+  const { ready, writableVolume, exclusive } = proposal.pod;
+  const stopsFirst = !canSurge(candidate) || writableVolume !== undefined || exclusive.length > 0;
+  const stillServes = ready && failsLessThan(FAILS_ALL, candidate);
+  return !client && subject.pods.length === 1 && stillServes && stopsFirst;
+};
+
 /** Some replicas may still work, nothing shows which, and the pod would be stopped before its replacement starts. */
 const mayStopWorkingPod: Test = (input, candidate) => {
   const { subject, proposal } = candidate;
@@ -357,6 +380,7 @@ const RULES = {
   OutsideOfPods: { forbids: isOutsideOfPods },
   StoreRecovering: { forbids: isStoreRecovering },
   NewProcessFails: { forbids: newProcessFails },
+  NotWorthOutage: { appliesTo: stopsOnlyPod, forbids: isSeldomCured },
   StoreServes: { forbids: storeStillServes },
   WrongAddress: { forbids: callsGoAstray },
   DependencyDown: { forbids: followsNeighborsOutage },
