@@ -26,7 +26,7 @@ it('asks at a fifth of the requests, whatever is waived, and keeps asking at a l
   const step = { name: 'try-restart', restartWorkload: { onlyPod: 'RequireApproval' } };
   const { stage, shares, requests } = await failing(NO_FILES, 0.2, {
     mode: 'Auto',
-    actions: [{ ...step, approval: { waive: ['TrialRestart'] } }],
+    actions: [{ ...step, waive: ['TrialRestart'] }],
   });
   await stage.run(50);
   expect(requests()).toEqual([]);

@@ -121,6 +121,11 @@ const consumerDoubt = (evidence: ActionFacts['evidence']): string => {
     : `only its log or its CPU time shows that, and ${paused}, as may one that waits in a long job`;
 };
 
+const downtimeText = (facts: ActionFacts): string | null =>
+  facts.workload.desiredReplicas === 1 && facts.target.ready && !isReplacementFirst(facts)
+    ? `${facts.workload.ref.name} is down until the new pod is Ready`
+    : null;
+
 /** The reasons to ask for approval. There are none only with `automatic: WhenNotReady`, and if nothing is at risk. */
 const whyAsk = (facts: ActionFacts): Clauses => {
   const { trial, evidence, workload, policyParams } = facts;
@@ -160,13 +165,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
     ),
     because('MayBeIntended', trial?.measure === 'Backlog' && consumerDoubt(evidence)),
     { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
-    because(
-      'ServiceGap',
-      workload.desiredReplicas === 1 &&
-        facts.target.ready &&
-        !isReplacementFirst(facts) &&
-        `${workload.ref.name} is down until the new pod is Ready`,
-    ),
+    because('ServiceGap', downtimeText(facts)),
     jobs,
     risk,
     because(
