@@ -66,6 +66,17 @@ describe('a shift alone', () => {
     expect(isPaged).toBe(false);
   });
 
+  it('is not blamed on a deploy that was undone minutes before', async () => {
+    const episode = { ...shifted({}), approverS: 5 };
+    const main = mixEventOf(episode)!;
+    const deploy = { ...main, kind: 'bad-upgrade', variant: 'selector', size: 1 };
+    const events = [deploy, { ...main, atS: main.atS + 200 }];
+    const { incidents, fixes } = await outcomeOf({ ...episode, events, seconds: main.atS + 360 });
+    const { status } = incidents.findLast(({ object }) => object.status?.outage?.shift)!.object;
+    expect(fixes.at(-1)).toBe('revert Verifying');
+    expect([status?.state, status?.outage?.shift?.corroboration]).toEqual(['Open', undefined]);
+  });
+
   it.each([
     ['failing-image', ''],
     ['bad-upgrade', 'selector'],

@@ -12,7 +12,7 @@ import {
   type WorkloadChange,
 } from '../../../../base/domain/diagnosis/change.ts';
 import { touches } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
-import { isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
+import { changesSamePart, isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
 import type { Shift, StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
@@ -20,6 +20,9 @@ import { CHANGED_MS, mayBreak } from '../availability/after-change.ts';
 
 /** A proxy applies a change, or learns of a Ready pod, within this time. */
 const APPLIED_MS = 15_000;
+
+/** A shift that begins this soon after an undo may be what the undo has left of the fault. */
+const AFTER_UNDO_MS = 90_000;
 
 type State = Pick<ClusterState, 'changes' | 'podsOf' | 'routes'>;
 
@@ -112,11 +115,29 @@ export const isManualScaling = (change: WorkloadChange): boolean =>
   (change.manager.startsWith('kubectl') || isDeployTool(change.manager)) &&
   !/keda|scaler/i.test(change.manager);
 
+/**
+ * Returns whether Homeostat had undone a change well before the responses shifted, or the change is that undo. The
+ * writes of a revert may lack a field manager.
+ */
+const wasUndone = (change: WorkloadChange, { workload, sinceMs }: Shift, state: State): boolean =>
+  state.changes
+    .of(workload, sinceMs - PROGRESS_DEADLINE_MS)
+    .filter((each) =>
+      isHomeostatChange(each) ? !isRestartOnly(each) : each.isUndo && !each.manager,
+    )
+    .some(
+      (each) =>
+        changesSamePart(each, change) &&
+        each.atMs >= change.atMs &&
+        each.atMs < sinceMs - AFTER_UNDO_MS,
+    );
+
 /** Picks the change of a workload that came just before its responses shifted. An edit goes before a scaling. */
 export const changeBehind = (shift: Shift, state: State): WorkloadChange | undefined =>
-  changesBefore(state, shift.workload, shift).find(
-    (each) => changesProgram(each) || each.kind === 'Route' || each.kind === 'Service',
-  ) ?? changesBefore(state, shift.workload, shift, isManualScaling)[0];
+  changesBefore(state, shift.workload, shift)
+    .filter((each) => !wasUndone(each, shift, state))
+    .find((each) => changesProgram(each) || each.kind === 'Route' || each.kind === 'Service') ??
+  changesBefore(state, shift.workload, shift, isManualScaling)[0];
 
 /**
  * Picks the change to blame for a stop, and the workload that gets the Incident; `undefined`: no change explains it.
