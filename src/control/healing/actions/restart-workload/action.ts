@@ -81,7 +81,7 @@ const SUSPICION_TEXTS: Readonly<Record<string, string>> = {
   FailsCallers:
     'may be stuck, and a new pod would load its settings and certificates, and open its connections again',
   StuckStore: 'may be stuck, and a new pod would free its locks and sessions',
-  StuckWorker: 'seems to have stopped taking work, and a new pod would connect to its broker again',
+  StuckWorker: 'may have stopped taking work, and a new pod would connect to its broker again',
   OneReplica: 'fails while its other replicas work',
   OwnError: 'logs a new error about its own process or files',
   Failing: 'fails, and no change or dependency is known to explain it',
