@@ -141,6 +141,8 @@ export const mayBeOfRejection = (error: ErrorClue, status: number): boolean => {
   if (error.source !== 'Log') return false;
   // A line with the status is about such a request, whatever text its client has put into it.
   if (!errorClass || new RegExp(`\\b${status}\\b`).test(textOfError(error))) return true;
+  // So is a refused login, whose user name may have the words of any other class.
+  if (error.classes.includes('LoginRefused')) return true;
   const isFailedCall = ERROR_TRAITS[errorClass].origin === 'Call' && error.server !== undefined;
   return !isFailedCall && !BEYOND_REQUESTS.includes(errorClass);
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import type { Clue } from '../../../../../../src/base/domain/diagnosis/clue.ts';
+import { classifyError } from '../../../../../../src/base/domain/telemetry/logs/error-classes.ts';
 import { corroborationOf } from '../../../../../../src/control/healing/detect/stopped-responses/corroboration.ts';
 
 const [OLD_MS, AT_MS] = [1_000, 900_000];
@@ -74,6 +75,13 @@ it.each<[string, object, string | undefined, object?, object[]?]>([
   ['a read-only database', error('ReadOnly'), 'Clue'],
   ['a call to a backend that times out', error('Timeout', { server: db }), 'Clue'],
   ['a client that times out', error('Timeout'), undefined],
+  [
+    'a user name with the words of a fault',
+    error('', {
+      classes: classifyError('password authentication failed for user "no space left"'),
+    }),
+    undefined,
+  ],
   ['a refused login', error('LoginRefused', { server: db }), undefined],
   ['a line with the status', error('Unreachable', { quote: '404 /connection refused' }), undefined],
   [
