@@ -41,8 +41,8 @@ describe('parseHealingPolicy', () => {
       '`spec.frobnicate` is not a known field: expected one of mode, suspend, pauseRequests, priority, additive, targets, triggers, actions, approval, windows, safety, verify, history',
     ]);
     expect(objections(having({ triggers: [{ name: 'leak', memoryLaek: {} }] }))).toEqual([
-      '`spec.triggers[0].memoryLaek` is not a known field: expected one of name, alert, crashLoop, deadlock, errorRate, latency, livelock, logText, memoryLeak, newLogPattern, race, requestRate, rolloutRegression, slowQuery, staleRead, volumeFilling, quorumLoss, networkPartition, replicationFailure, invariantViolated, unavailable, detector',
-      '`spec.triggers[0]` must have exactly one detector: `alert`, `crashLoop`, `deadlock`, `errorRate`, `latency`, `livelock`, `logText`, `memoryLeak`, `newLogPattern`, `race`, `requestRate`, `rolloutRegression`, `slowQuery`, `staleRead`, `volumeFilling`, `quorumLoss`, `networkPartition`, `replicationFailure`, `invariantViolated`, `unavailable` or `detector`; without settings write `memoryLeak: {}`',
+      '`spec.triggers[0].memoryLaek` is not a known field: expected one of name, alert, backlog, crashLoop, deadlock, errorRate, latency, livelock, logText, memoryLeak, newLogPattern, race, requestRate, rolloutRegression, slowQuery, staleRead, volumeFilling, quorumLoss, networkPartition, replicationFailure, invariantViolated, unavailable, detector',
+      '`spec.triggers[0]` must have exactly one detector: `alert`, `backlog`, `crashLoop`, `deadlock`, `errorRate`, `latency`, `livelock`, `logText`, `memoryLeak`, `newLogPattern`, `race`, `requestRate`, `rolloutRegression`, `slowQuery`, `staleRead`, `volumeFilling`, `quorumLoss`, `networkPartition`, `replicationFailure`, `invariantViolated`, `unavailable` or `detector`; without settings write `memoryLeak: {}`',
     ]);
   });
 
