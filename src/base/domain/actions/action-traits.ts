@@ -146,6 +146,9 @@ export const isReplacement = (action: string): boolean => traitsOf(action).role 
 
 export const isUndo = (action: string): boolean => traitsOf(action).role === 'Undo';
 
+export const isTrialRestart = (action: string): boolean =>
+  traitsOf(action).role === 'Trial' && traitsOf(action).effect === 'Replaced';
+
 export const runsJob = (action: string): boolean => traitsOf(action).writes === 'Job';
 
 export const restoresTemplate = (action: string): boolean =>

@@ -4,7 +4,7 @@
 import { type HealingAction, OPEN_PHASES } from '../../../api/healing-action.ts';
 import type { IncidentOutcome, IncidentStatus } from '../../../api/incident.ts';
 import type { NewImage } from '../../../api/new-image.ts';
-import { isReplacement, traitsOf } from '../../../base/domain/actions/action-traits.ts';
+import { isReplacement, isTrialRestart } from '../../../base/domain/actions/action-traits.ts';
 import { isRefusalReason } from '../../../base/domain/actions/verdict.ts';
 import { endText as deadlineText } from '../../../base/domain/runtime/clock.ts';
 import { counted } from '../../../base/domain/text/format.ts';
@@ -52,10 +52,7 @@ const changesText = ({ status, actions }: IncidentFacts, reading: Reading): stri
   const texts = new Map([...last].map(([id, each]) => [id, `${appliedText(each)} at ${at(each)}`]));
   const [key = '', restart] = [...last].find(([id]) => isReplacement(id)) ?? [];
   const isByTrial =
-    restart === undefined &&
-    actions
-      .map((each) => traitsOf(actionIdOf(each)))
-      .some(({ role, effect }) => role === 'Trial' && effect === 'Replaced');
+    restart === undefined && actions.some((each) => isTrialRestart(actionIdOf(each)));
   if (
     !isByTrial &&
     replacements > (restart === undefined ? 0 : 1 + (restart.spec.together?.length ?? 0))

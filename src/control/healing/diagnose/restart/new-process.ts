@@ -4,6 +4,7 @@
  * not help.
  */
 
+import { isTrialRestart } from '../../../../base/domain/actions/action-traits.ts';
 import { isNotReadyYet, type PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
 import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
@@ -65,9 +66,7 @@ export const oldestStartMs = ({ pods }: TrialSubject): number => Math.min(...pod
 export const trialsSinceOnset = ({ history, onsetMs }: RestartFacts, { workload }: TrialSubject) =>
   history.filter(
     ({ workloadUid, actedAtMs, action }) =>
-      workloadUid === workload.ref.uid &&
-      (actedAtMs ?? 0) >= onsetMs &&
-      action === 'restartWorkload',
+      workloadUid === workload.ref.uid && (actedAtMs ?? 0) >= onsetMs && isTrialRestart(action),
   );
 
 export const hadUselessTrial = (input: RestartFacts, subject: TrialSubject): boolean =>
