@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { errorFieldsOf } from '../../../src/analysis/diagnosis/error-fields.ts';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
 import type { FaultKind } from '../../../src/base/domain/diagnosis/fault.ts';
+import { conclusionOf } from '../../../src/control/healing/diagnose/changes/conclusion.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 import { ACTIONS } from '../../model/shop.ts';
@@ -205,6 +206,26 @@ it('does not confirm that pods are down while they pass their probes', async () 
     );
   expect(await fail('Silent')).toEqual({ suspects: [], cause: 'stock Silent?' });
 });
+
+it.each([
+  [0.25, false],
+  [1, true],
+])(
+  'suspects the network only if most requests to the one pod fail (%d)',
+  (errorShare, isSuspected) => {
+    const pod = { facts: { ready: true }, probes: true };
+    const workload = { uid: 'stock' };
+    const symptoms = [{ subject: { workload }, symptom: {}, measures: { errorShare } }];
+    const disturbance = { suspects: [{ party: { workload } }], victims: [] };
+    const { doubt } = conclusionOf({
+      observed: { pods: [pod], symptoms, disturbance },
+      fault: { kind: 'Silent', isConfirmed: true },
+      weighed: [],
+      suspects: [],
+    } as never);
+    expect(doubt).toBe(isSuspected ? 'OneCaller' : 'SomeRequests');
+  },
+);
 
 it.each(['timed out', 'ETIMEDOUT', 'DEADLINE_EXCEEDED', 'SocketTimeoutException'])(
   'does not confirm that Ready pods are down because one caller reports %s',

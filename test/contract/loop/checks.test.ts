@@ -88,6 +88,18 @@ it.each([
   expect(await diagnosisAfter(world, 50)).toMatchObject({ check: 'VolumeFull', cause: { kind } });
 });
 
+it('names a suspected full volume in the title', async () => {
+  const world = await healthyWorld();
+  const fullClaims = [
+    { workloadUid: world.workloads.get('cart')!.uid, claim: 'data', what: 'space' },
+  ];
+  failCart(world, { suspect: { kind: 'Code' }, more: { doubt: 'it is not clear', fullClaims } });
+  expect((await diagnosisAfter(world, 50))?.doubt).toContain('full volume');
+  expect(world.server.peek(ours('incidents'))).toMatchObject([
+    { status: { title: 'Volume filling up in cart (suspected)' } },
+  ]);
+});
+
 it('confirms an overload that a proxy has measured', async () => {
   const world = await healthyWorld();
   const more = { doubt: 'it is not clear', overload: { before: 10, now: 40 } };

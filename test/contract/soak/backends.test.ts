@@ -7,6 +7,7 @@ import {
   bystanderEpisode,
   drawBackends,
   managedDatabaseEpisode,
+  onlyPodEpisode,
 } from '../../soak/backends/draw.ts';
 import { badReplica, badReplicas, stuckStore } from '../../soak/backends/events.ts';
 import { BACKEND_ORACLES } from '../../soak/backends/oracles.ts';
@@ -55,6 +56,19 @@ it.each([
   expect(checks).toContain(services.at(-1)?.role ? 'OutsideService' : 'OwnError');
   expect(recorder.actions.filter(({ isAutomatic }) => isAutomatic)).toEqual([]);
 });
+
+it.each([1, 2])(
+  'restarts the only pod that keeps a failure of its store (seed %i)',
+  async (seed) => {
+    const drawn = onlyPodEpisode(seed);
+    const { recorder } = await play({ ...drawn, seconds: drawn.events[0]!.atS + 200 });
+    expect(recorder.actions).toMatchObject([
+      { type: 'restartWorkload', service: 'web', isAutomatic: false },
+    ]);
+    const checks = recorder.incidents.map(({ object }) => object.status?.diagnosis?.check);
+    expect(checks).toContain('StaleState');
+  },
+);
 
 it('tries the only frozen replica while all requests fail, but takes that for no contrast', async () => {
   const drawn = backendEpisode(9, [badReplica, 'frozen', 'web']);

@@ -13,6 +13,7 @@ import {
   badReplica,
   badReplicas,
   besideBystander,
+  keptFailure,
   lostMember,
   managedDatabase,
   stuckCalls,
@@ -198,6 +199,16 @@ export const stuckCallsEpisode = (seed: number): Episode => {
   );
 };
 
+/** The only pod of the application, which cannot be replaced first, fails a part of its requests. */
+export const onlyPodEpisode = (seed: number): Episode => {
+  const episode = backendEpisode(seed, [keptFailure, 'after-outage', APP]);
+  const size = new Dice(seedOf(`only pod ${seed}`)).between(0.22, 0.4);
+  return {
+    ...withApplication(episode, { replicas: 1, strategy: 'recreate', probesBackend: false }),
+    events: episode.events.map((each) => ({ ...each, size })),
+  };
+};
+
 /** The application has a managed database, and its only backend in the cluster is a Redis. */
 export const managedDatabaseEpisode = (seed: number, variant: string): Episode => {
   const episode = backendEpisode(seed, [managedDatabase, variant, APP]);
@@ -245,6 +256,7 @@ export const drawBackends = (seed: number): Episode => {
     return lostMemberEpisode(seed);
   const history = new Dice(seedOf(`history ${seed}`));
   if (choice[0] === badReplicas && history.chance(0.3)) return stuckCallsEpisode(seed);
+  if (choice[0] === badReplicas && history.chance(0.25)) return onlyPodEpisode(seed);
   if ([stuckStore, stuckPooler].includes(choice[0]) && history.chance(0.2))
     return afterEarlyExits(episode, history.whole(1, 2));
   if (choice[0] === stuckStore && history.chance(0.2)) return withPatientStart(episode);

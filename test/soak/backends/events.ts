@@ -103,6 +103,17 @@ export const stuckCalls = faultKind('stuck-calls', 2, {
   }),
 });
 
+const DROPPED = fails('server closed the connection unexpectedly', undefined);
+
+/** The store refuses logins for 10 s, and the processes that run then keep failing after it is well again. */
+export const keptFailure = faultKind('kept-failure', 2, {
+  'after-outage': (world, event) => {
+    const refuses = both('database "shop" is not currently accepting connections');
+    inData(refuses)(world, { ...event, service: 'db', size: 1, forS: 10 });
+    return inPods(DROPPED)(world, event);
+  },
+});
+
 export const badData = faultKind('bad-data', 4, {
   'read-only': inData(both('cannot execute INSERT in a read-only transaction')),
   'missing-column': inData(both('column "price" of relation "items" does not exist')),

@@ -3,6 +3,7 @@
 import {
   BACKEND_KINDS,
   besideBystander,
+  keptFailure,
   lostMember,
   managedDatabase,
   stuckCalls,
@@ -122,6 +123,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     mixChange,
     intended,
     ...BACKEND_KINDS,
+    keptFailure,
     lostMember,
     stuckCalls,
     misleading,

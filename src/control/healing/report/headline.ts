@@ -255,7 +255,8 @@ const whyNoUndo = (
 
 /** A lead never confirms its cause, so the doubt does not say why no restart is even requested. */
 const withRestartRule = (headline: Headline, shown: IncidentDiagnosis | null): Headline => {
-  const rule = restsOnLead(shown?.check) ? whyNoRestart(shown?.restart) : undefined;
+  const namesRule = restsOnLead(shown?.check) || shown?.restart?.check === 'NotWorthOutage';
+  const rule = namesRule ? whyNoRestart(shown?.restart) : undefined;
   return rule ? { ...headline, message: rule } : headline;
 };
 

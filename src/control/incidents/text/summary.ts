@@ -145,7 +145,8 @@ const generalTitle = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => 
     const isElsewhere =
       cause.workloadUid !== uid && cause.name !== name && cause.percent >= LIKELY_PERCENT;
     // A contradiction weakens a confirmed cause, and must not put a mere guess into the title.
-    if (doubt === contradiction || release || isElsewhere || cause.errorClass || cause.pod)
+    const isSpecific = cause.errorClass || cause.pod || cause.kind === 'Volume';
+    if (doubt === contradiction || release || isElsewhere || isSpecific)
       return `${fault} (suspected)`;
   }
   if ('invariantRef' in spec) return `Invariant ${spec.invariantRef.name} violated in ${name}`;

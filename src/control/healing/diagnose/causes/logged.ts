@@ -9,7 +9,6 @@ import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
-import { AFTERMATH_MS } from '../../../../base/domain/evidence/evidence.ts';
 import type { Backend, Leads } from '../model.ts';
 import { isNearOnset } from './backends.ts';
 import { isSignificant, originOf, quotesServerError } from './error-meanings.ts';
@@ -26,6 +25,7 @@ import {
   storeBehind,
   suspectFromError,
 } from './leads.ts';
+import { FULL_VOLUME_DOUBT } from './measured.ts';
 import { failsByItself } from './own-errors.ts';
 import { type OutsideServer, outsideServerOf, serverOf } from './servers.ts';
 import { declaredBackendsOf, isStore, onsetOf, suspectAt } from './surroundings.ts';
@@ -68,7 +68,7 @@ export const noSpace: FollowLead = (leads) => {
   if (volume === undefined) return undefined;
   const text = `volume ${volume.claim} has no space left`;
   const suspect = suspectAt(volume.workload, 'Volume', LEAD_PROBABILITY, text);
-  const doubt = logged ? ONLY_LOGS : 'a full volume need not fail requests';
+  const doubt = logged ? ONLY_LOGS : FULL_VOLUME_DOUBT;
   return blameSuspect(leads, { ...suspect, errorClass: 'NoSpace' }, doubt);
 };
 
@@ -275,11 +275,15 @@ export const staleState: FollowLead = (leads) => {
   const isWell = ({ server, state }: Backend): boolean =>
     state === 'Ready' && cluesAt(errors, 'Error', server).length === 0;
   if (!backends.every(isWell)) return undefined;
-  const cameWithOwn = (error: ErrorClue): boolean =>
-    isSignificant(error) &&
+  // A short fault leaves few lines, which count if the client has logged the same error.
+  const isRepeatedByClient = ({ classes: [errorClass] }: ErrorClue): boolean =>
+    cluesAt(clues, 'Error', client).some(({ classes }) => classes[0] === errorClass);
+  // Of a busy log only the end is read, so the first of the client's errors may be unknown, and the onset stands for it.
+  const cameAtOnset = (error: ErrorClue): boolean =>
+    (isSignificant(error) || isRepeatedByClient(error)) &&
     error.classes.length > 0 &&
-    Math.abs(error.firstMs - own.firstMs) <= AFTERMATH_MS;
-  const backend = backends.find(({ server }) => cluesAt(clues, 'Error', server).some(cameWithOwn));
+    isNearOnset(error.firstMs, leads.fault);
+  const backend = backends.find(({ server }) => cluesAt(clues, 'Error', server).some(cameAtOnset));
   if (backend === undefined) return undefined;
   const text = `it has kept failing since a short fault of ${backend.server.name}, whose errors have ended, so its process seems to hold state from that time`;
   return blameSuspect(leads, suspectFromError(client, 'Code', own, text));

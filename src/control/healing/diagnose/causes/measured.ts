@@ -52,10 +52,12 @@ export const proxyPassesOn: Check = (fault) => {
   };
 };
 
+export const FULL_VOLUME_DOUBT = 'a full volume need not fail requests';
+
 /**
  * Adds a full volume of the first suspect to the fault. Some volumes are always full, so this confirms no cause. A
  * confirmed cause or a crash keeps its kind, and gains the volume as its second sign. Any other fault gets the kind
- * `Volume`, and keeps its doubt.
+ * `Volume`, and stays in doubt.
  */
 export const volumeFull: Check = (fault) => {
   const [{ party, kind, signs }] = fault.suspects;
@@ -67,7 +69,8 @@ export const volumeFull: Check = (fault) => {
   const isConfirmed = fault.doubt === null;
   if (isConfirmed || kind === 'Crash')
     return withFirst(fault, { signs: signs.toSpliced(1, 0, ...volumeSigns) });
-  return withFirst(fault, { kind: 'Volume', signs: [...volumeSigns, ...signs] });
+  const blamed = withFirst(fault, { kind: 'Volume', signs: [...volumeSigns, ...signs] });
+  return { ...blamed, doubt: FULL_VOLUME_DOUBT };
 };
 
 /** Confirms a rise of requests as the cause, if the analysis has found that the rise explains the fault. */

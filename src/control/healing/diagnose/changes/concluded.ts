@@ -39,6 +39,8 @@ const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string
     `Job ${job} may have migrated the data for this release, so the previous version may fail too, and a rollback is not safe`,
   OneCaller: () =>
     'its pods are Ready and only one caller fails, so DNS or the network could explain it too',
+  SomeRequests: () =>
+    'its pod serves most requests, so the others may be waiting for a lock or for something that it calls',
   OnlyDifferent: () =>
     'its requests only take other steps than before, as they also do once a cache is warm',
 };

@@ -19,6 +19,7 @@ import {
 } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
 import { isNamedMigration } from '../../../../base/domain/diagnosis/migration.ts';
+import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { callersIn, type Observed } from './fault.ts';
 import type { SecretsToCheck } from './secrets.ts';
 
@@ -34,6 +35,7 @@ export type Doubt =
   | 'Migrated'
   | 'ReleaseMigrated'
   | 'OneCaller'
+  | 'SomeRequests'
   | 'OnlyDifferent';
 
 /** Without any field, the cause is the one that the analysis has found. */
@@ -165,6 +167,18 @@ const mayBeUp = ({ observed: { pods, disturbance }, fault }: Input): boolean =>
   pods.every(({ facts, probes }) => facts.ready && (probes || hasError(fault, 'Timeout'))) &&
   callersIn(disturbance).length <= 1;
 
+/** Below this share of failed requests, the others show that the way to the pod works. */
+const MOST_REQUESTS = 0.5;
+
+/** Returns whether the suspect has one pod, which serves most requests. With several, the way to one of them may fail. */
+const servesMostRequests = ({ observed: { pods, symptoms, disturbance } }: Input): boolean =>
+  pods.length === 1 &&
+  symptoms.some(
+    (each) =>
+      subjectKey(each) === disturbance?.suspects[0].party.workload?.uid &&
+      (each.measures['errorShare'] ?? 1) < MOST_REQUESTS,
+  );
+
 /**
  * Returns whether the suspect's requests merely take other steps than before. That can be harmless, as when a cache
  * is warm.
@@ -191,7 +205,8 @@ export const conclusionOf = (input: Input): Conclusion => {
     isNamedMigration(`${name} ${images}`),
   )?.name;
   if (migration && hasBadStatements(fault)) return { ...conclusion, migration, doubt: 'Migrated' };
-  if (fault.isConfirmed && mayBeUp(input)) return { ...conclusion, doubt: 'OneCaller' };
+  if (fault.isConfirmed && mayBeUp(input))
+    return { ...conclusion, doubt: servesMostRequests(input) ? 'SomeRequests' : 'OneCaller' };
   if (fault.isConfirmed && isOnlyDifferent(input))
     return { ...conclusion, doubt: 'OnlyDifferent', overrules: true };
   return { ...conclusion, ...withdrawRefutedEdit(input) };

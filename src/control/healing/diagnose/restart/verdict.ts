@@ -7,6 +7,7 @@
  * and rules.ts may forbid that trial. The first place that is not ruled out for good gets the verdict.
  */
 
+import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
 import {
   RESTART_CHECKS,
   type RestartCheck,
@@ -57,6 +58,11 @@ const outcomeAt = (input: RestartFacts, place: Place): Outcome | undefined => {
   return { place, proposal, rule: ruleAgainst(input, { ...place, proposal }) };
 };
 
+const isOnlyPodServing = ({ pods, symptoms }: RestartFacts): boolean =>
+  pods.length === 1 &&
+  pods.every(({ ready }) => ready) &&
+  symptoms.some(({ measures }) => (measures['errorShare'] ?? 1) < FAILS_ALL);
+
 /** Says why a fault has no trial to forbid. */
 const whyNoTrial = (input: RestartFacts): RestartCheck => {
   const named = input.lead?.party.workload;
@@ -65,6 +71,8 @@ const whyNoTrial = (input: RestartFacts): RestartCheck => {
   // A backend with Ready pods lacks only a symptom of its client by which to measure the trial.
   if (subject && named?.uid !== input.decision?.leads?.client.uid)
     return subject.pods.every(({ ready }) => ready) ? 'FewErrors' : 'DependencyDown';
+  if (input.disturbance?.suspects[0].kind === 'Volume' && isOnlyPodServing(input))
+    return 'NotWorthOutage';
   return hasNewProcessFailed(input, input) ? 'NewProcessFails' : 'NoSuspicion';
 };
 
