@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads who else uses the volume claims on which an action would start pods. */
 import type { Fact } from '../../../../base/domain/actions/fact.ts';
-import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
+import { CRON_JOBS, JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
 import {
   type ClaimUse,
   claimsOfPod,
@@ -29,7 +29,7 @@ const isRoutine = (job: unknown, { read }: ActionFacts): boolean => {
     releaseTraits(null, at(each, 'spec', 'template')).images.map(repositoryOf),
   );
   return (
-    (isHook(job) || controllerOf(job)?.kind === 'CronJob') &&
+    (isHook(job) || controllerOf(job)?.kind === CRON_JOBS.kind) &&
     ofJob.some((each) => ofWorkload.includes(each)) &&
     !COPIES_DATA.test(`${textAt(job, 'metadata', 'name')} ${commandsOf(job)}`)
   );

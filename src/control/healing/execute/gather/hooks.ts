@@ -3,6 +3,7 @@
 
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import { type Fact, known } from '../../../../base/domain/actions/fact.ts';
+import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
 import { isRecentAt, type SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
 import { isTotal } from '../../../../base/domain/evidence/outage.ts';
 import { controllerOf, observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -37,7 +38,7 @@ const runOf = async (
 ): Promise<JobRun> => {
   const own = listed.filter((pod) => {
     const owner = controllerOf(pod);
-    return owner?.kind === 'Job' && owner.name === job.name;
+    return owner?.kind === JOBS.kind && owner.name === job.name;
   });
   const pods = own.flatMap((pod) => observedPod(pod)?.facts ?? []);
   const hasSucceeded = pods.some(({ phase }) => phase === 'Succeeded');
