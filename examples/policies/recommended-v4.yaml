@@ -31,8 +31,8 @@ spec:
     - { name: loops, livelock: {} }
     - { name: leak, memoryLeak: {} }
     - { name: queues, backlog: {} } # watches the queues that a workload names in homeostat.dev/queue or in a KEDA ScaledObject; every fix asks
-    # Add this if your Collector sends volume metrics (examples/collector/volumes.yaml):
-    # - { name: volumes, volumeFilling: {} }
+    - { name: volumes, volumeFilling: { optional: true } } # reports volumes that are filling, where Prometheus or a Collector has their metrics
+    - { name: alerts, alert: { severities: [critical], reportOnly: true } } # lists critical alerts in the Incident of their workload, or opens one, with the chart value alertmanager.url
     # race and staleRead only report: see data-consistency.yaml.
     # requestRate and newLogPattern are left out: they also fire when no request is harmed.
   actions:

@@ -9,6 +9,7 @@ import { MAX_FAULT_KEY } from '../base/domain/diagnosis/open-fault.ts';
 import { UNAVAILABLE } from '../base/domain/evidence/outage.ts';
 import type { IncidentReason } from '../base/domain/reasons/status.ts';
 import { workloadRefSchema } from './healing-action.ts';
+import { incidentAlertsSchema } from './incident-alerts.ts';
 import { incidentChangesFields } from './incident-changes.ts';
 import { incidentConcurrencySchema } from './incident-concurrency.ts';
 import { incidentCourseFields } from './incident-course.ts';
@@ -337,6 +338,7 @@ export const incidentStatusSchema = z.object({
       'Set if the problem is over, but `outcome` may not say why. ChangesNotObserved: a fix may have been missed. FixUnknown: what ended it was not determined.',
     ),
   problems: problemsSchema.optional(),
+  alerts: incidentAlertsSchema.optional(),
   crashLog: crashLogSchema.optional(),
   investigation: investigationSchema.optional(),
   harm: incidentHarmSchema.optional(),

@@ -30,6 +30,7 @@ const DIRECT_TESTS: Readonly<Record<string, readonly string[]>> = {
   'test/contract/loop/named-cause.test.ts': ['BusyDatabase', 'NoTarget', 'MayNotStart'],
   'test/contract/loop/only-pod.test.ts': ['NotWorthOutage', 'StaleState'],
   'test/contract/soak/stuck-workers.test.ts': ['WorkerStalled', 'WorkerBusy', 'WorkerLacksServer'],
+  'test/contract/soak/queues.test.ts': ['QueueStalled'],
   'test/contract/loop/backends.test.ts': ['BackendRejects', 'NewProcessHangs'],
   'test/contract/loop/quiet-faults.test.ts': ['StatementsWait', 'BackendBusy', 'Maintenance'],
   'test/contract/loop/shared-slowness.test.ts': ['SharedSlowness'],

@@ -106,6 +106,8 @@ export interface Service {
   readonly worksFor?: string;
   /** With `worksFor`: its annotation names a queue, which this exports. The application's clients wait for no results. */
   readonly queue?: QueueExporter | undefined;
+  /** With `queue`: a pod that turns deaf is frozen, and keeps its connection and the messages that it has fetched. */
+  readonly freezes?: boolean;
   /** It works in an emptyDir. */
   readonly hasScratch?: boolean;
   readonly strategy: 'default' | 'surge' | 'in-place' | 'recreate';

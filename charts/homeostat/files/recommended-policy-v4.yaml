@@ -50,6 +50,14 @@ triggers:
     memoryLeak: {}
   - name: queues
     backlog: {}
+  - name: volumes
+    volumeFilling:
+      optional: true
+  - name: alerts
+    alert:
+      severities:
+        - critical
+      reportOnly: true
 actions:
   - name: back
     rollback:

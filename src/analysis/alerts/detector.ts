@@ -8,6 +8,7 @@ import {
   type SeenAlert,
   UNEVALUATED_TEXTS,
 } from '../../base/domain/evidence/alert.ts';
+import { REPORT_ONLY } from '../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Alert } from '../../base/domain/telemetry/polled.ts';
 import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../triggers/symptom.ts';
@@ -95,6 +96,10 @@ class AlertWatch implements Watch {
     this.#params = given;
   }
 
+  appliesTo({ use, workload }: WorkloadView, nowMs: UnixMs): boolean {
+    return !this.#params.reportOnly || use(AlertStore).in(workload.namespace, nowMs) !== null;
+  }
+
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     const { use, workload } = view;
     const known = use(AlertStore).in(workload.namespace, nowMs);
@@ -147,7 +152,10 @@ class AlertWatch implements Watch {
     for (const { seen } of own)
       if (this.#fired.size < MAX_LISTED_ALERTS) this.#fired.add(seen.name);
     this.#presentMs = readMs;
-    return present(own[0], own, nowMs);
+    const finding = present(own[0], own, nowMs);
+    return this.#params.reportOnly
+      ? { ...finding, measures: { ...finding.measures, ...REPORT_ONLY } }
+      : finding;
   }
 
   /**

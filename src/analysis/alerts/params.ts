@@ -37,6 +37,12 @@ const fields = z
       .describe(
         "Lets a rule act without approval on the series of another program. Target: every alert that matches is about the policy's one target, even with the `pod` of a broker or an exporter. Backend: an alert on a proxy's series is about the workload behind the route.",
       ),
+    reportOnly: z
+      .boolean()
+      .optional()
+      .describe(
+        'If true, an alert is listed in the Incident of its workload, and opens one only if there is none. No diagnosis or action depends on it, not even a rule. Without Alertmanager the trigger does nothing. Defaults to false.',
+      ),
   })
   .describe('Watches for alerts in Alertmanager. Needs the chart value `alertmanager.url`.');
 

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { containerKey } from '../../base/domain/cluster/entity.ts';
-import { type Evidence, subjectKey, type TriggerRef } from '../../base/domain/evidence/evidence.ts';
+import {
+  type Evidence,
+  isReportOnly,
+  subjectKey,
+  type TriggerRef,
+} from '../../base/domain/evidence/evidence.ts';
 import type { Binding } from '../../base/domain/messages/analysis.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
@@ -137,8 +142,9 @@ export class BoundTrigger {
     return [...this.#newest.values()];
   }
 
+  /** Leaves out what is only reported. */
   firing(): readonly Evidence[] {
-    return this.evidence().filter(({ firing }) => firing);
+    return this.evidence().filter((each) => each.firing && !isReportOnly(each));
   }
 
   /** Lists the uid of each watched workload, and whether there is enough data to evaluate it. */

@@ -110,7 +110,7 @@ export type Recheck = (
 export interface Watch extends Pick<BoundDetector, 'save' | 'restore'> {
   look(view: WorkloadView, nowMs: UnixMs): Finding;
   /** False: the workload has nothing to watch, and gets no evidence unless it has had some. Missing: true. */
-  appliesTo?(view: WorkloadView): boolean;
+  appliesTo?(view: WorkloadView, nowMs: UnixMs): boolean;
   /**
    * Returns the check for the end of a fault that a previous process found. Missing or `null`: the first `fine` is
    * enough, even from a detector without history.
@@ -263,7 +263,7 @@ class BoundWatch implements BoundDetector {
     const staying = all.filter(({ podLeaving }) => podLeaving !== true);
     const containers = staying.length > 0 ? staying : all;
     const own = workloadView(view.use, view.workload, containers);
-    if (this.#reported === undefined && this.#watch.appliesTo?.(own) === false) return [];
+    if (this.#reported === undefined && this.#watch.appliesTo?.(own, nowMs) === false) return [];
     const finding = this.#find(own, faults, nowMs);
     const subject = subjectOf(containers, finding, this.#reported?.subject);
     if (finding.state === 'firing')

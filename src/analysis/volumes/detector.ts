@@ -96,8 +96,10 @@ const savedSchema = z.array(
 class VolumeWatch implements Watch {
   readonly #volumes = new Map<string, Volume>();
   readonly #limits: VolumeLimits;
+  readonly #isOptional: boolean;
 
-  constructor(limits: VolumeLimits) {
+  constructor(limits: VolumeLimits, isOptional: boolean) {
+    this.#isOptional = isOptional;
     this.#limits = limits;
   }
 
@@ -121,6 +123,10 @@ class VolumeWatch implements Watch {
       // A full volume is detected without history, so it fires again.
       return fault.classification === 'full' ? isKnownAgain(seen, nowMs) : hasStopped(volume.fill);
     };
+  }
+
+  appliesTo(view: WorkloadView, nowMs: UnixMs): boolean {
+    return !this.#isOptional || RESOURCES.some(({ all }) => podLevels(view, all, nowMs).length > 0);
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
@@ -187,9 +193,15 @@ export const volumeFilling = defineSymptom({
         .describe(
           `Fire at this usage, whether or not it is growing. Defaults to ${DEFAULTS.fullPercent}.`,
         ),
+      optional: z
+        .boolean()
+        .optional()
+        .describe(
+          'If true, a workload without volume metrics is left out, and does not count as lacking data. Defaults to false.',
+        ),
     })
     .describe('Watches for volumes that run out of space or inodes.'),
   reference: 'Sen 1968 (trend), Huber 1981 (regression)',
-  watch: ({ horizon = DEFAULTS.horizon, fullPercent = DEFAULTS.fullPercent }) =>
-    new VolumeWatch({ horizonMs: durationMs(horizon), fullShare: fullPercent / 100 }),
+  watch: ({ horizon = DEFAULTS.horizon, fullPercent = DEFAULTS.fullPercent, optional = false }) =>
+    new VolumeWatch({ horizonMs: durationMs(horizon), fullShare: fullPercent / 100 }, optional),
 });

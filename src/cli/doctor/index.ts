@@ -35,6 +35,7 @@ import { traces } from './traces.ts';
 import { trials } from './trials.ts';
 import { unfinished } from './unfinished.ts';
 import { unmatchedTraffic } from './unmatched-traffic.ts';
+import { workers } from './workers.ts';
 
 /** Every check, in the order in which things must be fixed. */
 export const checks: readonly Check[] = [
@@ -56,6 +57,7 @@ export const checks: readonly Check[] = [
   unmatchedTraffic,
   telemetry,
   traces,
+  workers,
   clocks,
   concurrency,
   unfinished,

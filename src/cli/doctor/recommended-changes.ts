@@ -81,6 +81,26 @@ export const RECOMMENDED_CHANGES = `
   comment: watches the queues that a workload names in homeostat.dev/queue or in a
     KEDA ScaledObject; every fix asks
 - path:
+    - triggers
+    - volumes
+  value:
+    name: volumes
+    volumeFilling:
+      optional: true
+  comment: reports volumes that are filling, where Prometheus or a Collector has
+    their metrics
+- path:
+    - triggers
+    - alerts
+  value:
+    name: alerts
+    alert:
+      severities:
+        - critical
+      reportOnly: true
+  comment: lists critical alerts in the Incident of their workload, or opens one,
+    with the chart value alertmanager.url
+- path:
     - actions
     - back
     - rollback

@@ -59,7 +59,7 @@ export class Broker {
   /** Plays one second. */
   step(): void {
     const world = this.#world;
-    const { name, calls, queue: exporter } = this.#worker;
+    const { name, calls, queue: exporter, freezes } = this.#worker;
     const pods = world.cluster.podsOf(name).filter((pod) => world.isUp(pod) && !pod.program.isBad);
     const troubles = pods.map((pod) => troubleIn(world, pod));
     const count = (...some: readonly (string | undefined)[]): number =>
@@ -74,15 +74,16 @@ export class Broker {
       this.#length -= finished;
       this.#done += finished;
     }
+    const frozen = freezes ? count('deaf') : 0;
     if (!isDue(world, world.episode.intervals.scrapeS, 'broker')) return;
     const active = Math.min(
       Math.floor(this.#length),
-      PREFETCH * count('long-job', 'slow-receiver'),
+      PREFETCH * (frozen + count('long-job', 'slow-receiver')),
     );
     const counts = {
       waiting: Math.floor(this.#length) - active,
       active,
-      consumers: pods.length - count('deaf', 'one-queue', 'paused'),
+      consumers: pods.length + frozen - count('deaf', 'one-queue', 'paused'),
       done: Math.floor(this.#done),
       isPaused: count('paused') > 0,
     };

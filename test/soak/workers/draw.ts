@@ -36,6 +36,7 @@ export const drawWorkers = (seed: number, variant?: string): Episode => {
   const choice = OF_WORKER.find((each) => each[1] === variant) ?? choiceOf(seed);
   const dice = new Dice(seedOf(`workers ${seed}`));
   const isStuck = ['deaf', 'one-queue'].includes(choice[1]);
+  const queue = variant ? undefined : queueOf(seed);
   const base = backendEpisode(seed, choice);
   const drawn = base.services.find(({ name }) => name === APP)!;
   const application: Service = {
@@ -47,7 +48,8 @@ export const drawWorkers = (seed: number, variant?: string): Episode => {
     ...application,
     name: WORKER,
     worksFor: APP,
-    queue: variant ? undefined : queueOf(seed),
+    queue,
+    freezes: queue === 'rabbitmq' && choice[1] === 'deaf',
     rps: 0,
     probes: 'none',
     hasBudget: false,

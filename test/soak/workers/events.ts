@@ -89,6 +89,8 @@ const troubleOf = ({ variant }: Event, isIn: (pod: Pod) => boolean) => {
 const turnsDeaf: Cause = (world, event) => {
   const pods = () => world.cluster.podsOf(event.service);
   const processes = pods().map(({ process }) => process);
+  if (world.live(event.service).spec.freezes)
+    for (const each of processes) if (each) each.frozenMs = world.clock.wallMs();
   const isIn = ({ process }: { process: unknown }) => processes.some((each) => each === process);
   world.live(event.service).defects.add(troubleOf(event, isIn));
   world.at(

@@ -344,6 +344,9 @@ spec:
                               - Target
                               - Backend
                             description: "Lets a rule act without approval on the series of another program. Target: every alert that matches is about the policy's one target, even with the `pod` of a broker or an exporter. Backend: an alert on a proxy's series is about the workload behind the route."
+                          reportOnly:
+                            type: boolean
+                            description: If true, an alert is listed in the Incident of its workload, and opens one only if there is none. No diagnosis or action depends on it, not even a rule. Without Alertmanager the trigger does nothing. Defaults to false.
                         description: Watches for alerts in Alertmanager. Needs the chart value `alertmanager.url`.
                         x-kubernetes-validations:
                           - rule: "!has(self.about) || self.about != 'Target' || (has(self.names) && !has(self.workloadLabel))"
@@ -545,6 +548,9 @@ spec:
                             minimum: 1
                             maximum: 100
                             description: Fire at this usage, whether or not it is growing. Defaults to 95.
+                          optional:
+                            type: boolean
+                            description: If true, a workload without volume metrics is left out, and does not count as lacking data. Defaults to false.
                         description: Watches for volumes that run out of space or inodes.
                       quorumLoss:
                         type: object
@@ -795,7 +801,7 @@ spec:
                             enum:
                               - RequireApproval
                               - Refuse
-                            description: "What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse."
+                            description: "What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, or has a queue that does not drain, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse."
                           restartPods:
                             type: boolean
                             description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.

@@ -1457,7 +1457,7 @@ spec:
                           enum:
                             - RequireApproval
                             - Refuse
-                          description: "What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse."
+                          description: "What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, or has a queue that does not drain, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse."
                         restartPods:
                           type: boolean
                           description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.

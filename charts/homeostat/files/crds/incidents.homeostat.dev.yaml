@@ -388,6 +388,27 @@ spec:
                   maxItems: 64
                   x-kubernetes-list-type: atomic
                   description: The problems in this namespace that belong to the Incident. That of a leak lists only those that fire.
+                alerts:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        description: The name of the alert.
+                      workload:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: The workload that it is about.
+                    required:
+                      - name
+                      - workload
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
+                  description: The alerts of triggers with `reportOnly` that have fired during this Incident.
                 crashLog:
                   type: object
                   properties:

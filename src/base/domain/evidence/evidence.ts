@@ -111,6 +111,12 @@ export const UNANSWERED = 'unanswered';
 export const isReportedByCallers = ({ classification }: Evidence): boolean =>
   classification === UNANSWERED;
 
+/** The measure in the evidence of a trigger with `reportOnly`. */
+export const REPORT_ONLY = { reportOnly: 1 } as const;
+
+/** No diagnosis and no action may depend on such evidence. */
+export const isReportOnly = ({ measures }: Evidence): boolean => measures['reportOnly'] === 1;
+
 /** The measure that an {@link UNANSWERED} symptom has if the calls fail at once instead of hanging. */
 export const REFUSED = { refused: 1 } as const;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Holds the evidence that the analysis and the other detectors produce, for the stages that follow. */
 
-import { type Evidence, subjectKey } from '../../../base/domain/evidence/evidence.ts';
+import { type Evidence, isReportOnly, subjectKey } from '../../../base/domain/evidence/evidence.ts';
 import { sharingParts } from '../../../base/domain/runtime/shared-parts.ts';
 
 /** What a policy watches. Evidence about anything else is outdated. */
@@ -78,8 +78,17 @@ export class EvidenceStore {
     return [...byPolicy].flatMap((stored) => [...(stored?.rows.values() ?? [])]);
   }
 
-  /** Returns the firing evidence of a policy. */
+  /** Returns the firing evidence of a policy, without what is only reported. */
   firing(policyUid: string): readonly Evidence[] {
+    return this.#firing(policyUid).filter((each) => !isReportOnly(each));
+  }
+
+  /** Returns the rest of it. */
+  onlyReported(policyUid: string): readonly Evidence[] {
+    return this.#firing(policyUid).filter(isReportOnly);
+  }
+
+  #firing(policyUid: string): readonly Evidence[] {
     return [...(this.#byPolicy.get(policyUid)?.firing.values() ?? [])];
   }
 

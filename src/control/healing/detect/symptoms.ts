@@ -26,3 +26,10 @@ export const firingSymptoms = (
   watched: readonly WatchedPolicy[],
 ): readonly Evidence[] =>
   watched.flatMap(({ policy }) => symptomsAmong(store.firing(policy.metadata.uid), policy));
+
+/** Lists the firing alerts of triggers with `reportOnly`, which are no symptoms. */
+export const reportedAlerts = (
+  store: EvidenceStore,
+  watched: readonly WatchedPolicy[],
+): readonly Evidence[] =>
+  watched.flatMap(({ policy }) => symptomsAmong(store.onlyReported(policy.metadata.uid), policy));

@@ -27,6 +27,7 @@ import {
 import {
   type Evidence,
   isReportedByCallers,
+  isReportOnly,
   LOG_TEXT,
   subjectKey,
 } from '../../../base/domain/evidence/evidence.ts';
@@ -139,16 +140,12 @@ const forStoppedResponses = (offer: Offer, { symptoms, assessment }: AssessedCas
   return { ...offer, plans: plans.map((plan) => asking(plan, 'MayBeIntended')) };
 };
 
-/**
- * Whoever can publish messages can make a queue grow, so a fix that rests on that needs approval. Only two can help: the
- * undo of a deploy, and the restart of a consumer that has stopped.
- */
+/** Only two fixes can rest on a queue that grows: the undo of a deploy, and the restart of a consumer that has stopped. */
 const forBacklog = (offer: Offer, { symptoms }: AssessedCase): Offer => {
   const isAlone = symptoms.every(({ detector }) => detector === BACKLOG);
-  const plans = offer.plans.flatMap((plan) => {
-    if (!isAlone && plan.diagnosis.evidence.detector !== BACKLOG) return plan;
-    if (plan.trial) return plan.trial.measure === 'Backlog' ? plan : [];
-    return isUndo(plan.step.action) ? asking(plan, 'MayBeIntended') : [];
+  const plans = offer.plans.filter(({ diagnosis, trial, step }) => {
+    if (!isAlone && diagnosis.evidence.detector !== BACKLOG) return true;
+    return trial ? trial.measure === 'Backlog' : isUndo(step.action);
   });
   return { ...offer, plans };
 };
@@ -186,8 +183,10 @@ export class Proposals {
       actions.filter(concernsOtherSteps),
     );
     if (offer === undefined) return undefined;
-    // Any client can cause a shift, so alone it gets no fix, not even by a rule.
-    const [first, ...others] = assessedCase.symptoms.filter(({ outage }) => !isLoneShift(outage));
+    // Any client can cause a shift, so alone it gets no fix, not even by a rule. Nor does what is only reported.
+    const [first, ...others] = assessedCase.symptoms.filter(
+      (each) => !isLoneShift(each.outage) && !isReportOnly(each),
+    );
     if (first === undefined) return { policy: offer.policy, plans: [] };
     const plans = withRules(offer.plans, {
       assessedCase: { ...assessedCase, symptoms: [first, ...others] },

@@ -31,6 +31,7 @@ import type { Assessment } from '../diagnose/model.ts';
 import type { Offer } from '../plan/proposals.ts';
 import { type Refusals, ruleKey, runKey } from '../plan/refusals.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
+import { alertsStatus } from './alerts.ts';
 import type { CrashLogs } from './crash-logs.ts';
 import { harmStatus } from './harm.ts';
 import { leakReport } from './leak-status.ts';
@@ -156,6 +157,7 @@ export class IncidentReporter {
       ...withDependents(withWholeAdvice(report), assessment.weighing?.dependents),
       ...actionNames(actionsFor(state, incident)),
       harm: harmStatus(state, input.update, clock.wallMs()),
+      ...alertsStatus(incident, input.update.alerts),
       crashLog: this.#parts.crashLogs.of(incident),
       investigation: investigationStatus(this.#parts.cluesOf, incident, incidentCase, state),
       reachedLimits: reached?.length ? [...reached] : undefined,

@@ -166,6 +166,9 @@ export const mainImpactText = (
   return [harmsOf(facts, said, reading)[0]?.text, forecast].filter(Boolean).join(' ');
 };
 
+const alertsText = ({ status: { alerts = [] } }: IncidentFacts): string | false =>
+  alerts.length > 0 && `alerts: ${[...new Set(alerts.map(({ name }) => name))].join(', ')}`;
+
 /** What a detector or a class of evidence means for users, if no share of the requests is known. */
 const HARMS: Readonly<Record<string, string>> = {
   Deadlock: 'the requests involved hang or fail',
@@ -222,6 +225,7 @@ export const impactText = (
       harm?.remaining && `it is not over: ${harm.remaining.message}`,
       counts || (harms.length === 0 && unmeasuredText(facts, reading)),
       recurrenceText(facts),
+      alertsText(facts),
       affectedText(facts, [
         facts.status.diagnosis?.cause?.name,
         ...harms.map((each) => each.workload),

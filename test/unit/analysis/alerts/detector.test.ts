@@ -50,6 +50,14 @@ const poll = async (web: Watched, seconds: number, alerts: readonly object[], mo
   return web.state;
 };
 
+it('has no evidence without Alertmanager if its trigger has reportOnly', () => {
+  const evidenceWith = (params: object) => new Watched('Alert', { params }).run(30).evidence;
+  expect([evidenceWith({ reportOnly: true }), evidenceWith({})?.classification]).toEqual([
+    null,
+    'unknown',
+  ]);
+});
+
 describe('Alert', () => {
   it.each<[string, Labels, object, string]>([
     ['its Deployment', { deployment: 'web', pod: 'kube-state-metrics-0' }, {}, 'firing'],

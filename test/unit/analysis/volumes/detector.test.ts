@@ -5,6 +5,15 @@ import { volumeAt, Watched } from '../watched.ts';
 const watched = () => new Watched('VolumeFilling');
 
 describe('VolumeFilling', () => {
+  it('leaves out a workload without volume metrics if it is optional', () => {
+    const web = new Watched('VolumeFilling', { params: { optional: true } });
+    expect([web.run(60).evidence, watched().run(60).evidence?.classification]).toEqual([
+      null,
+      'unknown',
+    ]);
+    expect(web.run(60, volumeAt(0.97)).state).toBe('firing');
+  });
+
   it.each([
     [90, 1e-3],
     [7_200, 1e-5],

@@ -6,6 +6,9 @@ import { isBatch } from './batch.ts';
 
 /** The name of a port that serves only metrics or probes. */
 export const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|telemetry/;
+/** The default ports of databases, caches, brokers and their proxies, and the names that charts give them. */
+export const STORE_PORT =
+  /^(?:1433|1521|2379|3306|4222|5432|5672|6033|6379|6432|6446|8123|9042|9092|9200|11211|22121|26257|26379|27017)$|postgres|pgbouncer|mysql|mariadb|redis|valkey|mongo|memcache|amqp|kafka/;
 /** The name of a Service that a chart adds for a scraper. */
 const MONITORING_SERVICE = /-(?:metrics|monitoring|exporter)$/;
 

@@ -29,7 +29,7 @@ export const revertParams = z
       .enum(['RequireApproval', 'Refuse'])
       .optional()
       .describe(
-        'What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse.',
+        'What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, or has a queue that does not drain, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse.',
       ),
     restartPods: z
       .boolean()

@@ -24,6 +24,7 @@ import { deployName, isDeployTool } from '../../../../base/domain/diagnosis/depl
 import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { hasLostPages, type Outage } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
@@ -307,10 +308,13 @@ const takesPart = (
   return changed !== undefined || isRestarted(scope, workload);
 };
 
-/** Names the twins that are workers. No request fails while their pods are stopped: their work only waits. */
+/** Names the workers that are twins or have a backlog. No request fails while their pods are stopped: their work only waits. */
 const workersAmong = (scope: Scope, workloads: readonly WorkloadFacts[]) => {
+  const behind = scope.context.symptoms
+    .filter(({ detector }) => detector === BACKLOG)
+    .map(subjectKey);
   const workers = workloads
-    .filter((each) => scope.likeness(each))
+    .filter((each) => scope.likeness(each) || behind.includes(each.ref.uid))
     .filter(({ ref }) => {
       const peers = new Peers(scope.context.state, ref.namespace);
       const peer = peers.find(ref.uid);

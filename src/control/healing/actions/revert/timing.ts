@@ -8,6 +8,7 @@
  * `Pending` until that is known. The "onset" is when the first symptom began.
  */
 
+import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -241,7 +242,10 @@ const mayBeRolledBack = ({ first, suspect, context: { symptoms } }: Scope): bool
   suspect.check !== 'BadStatements' &&
   symptoms.every(({ outage }) => !outage || concernsPods(outage)) &&
   (first.readyReplicas < first.presentReplicas ||
-    symptoms.some((each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each)));
+    symptoms
+      // A rollback compares old and new pods, which a queue cannot tell apart.
+      .filter(({ detector }) => detector !== BACKLOG)
+      .some((each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each)));
 
 /** Whether there is no outage, and all symptoms began later than the fault of a release usually shows. */
 const isLongAfter = ({ context: { symptoms } }: Scope, releasedMs: UnixMs): boolean =>

@@ -7,7 +7,7 @@
 
 import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
-import { isWorker } from '../../../../base/domain/cluster/workloads/worker.ts';
+import { isWorker, STORE_PORT } from '../../../../base/domain/cluster/workloads/worker.ts';
 import type { LinkSource } from '../../../../base/domain/diagnosis/clue.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import {
@@ -18,9 +18,6 @@ import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { fitsLabels, isPartOf } from '../availability/services.ts';
 
-/** The default ports of databases, caches, brokers and their proxies, and the names that charts give them. */
-const STORE_PORT =
-  /^(?:1433|1521|2379|3306|4222|5432|5672|6033|6379|6432|6446|8123|9042|9092|9200|11211|22121|26257|26379|27017)$|postgres|pgbouncer|mysql|mariadb|redis|valkey|mongo|memcache|amqp|kafka/;
 /** A Secret or release that more workloads than this share says nothing about any two of them. */
 const MAX_SHARING = 3;
 /** Only digits and dots (IPv4), or any colon (IPv6). */

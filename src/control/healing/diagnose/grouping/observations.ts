@@ -22,6 +22,10 @@ export interface Observations extends Workloads {
   /** The Incidents that are not about a workload's symptoms, such as those of quorum groups. */
   readonly groups: readonly Violation[];
   readonly firing: readonly Evidence[];
+  /** What fires for triggers with `reportOnly`. */
+  readonly alerts: readonly Evidence[];
+  /** Returns whether such a trigger has opened an Incident. */
+  readonly isOnlyReported: (incident: Incident) => boolean;
   readonly disturbances: readonly Disturbance[];
   readonly around: Surroundings;
   /** The newest evidence about the workloads of a namespace, firing or not. */

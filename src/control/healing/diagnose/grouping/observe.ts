@@ -4,16 +4,18 @@
  * observations are lookups, so that nothing is computed for an Incident that does not need it.
  */
 
-import { actionOf } from '../../../../api/healing-policy.ts';
+import { actionOf, detectorOf } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { policyUidOf } from '../../../../api/policy-ref.ts';
 import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
+import { ALERT } from '../../../../base/domain/evidence/alert.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import type { EvidenceStore } from '../../detect/evidence-store.ts';
-import { symptomEvidence } from '../../detect/symptoms.ts';
+import { reportedAlerts, symptomEvidence } from '../../detect/symptoms.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { actionsFor } from '../faults/workload-history.ts';
 import { leakFactsOf, leakingRuns } from '../leaks/runs.ts';
@@ -47,6 +49,12 @@ const hasRollbackStep = (watched: WatchedPolicy | undefined): boolean =>
     (step) => restoresTemplate(actionOf(step).type) && step.mode !== 'Observe' && !step.triggers,
   );
 
+const isOnlyReported = ({ spec }: Incident, watched: WatchedPolicy | undefined): boolean =>
+  spec.detector === ALERT &&
+  (watched?.policy.spec.triggers ?? []).some(
+    (each) => each.name === spec.trigger && at(detectorOf(each).params, 'reportOnly') === true,
+  );
+
 export const observe = ({ state, clock }: HealingPorts, input: ObserveInput): Observations => {
   const { watched, symptoms, evidenceStore, disturbances, around, trackedOf } = input;
   const byUid = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
@@ -60,6 +68,8 @@ export const observe = ({ state, clock }: HealingPorts, input: ObserveInput): Ob
     .flatMap(({ pod, evidence }) => (pod.deleting ? [] : evidence));
   return {
     firing: [...symptoms, ...leaks],
+    alerts: reportedAlerts(evidenceStore, watched),
+    isOnlyReported: (incident) => isOnlyReported(incident, byUid.get(policyUidOf(incident))),
     disturbances,
     around,
     incidents: state.incidents(),

@@ -10,7 +10,7 @@
 
 import type { Incident, Violation } from '../../../../api/incident.ts';
 import { blamesBackend } from '../../../../base/domain/diagnosis/cause.ts';
-import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { isReportOnly, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { awaitsRestart } from '../faults/backend-restart.ts';
@@ -29,6 +29,7 @@ import { type Explanation, explain, explainByItself, type RecentFinding } from '
 import type { Observations } from './observations.ts';
 import { planOpenings, type Waiting } from './openings.ts';
 import { bySuitability } from './pair.ts';
+import { alertsIn, awaitsHost, loneAlerts } from './reported-alerts.ts';
 import { type Update, update } from './update.ts';
 
 /** What one pass leaves for the next. A new leader starts without it. */
@@ -112,9 +113,12 @@ const explainAll = (
   const groups = seen.groups
     .filter((each) => isOpenOrJustClosed(each, seen))
     .sort((a, b) => closedAtMs(b) - closedAtMs(a));
-  const ofIncidents = causes.toSorted((a, b) => unresolvedFirst(a, b) || bySuitability(a, b));
+  const ofIncidents = causes
+    .filter(({ incident }) => !seen.isOnlyReported(incident))
+    .toSorted((a, b) => unresolvedFirst(a, b) || bySuitability(a, b));
   return faults.map((fault) => {
-    if (isFinding(fault) || isLeaking(fault)) return caseOf(fault, explainByItself(fault, seen));
+    if (isFinding(fault) || isLeaking(fault) || isReportOnly(fault.symptoms[0]))
+      return caseOf(fault, explainByItself(fault, seen));
     return caseOf(fault, explain(fault, { groups, findings, ofIncidents }, seen));
   });
 };
@@ -125,7 +129,8 @@ export const reconcile = (input: ReconcileInput): Reconciled => {
   const openCauses = causes.filter(({ incident }) => isUnresolved(incident));
   const findings = recentFindings(input);
 
-  const allCases = explainAll(input, causes, findings);
+  const lone = loneAlerts(seen);
+  const allCases = explainAll({ ...input, faults: [...input.faults, ...lone] }, causes, findings);
   const cases = new Map(
     allCases.flatMap((each) =>
       each.symptoms.map((symptom) => [symptomKey(symptom), each] as const),
@@ -134,7 +139,10 @@ export const reconcile = (input: ReconcileInput): Reconciled => {
   const members = Map.groupBy(allCases, (each) => each.causedBy ?? each.incident);
 
   const unreported = (members.get(null) ?? []).filter(
-    (each) => !awaitsInstallation(each, seen) && !awaitsRestart(each, seen.around),
+    (each) =>
+      !awaitsHost(each, seen) &&
+      !awaitsInstallation(each, seen) &&
+      !awaitsRestart(each, seen.around),
   );
   const { openings, waiting } = planOpenings(unreported, {
     seen,
@@ -150,7 +158,10 @@ export const reconcile = (input: ReconcileInput): Reconciled => {
     // The victims of a deadlock are among the members of its Incident, but only through `causedBy`, with no `incident`.
     // They are not its own cases, so they are left out.
     const ownCases = members.get(cause.incident)?.filter(({ incident }) => incident) ?? [];
-    return update(cause, ownCases, { cases, casesAt }, seen);
+    return {
+      ...update(cause, ownCases, { cases, casesAt }, seen),
+      ...alertsIn(cause.incident, seen),
+    };
   });
 
   const observed = new Map(causes.map((each) => [causeKey(each), each.observedMs]));

@@ -81,9 +81,11 @@ export interface Update {
   /** Harm that goes on although no problem fires. recovery/reader.ts adds it, and corrects `recovery`. */
   readonly remaining?: RemainingHarm;
   readonly fix?: Fix | undefined;
+  /** The alerts about its workloads that are only reported. */
+  readonly alerts?: readonly Evidence[];
   /** Set for a leak, which has container runs in place of a fault. */
   readonly leak?: LeakState;
-  /** Another unresolved Incident for the same leak, which carries on in place of this one. */
+  /** Another unresolved Incident for the same leak, or for the workload of an alert, which carries on in place of this one. */
   readonly duplicateOf?: Incident | undefined;
 }
 

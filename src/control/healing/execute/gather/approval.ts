@@ -3,6 +3,7 @@
  * Works out why a plan needs approval even in mode Auto. A step of the policy can waive some reasons. The action runs
  * without approval only if the step waives every reason, and the admission policy has checked who set the waiver.
  */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import {
   type ApprovalCase,
@@ -18,6 +19,7 @@ import {
 import type { Fact } from '../../../../base/domain/actions/fact.ts';
 import { ADVISORY_TEXT } from '../../../../base/domain/evidence/evidence.ts';
 import { isWaivable } from '../../../../base/domain/reasons/approval.ts';
+import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import { mapFact } from '../../../gather/reads.ts';
 import type { GatheredFacts, Objection } from '../../../safety/gathered-facts.ts';
 import type { ActionFacts } from '../action.ts';
@@ -104,6 +106,13 @@ export const gatherApproval = async (
   const planClauses = present([
     because('UntrustedSignal', plan.diagnosis.evidence.symptom?.isAdvisory && ADVISORY_TEXT),
     because('EarlierFix', whyAskedEarly(request, records)),
+    because(
+      'MayBeIntended',
+      plan.diagnosis.evidence.detector === BACKLOG &&
+        !plan.rule &&
+        !plan.trial &&
+        'only a queue shows the fault, and that also grows when more is published or a consumer is paused',
+    ),
   ]);
   if (action?.whyAsk === undefined && planClauses.length === 0) return {};
   if (input.kind === 'unknown') return { approvalReason: input };

@@ -144,6 +144,8 @@ const play = (seed: number, namespaces = ['shop']) => {
       disturbances: now.flatMap(({ disturbances }) => disturbances),
       evidenceIn: (namespace) => now[namespaces.indexOf(namespace)]!.evidence,
       podsOf: () => [{ facts: { ready: true } }] as never,
+      alerts: [],
+      isOnlyReported: () => false,
       replicasOf: ({ spec }) =>
         Number(now.every(({ stopped }) => stopped !== spec.subject.workload.uid)),
       leakFactsOf: () => ({ runs: [], actions: [], desiredReplicas: 0 }),
