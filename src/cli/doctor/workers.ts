@@ -74,6 +74,7 @@ const unobserved = async (context: CheckContext, policies: readonly HealingPolic
     list(BUILT_IN.services),
     list(KINDS.scaledObjects),
   ]);
+  const withQueues = new Set<string | undefined>();
   const workers = Object.entries({ Deployment, StatefulSet }).flatMap(([kind, listed]) =>
     [...listed.in.values()].flat().flatMap((raw) => {
       const { namespace = '', name, uid = '', labels = {}, annotations = {} } = raw.metadata;
@@ -86,6 +87,7 @@ const unobserved = async (context: CheckContext, policies: readonly HealingPolic
         scaledObjects.in
           .get(namespace)
           ?.some((each) => scales(each, ref) && scaledQueues(each).length > 0);
+      if (isWatched && hasQueue) withQueues.add(namespace);
       return isWatched && !hasQueue && servesNobody(ref, raw, services.in.get(namespace) ?? [])
         ? ref
         : [];
@@ -93,22 +95,28 @@ const unobserved = async (context: CheckContext, policies: readonly HealingPolic
   );
   const missing = Deployment.missing ?? StatefulSet.missing ?? services.missing;
   const traced = workers.length > 0 && !missing ? await tracedUids(context) : [];
-  return { missing, workers: workers.filter(({ uid }) => !traced.includes(uid)) };
+  return { missing, withQueues, workers: workers.filter(({ uid }) => !traced.includes(uid)) };
 };
 
-/** Returns what the status of a policy says about a queue that cannot be read. */
-const unreadQueueOf = (policy: KubeObject): string =>
-  listAt(policy, 'status', 'triggers')
-    .filter((each) => textAt(each, 'state') === 'Unknown')
-    .map((each) => textAt(each, 'message'))
-    .find((message) => /its queue \S+ is not read|nothing is known of its queue/.test(message)) ??
-  '';
+/** Returns why a trigger `backlog` of a policy knows nothing of any queue; empty if it does. */
+const unreadQueueOf = (policy: KubeObject): string => {
+  const names = listAt(policy, 'spec', 'triggers')
+    .filter((each) => at(each, 'backlog'))
+    .map((each) => textAt(each, 'name'));
+  const unknown = listAt(policy, 'status', 'triggers').find(
+    (each) => names.includes(textAt(each, 'name')) && textAt(each, 'state') === 'Unknown',
+  );
+  return unknown ? `no queue can be evaluated: ${textAt(unknown, 'message')}` : '';
+};
 
 export const workers: Check = async (context) => {
   const { policies } = await policiesWhere(context, readsQueues);
   if (policies.length === 0) return [];
-  const unread = policyFindings((await allPolicies(context)).policies, 'warning', unreadQueueOf);
-  const { missing, workers: found } = await unobserved(context, policies);
+  const { missing, workers: found, withQueues } = await unobserved(context, policies);
+  const naming = (await allPolicies(context)).policies.filter(({ metadata }) =>
+    withQueues.has(metadata.namespace),
+  );
+  const unread = policyFindings(naming, 'warning', unreadQueueOf);
   if (missing)
     return [...unread, { state: 'warning', says: `cannot look for workers: ${missing}` }];
   if (found.length === 0) return unread;

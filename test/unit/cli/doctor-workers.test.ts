@@ -91,13 +91,8 @@ it('lists only the workers that nothing observes, each with its command', async 
   expect(await findingsIn([policy({ crashLoop: {} }), ...blind])).toEqual([]);
 });
 
-it.each([
-  ['no telemetry yet', 0],
-  ['named: unknown, nothing is known of its queue mail: Prometheus has no series of it', 1],
-])(
-  'warns of a trigger without data only if a workload names a queue: %s',
-  async (message, count) => {
-    const status = { triggers: [{ name: 'queues', state: 'Unknown', message }] };
-    expect(await findingsIn([policy({ backlog: {} }, status), ...OBSERVED])).toHaveLength(count);
-  },
-);
+it('warns of a trigger without data only if a workload names a queue', async () => {
+  const blind = policy({ backlog: {} }, { triggers: [{ name: 'queues', state: 'Unknown' }] });
+  expect(await findingsIn([blind, ...OBSERVED])).toMatchObject([{ state: 'warning' }]);
+  expect(await findingsIn([blind, ...OBSERVED.slice(0, 2)])).toEqual([]);
+});
