@@ -51,8 +51,8 @@ const EXPORTERS: readonly Exporter[] = [
     roles: {
       waiting: [jobs('waiting|prioritized')],
       active: [jobs('active')],
-      // These stop growing where only the newest jobs are kept.
-      done: [jobs('completed|failed')],
+      // The states stop growing where only the newest jobs are kept.
+      done: [jobs('completed|failed'), 'bullmq_job_completed_total'],
       paused: [jobs('paused')],
     },
   },
@@ -99,17 +99,18 @@ const formOf = ({ parts, roles }: Exporter, labels: Labels): QueueForm => ({
 
 export const formsOf = ({ name, series, brokerNamespace }: WatchedQueue): readonly QueueForm[] => {
   if (series === undefined) return EXPORTERS.map((each) => formOf(each, { [each.name]: name }));
-  const { waiting, ...others } = series;
-  const known = EXPORTERS.find(({ roles }) => roles.waiting[0].split('{')[0] === waiting.metric);
-  if (known && Object.keys(others).length === 0) {
-    const { state: _, ...labels } = waiting.labels;
-    return [formOf(known, labels)];
-  }
+  const {
+    metric,
+    labels: { state: _, ...labels },
+  } = series.waiting;
+  const known = EXPORTERS.find(({ roles }) => roles.waiting[0].split('{')[0] === metric);
+  const form = known && formOf(known, labels);
   // Another namespace has opened only its broker's queues, and not whatever else is scraped there.
-  if (brokerNamespace !== undefined) return [];
+  if (brokerNamespace !== undefined) return form ? [form] : [];
   const named = QUEUE_ROLES.flatMap((role) => {
-    const own = series[role];
+    const own = form && role === 'waiting' ? undefined : series[role];
     return own ? { role, selector: own.metric, matchers: matchersOf(own) } : [];
   });
-  return [{ parts: [], series: named }];
+  const kept = (form?.series ?? []).filter(({ role }) => named.every((each) => each.role !== role));
+  return [{ parts: form?.parts ?? [], series: [...kept, ...named] }];
 };

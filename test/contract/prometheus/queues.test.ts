@@ -74,6 +74,11 @@ it.each([
     OF_RABBIT,
   ],
   ['mail', [...bull('a'), ...bull('b')], { waiting: 7, active: 1, paused: 0, done: 3 }],
+  [
+    'bullmq_job_count{queue="mail"}, paused=redis_key_size{key="bull:active"}',
+    [...bull('a'), ...keys],
+    { waiting: 7, active: 1, paused: 1, done: 3 },
+  ],
   ['mail', kafka, { waiting: 12, done: 100 }],
   ['redis_key_size{key="bull:{a,b}:wait"}', keys, { waiting: 7 }],
   [
@@ -130,7 +135,11 @@ describe('another namespace', () => {
 
   it('opens its queues, and no other metric, to the namespaces that it lists', async () => {
     const balance: Series = ['balance', { namespace: 'bank' }, 1];
-    const queues = named(`${OF_BANK}, balance{namespace="bank"}`, 'shop', 'office, shop');
+    const queues = named(
+      `${OF_BANK}, active=balance{}, balance{namespace="bank"}`,
+      'shop',
+      'office, shop',
+    );
     expect(await read(queues, [...inBank, balance])).toMatchObject([OF_RABBIT]);
   });
 
