@@ -239,14 +239,13 @@ export class Proposals {
   ): Offer | undefined {
     const { symptoms } = assessedCase;
     const workloadUid = workloadUidOf(assessedCase);
-    const offer = this.#offerOn(workloadUid, assessedCase, policies, actions);
-    if (offer === undefined) return undefined;
+    const planned = this.#offerOn(workloadUid, assessedCase, policies, actions);
+    if (planned === undefined) return undefined;
+    const offer = forBacklog(planned, assessedCase);
     if (symptoms.some(isStoppedResponses)) return forStoppedResponses(offer, assessedCase);
     // A text in a log leads to a fix only through a rule.
     if (symptoms.every(({ detector }) => detector === LOG_TEXT))
       return { policy: offer.policy, plans: [] };
-    if (symptoms.some(({ detector }) => detector === BACKLOG))
-      return forBacklog(offer, assessedCase);
     const { deadlock } = symptoms[0];
     if (deadlock?.kind !== 'Cycle') return offer;
 
