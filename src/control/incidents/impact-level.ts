@@ -66,8 +66,11 @@ const RATING_BY_DETECTOR: ReadonlyMap<string, Rating> = new Map(
     MemoryLeak: ofLeak,
     VolumeFilling: (status) => (shows(status, 'full') ? 'Failing' : 'AtRisk'),
     [PLATFORM]: ({ platform }) => platform?.impactLevel ?? 'Unknown',
-    // A consumer that may be working only delays its messages.
-    [BACKLOG]: (status) => (shows(status, BACKLOG_CLASSES.idle) ? 'Failing' : 'Degraded'),
+    // A consumer that may be working, or was paused, only delays its messages.
+    [BACKLOG]: (status) =>
+      shows(status, BACKLOG_CLASSES.idle) && status.diagnosis?.restart?.check !== 'WorkerBusy'
+        ? 'Failing'
+        : 'Degraded',
     Alert: () => 'Unknown',
     LogText: () => 'Unknown',
     Race: () => 'AtRisk',

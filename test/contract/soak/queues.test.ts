@@ -57,4 +57,5 @@ it.each([
     [],
     { check: 'QueueStalled', restart: { check: 'WorkerBusy' } },
   ]);
+  expect(status.impactLevels.at(-1).level).toBe('Degraded');
 });
