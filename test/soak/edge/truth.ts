@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the clients got, and when each fault was present. What the ingress itself fails counts for its own namespace. */
+
 import { DEPLOYMENTS } from '../cluster/objects.ts';
 import { namespaceOf, namespacesOf, PROXY } from '../episode.ts';
+import { isAbandoned } from '../workers/broker.ts';
 import type { World } from '../world/world.ts';
 import { faultsIn } from './events.ts';
 import { type Exchange, isServed } from './proxy.ts';
@@ -35,6 +37,11 @@ export class Truth {
     for (const seconds of this.#seconds.values()) seconds.push({ statuses: [], lacksPods: false });
     for (const { metadata, status } of cluster.server.peek(DEPLOYMENTS))
       this.#now(metadata.namespace!).lacksPods = status?.unavailableReplicas > 0;
+    // A message that no worker takes counts as a failed request.
+    for (const worker of episode.services.filter((each) => isAbandoned(this.#world, each))) {
+      const rps = episode.services.find(({ name }) => name === worker.worksFor)?.rps ?? 1;
+      this.#now(namespaceOf(worker)).statuses.push(...Array(Math.ceil(rps)).fill(504));
+    }
     for (const [index, { isPresent }] of faultsIn(this.#world)) {
       const { atS, forS } = episode.events[index]!;
       this.#present[index]![nowS] = nowS < atS + forS && isPresent();

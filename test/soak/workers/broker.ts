@@ -45,6 +45,17 @@ const SERIES: Readonly<
   redis: ({ waiting }) => [['redis_key_size', { db: 'db0', key: queue }, waiting]],
 };
 
+/** Returns whether a service has a queue, and all its pods have a fault that keeps them from it. */
+export const isAbandoned = (world: World, { name, queue: exporter }: Service): boolean => {
+  const pods = exporter ? world.cluster.podsOf(name) : [];
+  return (
+    pods.length > 0 &&
+    pods.every(
+      (pod) => pod.program.isBad || ['deaf', 'one-queue'].includes(troubleIn(world, pod) ?? ''),
+    )
+  );
+};
+
 export class Broker {
   readonly #world: World;
   readonly #worker: Service;

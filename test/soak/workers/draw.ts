@@ -29,7 +29,7 @@ const queueOf = (seed: number): Service['queue'] => {
 };
 
 /**
- * Consecutive seeds go through all faults. A worker turns deaf when the store restarts.
+ * Consecutive seeds go through all faults. A worker without a queue turns deaf when the store restarts.
  * @param variant the trouble of the worker that a test wants instead of the drawn fault
  */
 export const drawWorkers = (seed: number, variant?: string): Episode => {
@@ -67,7 +67,7 @@ export const drawWorkers = (seed: number, variant?: string): Episode => {
     }),
     events: [
       fault,
-      ...(isStuck ? [restart] : []),
+      ...(isStuck && !queue ? [restart] : []),
       ...(choice[1] === 'empty-queue' ? [scanner] : []),
     ],
   };
