@@ -14,7 +14,9 @@ const run = async (variant: string, queue: QueueExporter, forS: number, freezes 
     ...drawn,
     seconds: AT_S + forS,
     approverS: 5,
-    services: drawn.services.map((each) => (each.worksFor ? { ...each, queue, freezes } : each)),
+    services: drawn.services.map((each) =>
+      each.worksFor ? { ...each, queue, freezes, replicas: freezes ? 3 : 1 } : each,
+    ),
     // An episode ends early once its events are over.
     events: drawn.events.map((each) => ({ ...each, atS: AT_S, forS })),
   });
@@ -34,7 +36,7 @@ it.each([
     expect(actions).toMatchObject([
       {
         spec: { mode: 'Approve', workload: { name: 'worker' }, trial: { measure: 'Backlog' } },
-        status: { phase },
+        status: { phase, trial: { completed: freezes ? 3 : 1 } },
       },
     ]);
     expect(status.diagnosis).toMatchObject({ check: 'QueueStalled', cause: { name: 'worker' } });

@@ -68,8 +68,8 @@ const untreated: TrialRemedy['untreated'] = (input) => {
     if (trial?.suspicion === 'StuckUpdate') return blockingUpdate.includes(facts);
     // A rule replaces all pods.
     if (rule !== undefined) return true;
-    // Failed requests, or a failing client, do not clear any of the pods.
-    if (trial !== undefined && (isByRequests(trial) || trial.client !== undefined)) return true;
+    // Failed requests, a failing client or a queue do not clear any of the pods.
+    if (trial !== undefined && (isByRequests(trial) || comparesAfterwards(trial))) return true;
     // The kubelet has reported the fault, so a pod that has been Ready all along does not have it.
     return (readySinceMs ?? Infinity) >= beganAtMs(record);
   };
