@@ -11,7 +11,7 @@ import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
 import { isRefuted } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
-import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.ts';
+import { isOpen, isTrial, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from '../../../incidents/text/action.ts';
 import { type ChangeLead, verdictsOnLeads } from '../changes/leads.ts';
 import { hasSameOnset } from '../changes/weighing.ts';
@@ -132,6 +132,8 @@ const outweighs = (facts: HoldFacts, current: IncidentDiagnosis): boolean => {
   const applied = stage === 'settled' ? actions.filter(isApplied) : [];
   // While a trial runs, its new pods distort the evidence. It must also be verified against the cause that led to it.
   if (applied.some((each) => isTrial(each) && isOpen(each))) return true;
+  // A trial stops its pod before its record says so.
+  if (actions.some((each) => isTrial(each) && phaseOf(each) === 'Executing')) return true;
   // A proven cause that has led to an action stays, whatever this pass finds.
   if (stage === 'settled' && provesCause(held)) return true;
   // This pass cannot see the suspect change, so its silence means nothing. Only a proven bad release counts.
