@@ -31,7 +31,7 @@ spec:
     - { name: loops, livelock: {} }
     - { name: leak, memoryLeak: {} }
     - { name: queues, backlog: {} } # watches the queues that a workload names in homeostat.dev/queue or in a KEDA ScaledObject; every fix asks
-    - { name: volumes, volumeFilling: { optional: true } } # reports volumes that are filling, where Prometheus or a Collector has their metrics
+    - { name: volumes, volumeFilling: { reportOnly: true } } # warns of volumes that are filling, where Prometheus or a Collector has their metrics
     - { name: alerts, alert: { severities: [critical], reportOnly: true } } # lists critical alerts in the Incident of their workload, or opens one, with the chart value alertmanager.url
     # race and staleRead only report: see data-consistency.yaml.
     # requestRate and newLogPattern are left out: they also fire when no request is harmed.

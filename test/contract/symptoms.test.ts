@@ -122,8 +122,8 @@ describe.each(TIMED)('$id', ({ id, params, needs }) => {
   });
 
   it('heeds each parameter, and refuses others', () => {
-    // `optional` changes nothing that fires, and has a test beside its detector.
-    for (const name of Object.keys(params.shape).filter((each) => each !== 'optional')) {
+    // `reportOnly` changes nothing that fires, and has a test beside its detector.
+    for (const name of Object.keys(params.shape).filter((each) => each !== 'reportOnly')) {
       const [value, story = fault] = PARAMETERS[`${id}.${name}`]!;
       const changed = story(settled({ [name]: value }));
       expect(changed.engine.failures()).toEqual([]);

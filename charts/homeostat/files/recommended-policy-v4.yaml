@@ -52,7 +52,7 @@ triggers:
     backlog: {}
   - name: volumes
     volumeFilling:
-      optional: true
+      reportOnly: true
   - name: alerts
     alert:
       severities:

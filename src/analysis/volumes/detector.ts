@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { durationFrom } from '../../api/scalars.ts';
 import type { RecordedFault } from '../../base/domain/diagnosis/open-fault.ts';
+import { REPORT_ONLY } from '../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { durationMs, humanDuration } from '../../base/domain/text/duration.ts';
 import { percent } from '../../base/domain/text/format.ts';
@@ -96,10 +97,10 @@ const savedSchema = z.array(
 class VolumeWatch implements Watch {
   readonly #volumes = new Map<string, Volume>();
   readonly #limits: VolumeLimits;
-  readonly #isOptional: boolean;
+  readonly #isReportOnly: boolean;
 
-  constructor(limits: VolumeLimits, isOptional: boolean) {
-    this.#isOptional = isOptional;
+  constructor(limits: VolumeLimits, isReportOnly: boolean) {
+    this.#isReportOnly = isReportOnly;
     this.#limits = limits;
   }
 
@@ -126,7 +127,9 @@ class VolumeWatch implements Watch {
   }
 
   appliesTo(view: WorkloadView, nowMs: UnixMs): boolean {
-    return !this.#isOptional || RESOURCES.some(({ all }) => podLevels(view, all, nowMs).length > 0);
+    return (
+      !this.#isReportOnly || RESOURCES.some(({ all }) => podLevels(view, all, nowMs).length > 0)
+    );
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
@@ -145,7 +148,12 @@ class VolumeWatch implements Watch {
       fresh.find(({ fill }) => fill.alarm.state === 'firing') ??
       all.find(({ fill }) => fill.alarm.state !== 'fine') ??
       fresh[0];
-    if (worst?.lookedMs === nowMs) return findingOf(worst);
+    if (worst?.lookedMs === nowMs) {
+      const finding = findingOf(worst);
+      return this.#isReportOnly
+        ? { ...finding, measures: { ...finding.measures, ...REPORT_ONLY } }
+        : finding;
+    }
     const summary = `no metrics are received for ${worst?.text ?? 'its volumes'}: the kubeletstats receiver sends them with the metric group \`volume\``;
     return { state: 'unknown', summary };
   }
@@ -193,15 +201,15 @@ export const volumeFilling = defineSymptom({
         .describe(
           `Fire at this usage, whether or not it is growing. Defaults to ${DEFAULTS.fullPercent}.`,
         ),
-      optional: z
+      reportOnly: z
         .boolean()
         .optional()
         .describe(
-          'If true, a workload without volume metrics is left out, and does not count as lacking data. Defaults to false.',
+          'If true, a volume only opens a warning, which is merged into any other Incident of its workload. No diagnosis or action depends on it, not even a rule. A workload without volume metrics is left out. Defaults to false.',
         ),
     })
     .describe('Watches for volumes that run out of space or inodes.'),
   reference: 'Sen 1968 (trend), Huber 1981 (regression)',
-  watch: ({ horizon = DEFAULTS.horizon, fullPercent = DEFAULTS.fullPercent, optional = false }) =>
-    new VolumeWatch({ horizonMs: durationMs(horizon), fullShare: fullPercent / 100 }, optional),
+  watch: ({ horizon = DEFAULTS.horizon, fullPercent = DEFAULTS.fullPercent, reportOnly = false }) =>
+    new VolumeWatch({ horizonMs: durationMs(horizon), fullShare: fullPercent / 100 }, reportOnly),
 });

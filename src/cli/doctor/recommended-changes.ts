@@ -86,8 +86,8 @@ export const RECOMMENDED_CHANGES = `
   value:
     name: volumes
     volumeFilling:
-      optional: true
-  comment: reports volumes that are filling, where Prometheus or a Collector has
+      reportOnly: true
+  comment: warns of volumes that are filling, where Prometheus or a Collector has
     their metrics
 - path:
     - triggers

@@ -64,7 +64,12 @@ const RATING_BY_DETECTOR: ReadonlyMap<string, Rating> = new Map(
     Deadlock: ({ concurrency }) =>
       concurrency?.every(({ kind }) => kind === 'DatabaseDeadlock') ? 'Degraded' : 'Failing',
     MemoryLeak: ofLeak,
-    VolumeFilling: (status) => (shows(status, 'full') ? 'Failing' : 'AtRisk'),
+    VolumeFilling: (status) =>
+      status.evidence?.some(
+        ({ classification, measures }) => classification === 'full' && !measures?.['reportOnly'],
+      )
+        ? 'Failing'
+        : 'AtRisk',
     [PLATFORM]: ({ platform }) => platform?.impactLevel ?? 'Unknown',
     // A consumer that may be working, or was paused, only delays its messages.
     [BACKLOG]: (status) =>

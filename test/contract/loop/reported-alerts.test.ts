@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// An alert of a trigger with `reportOnly` is listed, and changes nothing else.
+// What a trigger with `reportOnly` finds is reported, and changes nothing else.
 import { expect, it } from 'vitest';
+import { volumeMetrics } from '../../fixtures/runbook.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { ours } from './revert-stage.ts';
 import { RESTART, RuleStage } from './rule-stage.ts';
@@ -9,7 +10,7 @@ const CRITICAL = { labels: { deployment: 'web', severity: 'critical' } };
 const triggers = [
   { name: 'outage', unavailable: { after: '10s' } },
   { name: 'crashes', crashLoop: {} },
-  { name: 'volumes', volumeFilling: { optional: true } },
+  { name: 'volumes', volumeFilling: { reportOnly: true } },
   { name: 'stuck', alert: { severities: ['critical'], reportOnly: true } },
 ];
 
@@ -64,4 +65,24 @@ it('mends a fault as usual while an old alert fires, and merges the Incident of 
     ],
     ['undo Succeeded Effective'],
   ]);
+});
+
+it('only warns of a volume that stays nearly full, and mends a fault beside it', async () => {
+  const rules = await watched();
+  const { stage } = rules;
+  const { telemetry } = stage;
+  stage.telemetry = () => {
+    const pods = stage.cluster.podsOf('web').map(({ name }) => name);
+    const body = Buffer.from(JSON.stringify(volumeMetrics(pods, 4, stage.clock.wallMs())));
+    return [...telemetry(), { signal: 'metrics', contentType: 'json', body } as Json];
+  };
+  const warning = { state: 'Open', impactLevels: [{ level: 'AtRisk' }] };
+  expect((await stage.run(400)).incident).toMatchObject(warning);
+  await stage.misconfigure();
+  await stage.asked();
+  await stage.decide();
+  await stage.run(900, () => incidentsOf(rules).length > 2);
+  await stage.run(5);
+  expect(rules.results).toEqual(['undo Succeeded Effective']);
+  expect(stage.incident).toMatchObject(warning);
 });

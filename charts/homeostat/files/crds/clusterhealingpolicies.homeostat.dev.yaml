@@ -548,9 +548,9 @@ spec:
                             minimum: 1
                             maximum: 100
                             description: Fire at this usage, whether or not it is growing. Defaults to 95.
-                          optional:
+                          reportOnly:
                             type: boolean
-                            description: If true, a workload without volume metrics is left out, and does not count as lacking data. Defaults to false.
+                            description: If true, a volume only opens a warning, which is merged into any other Incident of its workload. No diagnosis or action depends on it, not even a rule. A workload without volume metrics is left out. Defaults to false.
                         description: Watches for volumes that run out of space or inodes.
                       quorumLoss:
                         type: object

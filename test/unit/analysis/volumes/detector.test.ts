@@ -5,8 +5,8 @@ import { volumeAt, Watched } from '../watched.ts';
 const watched = () => new Watched('VolumeFilling');
 
 describe('VolumeFilling', () => {
-  it('leaves out a workload without volume metrics if it is optional', () => {
-    const web = new Watched('VolumeFilling', { params: { optional: true } });
+  it('leaves out a workload without volume metrics if it only reports', () => {
+    const web = new Watched('VolumeFilling', { params: { reportOnly: true } });
     expect([web.run(60).evidence, watched().run(60).evidence?.classification]).toEqual([
       null,
       'unknown',

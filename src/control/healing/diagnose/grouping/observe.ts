@@ -8,7 +8,6 @@ import { actionOf, detectorOf } from '../../../../api/healing-policy.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { policyUidOf } from '../../../../api/policy-ref.ts';
 import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
-import { ALERT } from '../../../../base/domain/evidence/alert.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
@@ -50,7 +49,6 @@ const hasRollbackStep = (watched: WatchedPolicy | undefined): boolean =>
   );
 
 const isOnlyReported = ({ spec }: Incident, watched: WatchedPolicy | undefined): boolean =>
-  spec.detector === ALERT &&
   (watched?.policy.spec.triggers ?? []).some(
     (each) => each.name === spec.trigger && at(detectorOf(each).params, 'reportOnly') === true,
   );

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Places the alerts of triggers with `reportOnly`. Such an alert fires minutes after its fault began, may fire for
- * weeks, and has called someone already. So it takes no part in a diagnosis, and keeps no other Incident open: it is
- * listed in the Incident of its workload, and opens one only where there is none. Pure.
+ * Places the *alerts*: what fires for triggers with `reportOnly`, from Alertmanager or about a volume. An alert may fire
+ * for weeks, and would then hide the onset of every fault. So it takes no part in a diagnosis, and keeps no other
+ * Incident open: it joins the Incident of its workload, and opens one only where there is none. Pure.
  */
 
 import type { Incident } from '../../../../api/incident.ts';
+import { ALERT } from '../../../../base/domain/evidence/alert.ts';
 import {
   beganAtMs,
   type Evidence,
@@ -13,8 +14,9 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
+import { suspectAt } from '../causes/surroundings.ts';
 import { closedAtMs, RECOVERY_LAG_MS } from '../faults/cases.ts';
-import { isLeak, subjectOf } from '../faults/problems.ts';
+import { isLeak, problemKey, subjectOf } from '../faults/problems.ts';
 import type { Fault } from '../model.ts';
 import type { Observations } from './observations.ts';
 
@@ -28,7 +30,7 @@ const involves = (incident: Incident, { subject }: Evidence): boolean => {
   );
 };
 
-/** Finds the Incident that an alert belongs to. That may be resolved: an alert often outlasts its fault. */
+/** Finds the Incident that an alert belongs to. That may be resolved, since Alertmanager's alerts often outlast their fault. */
 const hostOf = (alert: Evidence, seen: Observations): Incident | undefined => {
   const hosts = seen.incidents.filter(
     (each) =>
@@ -36,9 +38,18 @@ const hostOf = (alert: Evidence, seen: Observations): Incident | undefined => {
       !seen.isOnlyReported(each) &&
       // A leak lasts for days, and explains no alert in the meantime.
       !isLeak(each) &&
-      beganAtMs(alert) <= closedAtMs(each) + RECOVERY_LAG_MS,
+      (isUnresolved(each) ||
+        (alert.detector === ALERT && beganAtMs(alert) <= closedAtMs(each) + RECOVERY_LAG_MS)),
   );
   return hosts.find(isUnresolved) ?? hosts[0];
+};
+
+/** A volume is its own cause. An alert of Alertmanager names none. */
+const causeOf = (alert: Evidence): Fault['disturbance'] => {
+  const { detector, subject, observed, summary } = alert;
+  if (detector === ALERT || !subject.workload) return null;
+  const suspect = suspectAt(subject.workload, 'Volume', 1, observed?.fact ?? summary);
+  return { onsetMs: beganAtMs(alert), suspects: [suspect], doubt: null, victims: [] };
 };
 
 /** Makes a fault of the alerts of each workload that has no other Incident. */
@@ -46,9 +57,9 @@ export const loneAlerts = (seen: Observations): readonly Fault[] =>
   [
     ...Map.groupBy(
       seen.alerts.filter((each) => hostOf(each, seen) === undefined),
-      subjectKey,
+      problemKey,
     ).values(),
-  ].map((symptoms) => ({ disturbance: null, symptoms: symptoms as [Evidence, ...Evidence[]] }));
+  ].map((symptoms) => ({ disturbance: symptoms[0] ? causeOf(symptoms[0]) : null, symptoms: symptoms as [Evidence, ...Evidence[]] }));
 
 /** Returns whether a fault is an alert, and its workload has a symptom that is about to get an Incident. */
 export const awaitsHost = ({ symptoms: [first] }: Fault, seen: Observations): boolean =>
@@ -58,6 +69,8 @@ export const awaitsHost = ({ symptoms: [first] }: Fault, seen: Observations): bo
 export const alertsIn = (incident: Incident, seen: Observations) => {
   if (!seen.isOnlyReported(incident))
     return { alerts: seen.alerts.filter((each) => hostOf(each, seen) === incident) };
-  const own = seen.alerts.find((each) => involves(incident, each));
+  const own = seen.alerts.find(
+    (each) => each.detector === incident.spec.detector && involves(incident, each),
+  );
   return { duplicateOf: own && hostOf(own, seen) };
 };
