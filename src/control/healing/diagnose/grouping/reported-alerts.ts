@@ -59,7 +59,10 @@ export const loneAlerts = (seen: Observations): readonly Fault[] =>
       seen.alerts.filter((each) => hostOf(each, seen) === undefined),
       problemKey,
     ).values(),
-  ].map((symptoms) => ({ disturbance: symptoms[0] ? causeOf(symptoms[0]) : null, symptoms: symptoms as [Evidence, ...Evidence[]] }));
+  ].map((symptoms) => ({
+    disturbance: symptoms[0] ? causeOf(symptoms[0]) : null,
+    symptoms: symptoms as [Evidence, ...Evidence[]],
+  }));
 
 /** Returns whether a fault is an alert, and its workload has a symptom that is about to get an Incident. */
 export const awaitsHost = ({ symptoms: [first] }: Fault, seen: Observations): boolean =>

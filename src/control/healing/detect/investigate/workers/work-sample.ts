@@ -68,9 +68,22 @@ const jobsIn = (lines: readonly KeyedLine[]): readonly (readonly KeyedLine[])[] 
   const ids = lines.map(({ text }) => text.match(IDS) ?? []);
   const linesOf = Map.groupBy(ids.flat(), (id) => id);
   const namesJob = (id: string) => 2 * (linesOf.get(id)?.length ?? 0) <= lines.length;
-  const byJob = Map.groupBy(lines, (_, index) => ids[index]?.find(namesJob));
-  byJob.delete(undefined);
-  return [...byJob.values()];
+  const jobs: KeyedLine[][] = [];
+  const newest = new Map<string, KeyedLine[]>();
+  for (const [index, line] of lines.entries()) {
+    const id = ids[index]?.find(namesJob);
+    if (id === undefined) continue;
+    const job = newest.get(id);
+    // An id is used again for a retry, or once a broker has lost its data.
+    const beginsAgain = job?.[0]?.key === line.key && job.at(-1)?.key !== line.key;
+    if (job && !beginsAgain) job.push(line);
+    else {
+      const next = [line];
+      jobs.push(next);
+      newest.set(id, next);
+    }
+  }
+  return jobs;
 };
 
 /**
