@@ -8,7 +8,6 @@
  * `Pending` until that is known. The "onset" is when the first symptom began.
  */
 
-import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -26,6 +25,7 @@ import {
 } from '../../../../base/domain/evidence/evidence.ts';
 import { concernsPods } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
