@@ -142,3 +142,35 @@ it("asks to undo a pooler's deploy within two scrapes and 15 s", async () => {
   expect(object.spec).toMatchObject({ workload: { name: 'pooler' }, action: { revert: {} } });
   expect(atS - truth!.outages('shop')[0]!.fromS).toBeLessThanOrEqual(75);
 });
+
+/** Plays a seed until shortly after its fault has begun. */
+const playSeed = async (seed: number) => {
+  const drawn = drawBackends(seed);
+  return (await play({ ...drawn, seconds: drawn.events[0]!.atS + 135 })).recorder;
+};
+
+it.each([
+  ['its only pod logs timeouts', 941000013],
+  ['several of its replicas log lost connections', 941000042],
+])('asks to restart the pooler before the client if %s', async (_, seed) => {
+  const { records, actions } = await playSeed(seed);
+  expect(records[0]?.object.spec.workload.name).toBe('pooler');
+  expect(actions.filter(({ isAutomatic }) => isAutomatic)).toEqual([]);
+});
+
+it("does not blame a store for a stranger's refused logins", async () => {
+  const { incidents } = await playSeed(941000016);
+  const causes = incidents.flatMap(({ object }) => object.status?.diagnosis?.cause?.name ?? []);
+  expect(causes).not.toEqual([]);
+  expect(causes).not.toContain('db');
+});
+
+it('says why a named replica that the kubelet has restarted gets no restart', async () => {
+  const { incidents } = await playSeed(941000043);
+  expect(incidents.map(({ object }) => object.status?.diagnosis)).toContainEqual(
+    expect.objectContaining({
+      check: 'OneReplica',
+      restart: expect.objectContaining({ check: 'Starting' }),
+    }),
+  );
+});

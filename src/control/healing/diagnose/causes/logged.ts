@@ -90,6 +90,17 @@ const isCalled = ({ around, client, fault, own }: Leads, error: ErrorClue): bool
   return beganAtOnset && (error.source !== 'Log' || error.count >= MIN_COUNT_IF_UNDECLARED);
 };
 
+/** Anyone can try a wrong password. A few refusals that no caller repeats do not explain another error of the client. */
+const isStrayLogin = ({ own, errors }: Leads, error: ErrorClue): boolean =>
+  error.classes[0] === 'LoginRefused' &&
+  error.count < MIN_COUNT_IF_UNDECLARED &&
+  own !== undefined &&
+  own.classes.length > 0 &&
+  errors.every(
+    ({ workload, classes }) =>
+      workload.uid === error.workload.uid || !classes.includes('LoginRefused'),
+  );
+
 /** How well a backend's error explains the client's failures. */
 const FIT = { none: 0, plausible: 1, sameError: 2 } as const;
 
@@ -113,6 +124,7 @@ const fitOf = (leads: Leads, error: ErrorClue): number => {
     );
   const clientFailsByItself = own && originOf(own) === 'Process' && own.classes[0] !== 'ProgramBug';
   if (!isOnPath || clientFailsByItself) return FIT.none;
+  if (isStrayLogin(leads, error)) return FIT.none;
   // An error without a class may be harmless, so it counts only if the backend also responds with server errors.
   const failsRequests =
     origin !== undefined || cluesAt(clues, 'Responses', error.workload).length > 0;

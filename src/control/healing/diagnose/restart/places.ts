@@ -208,12 +208,31 @@ const guessedBackends = (input: RestartFacts, client: TrialSubject): readonly Pl
   return places.some(startedAtOnset) ? [] : places;
 };
 
-/** A backend without data goes before its client if it logs a new error, or if several replicas of the client all hang. */
+/**
+ * Returns whether the log of a Ready client points to the other end of its calls. A lost connection does so only in
+ * several replicas, and if no backend has restarted: otherwise the client may just be keeping a dead one.
+ */
+const logsStuckServer = (input: RestartFacts, client: TrialSubject, leads: Leads): boolean => {
+  const error = loggedErrorOf(input, client);
+  if (!error?.continues || originOf(error) !== 'Call' || error.classes.includes('PoolExhausted'))
+    return false;
+  if (client.pods.some(({ ready }) => !ready)) return false;
+  const isInSeveral = error.pods.length > 1;
+  if (error.classes.includes('Timeout')) return isInSeveral || client.pods.length === 1;
+  const hasRestarted = leads.backends.some(({ restartedMs }) => restartedMs !== undefined);
+  return error.classes[0] === 'ConnectionLost' && isInSeveral && !hasRestarted;
+};
+
+/**
+ * A backend without data goes before its client if it logs a new error, if the client's log points to it, or if several
+ * replicas of the client all hang.
+ */
 const goesBeforeClient = (input: RestartFacts, client: TrialSubject, place: Place): boolean => {
   const leads = input.decision?.leads;
   if (leads === undefined || place.suspicion === 'StuckStore') return false;
   if (leads.errors.some(({ workload }) => workload.uid === place.subject.workload.ref.uid))
     return true;
+  if (logsStuckServer(input, client, leads)) return true;
   const { outage, measures } = clientSymptomOf(client) ?? {};
   const failsEverywhere = outage
     ? client.pods.every(({ ready }) => !ready)

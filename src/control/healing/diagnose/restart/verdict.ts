@@ -63,6 +63,16 @@ const isOnlyPodServing = ({ pods, symptoms }: RestartFacts): boolean =>
   pods.every(({ ready }) => ready) &&
   symptoms.some(({ measures }) => (measures['errorShare'] ?? 1) < FAILS_ALL);
 
+/** The kubelet has restarted the one replica that the cause names, which may have been the fix. */
+const hasNamedPodRestarted = ({ pods, lead, onsetMs }: RestartFacts): boolean =>
+  pods.some(
+    ({ uid, containers }) =>
+      uid === lead?.podUid &&
+      containers.some(
+        ({ restartCount, startedAtMs }) => restartCount > 0 && (startedAtMs ?? 0) > onsetMs,
+      ),
+  );
+
 /** Says why a fault has no trial to forbid. */
 const whyNoTrial = (input: RestartFacts): RestartCheck => {
   const named = input.lead?.party.workload;
@@ -73,7 +83,8 @@ const whyNoTrial = (input: RestartFacts): RestartCheck => {
     return subject.pods.every(({ ready }) => ready) ? 'FewErrors' : 'DependencyDown';
   if (input.disturbance?.suspects[0].kind === 'Volume' && isOnlyPodServing(input))
     return 'NotWorthOutage';
-  return hasNewProcessFailed(input, input) ? 'NewProcessFails' : 'NoSuspicion';
+  if (hasNewProcessFailed(input, input)) return 'NewProcessFails';
+  return hasNamedPodRestarted(input) ? 'Starting' : 'NoSuspicion';
 };
 
 const decide = (input: RestartFacts): Outcome => {
