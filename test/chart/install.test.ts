@@ -335,7 +335,9 @@ describe('helm upgrade --reuse-values', () => {
     await removeDefinitions();
     const own = `${values},podDisruptionBudget.enabled=false,resources.limits.memory=2Gi,resources.requests.cpu=null`;
     const install = ['install', 'homeostat', releasedChart(commit), '-n', NAMESPACE, '--set', own];
-    await mustHelm(install, cluster.kubeconfigPath);
+    // Without --wait, Helm may run the hook of the recommended policy before the API server serves its CRD.
+    const wait = values.includes('offerFixes') ? ['--wait=legacy'] : [];
+    await mustHelm([...install, ...wait], cluster.kubeconfigPath);
     // The oracle: Helm's own merge of the user's values with this chart's defaults.
     const expected = await upgraded('--reset-then-reuse-values', '--dry-run=server');
     const release = await upgraded('--reuse-values');

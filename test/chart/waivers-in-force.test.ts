@@ -59,13 +59,17 @@ const whyUnchecked = async (object: readonly string[]): Promise<string | null> =
 };
 
 beforeAll(async () => {
-  cluster = await startControlPlane({ name: 'waivers', components: ['etcd', 'kube-apiserver'] });
+  cluster = await startControlPlane({
+    name: 'waivers',
+    components: ['etcd', 'kube-apiserver', 'kube-controller-manager'],
+  });
   for (const name of [NAMESPACE, 'shop']) await kubectl('create', 'namespace', name);
 }, 20 * 60_000);
 afterAll(() => cluster?.stop());
 
 it('counts the waivers of a first installation', async () => {
-  await release('install', CHART, '--set', WAIVING);
+  // Without --wait, Helm may run the policy's hook before the API server serves its CRD.
+  await release('install', CHART, '--wait=legacy', '--set', `${WAIVING},replicas=0`);
   expect(await whyUnchecked(RECOMMENDED)).toBeNull();
 });
 
