@@ -19,8 +19,11 @@ it('finds Prometheus, and reports from its history a fault that is already there
   onTestFinished(() => prometheus.stop());
   for (const each of CHARTS['kube-prometheus-stack'])
     shop.server.put(BUILT_IN.services, Object(each));
-  shop.proxy = async (path, query) =>
-    (await fetch(`${prometheus.url}${path}?${new URLSearchParams(Object(query))}`)).json();
+  shop.proxy = async (path, query) => {
+    // The chart has an Alertmanager too, which the recommended policy reads.
+    if (path === '/api/v2/alerts') return [];
+    return (await fetch(`${prometheus.url}${path}?${new URLSearchParams(Object(query))}`)).json();
+  };
   const { url, printed, stop } = await watchInProcess(shop);
 
   const incident = await waitFor('watch prints an Incident', () => printed[1]);
