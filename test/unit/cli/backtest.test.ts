@@ -119,6 +119,7 @@ describe('backtest', () => {
         terminated: {
           reason: 'OOMKilled',
           exitCode: 137,
+          startedAt: new Date(START_MS - 30_000).toISOString(),
           finishedAt: new Date(START_MS).toISOString(),
         },
       },
