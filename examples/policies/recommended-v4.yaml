@@ -50,6 +50,11 @@ spec:
         stateful: RequireApproval # asks before it restarts what may hold data
         argoRollouts: Allow # restarts pods of an Argo Rollout without approval
         criticalDaemonSets: RequireApproval # asks before it restarts a pod of a DaemonSet with a host port or a critical priority
+    - name: room # raises the memory limit of one pod in place, on Kubernetes 1.33 or later
+      resize:
+        when: NearLimit # before a leak is known; the restart waits until the memory passes the original limit
+        byPercent: 100
+        maxMemory: 16Gi
     - name: undo # asks to undo the change behind a failure, with the chart value revert.enabled=true
       revert:
         afterHook: RequireApproval # asks after a hook that shows no sign of a migration

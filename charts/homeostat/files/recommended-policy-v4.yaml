@@ -72,6 +72,11 @@ actions:
       stateful: RequireApproval
       argoRollouts: Allow
       criticalDaemonSets: RequireApproval
+  - name: room
+    resize:
+      when: NearLimit
+      byPercent: 100
+      maxMemory: 16Gi
   - name: undo
     revert:
       afterHook: RequireApproval

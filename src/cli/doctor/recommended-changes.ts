@@ -166,6 +166,16 @@ export const RECOMMENDED_CHANGES = `
     critical priority
 - path:
     - actions
+    - room
+  value:
+    name: room
+    resize:
+      when: NearLimit
+      byPercent: 100
+      maxMemory: 16Gi
+  comment: ""
+- path:
+    - actions
     - undo
   value:
     name: undo

@@ -711,6 +711,12 @@ spec:
                       resize:
                         type: object
                         properties:
+                          when:
+                            type: string
+                            enum:
+                              - Leaking
+                              - NearLimit
+                            description: "`Leaking`, the default, resizes a container that is known to leak. `NearLimit` gives room to any container whose memory nears its limit, and the restart waits until its resident memory passes the original limit."
                           byPercent:
                             type: integer
                             format: int32
@@ -722,7 +728,7 @@ spec:
                             maxLength: 16
                             pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
                             description: Maximum memory limit, such as 2Gi. If omitted, `byPercent` is the only ceiling.
-                        description: Raises the memory limit of the container in place, once, when it would run out of memory before it is replaced, or to find out whether its memory levels off.
+                        description: Raises the memory limit of the container in place, once, so that it does not run out of memory before it is replaced, or to find out whether its memory levels off.
                       restart:
                         type: object
                         properties:

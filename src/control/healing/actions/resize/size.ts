@@ -12,6 +12,12 @@ const DEFAULT_PERCENT = 50;
 /** Schema of the field `resize` of a step. */
 export const resizeParams = z
   .object({
+    when: z
+      .enum(['Leaking', 'NearLimit'])
+      .optional()
+      .describe(
+        '`Leaking`, the default, resizes a container that is known to leak. `NearLimit` gives room to any container whose memory nears its limit, and the restart waits until its resident memory passes the original limit.',
+      ),
     byPercent: z
       .int32()
       .min(1)
@@ -28,7 +34,7 @@ export const resizeParams = z
       .describe('Maximum memory limit, such as 2Gi. If omitted, `byPercent` is the only ceiling.'),
   })
   .describe(
-    'Raises the memory limit of the container in place, once, when it would run out of memory before it is replaced, or to find out whether its memory levels off.',
+    'Raises the memory limit of the container in place, once, so that it does not run out of memory before it is replaced, or to find out whether its memory levels off.',
   );
 
 /** The field `resize` of a step. */
