@@ -21,7 +21,7 @@ import { actions } from '../control/healing/actions/index.ts';
 import { revert } from '../control/healing/actions/revert/action.ts';
 import { rollback } from '../control/healing/actions/rollback/action.ts';
 import { runbook } from '../control/healing/actions/runbook/action.ts';
-import type { Action, RbacRule } from '../control/healing/execute/action.ts';
+import type { Action } from '../control/healing/execute/action.ts';
 import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
 import {
   APPROVALS,
@@ -34,14 +34,9 @@ import { EVENTS } from '../kubernetes/cache/watches/event-watch.ts';
 import { PLATFORM_KINDS } from '../kubernetes/objects/platform/kinds.ts';
 import { SCALERS } from '../kubernetes/objects/replica-owner.ts';
 import { checkpointNames } from './checkpoint/config-maps.ts';
+import { type Grant, merged } from './grant.ts';
 
-/** A rule with its reason. */
-export interface Grant extends RbacRule {
-  /** Objects that it is limited to; absent: all. */
-  readonly resourceNames?: readonly string[];
-  /** The call that needs it, for whoever reviews the roles. */
-  readonly why: string;
-}
+export type { Grant };
 
 /** Stands for the name of the Lease and of the Deployment, which the chart knows. */
 export const LEASE_NAME = 'LEASE_NAME';
@@ -52,6 +47,7 @@ const OWN = ['homeostat.dev'];
 const FOR_CHANGES = 'What changed before an Incident.';
 export const FOR_PLATFORM = 'Faults of the platform.';
 const TOTALS = 'The totals of each namespace.';
+const FOR_NODE_MEMORY = 'Before a resize: how much memory is promised to the pods of the node.';
 const FOR_TARGETS = 'Their changes, and policies that target them.';
 
 const watches = (isNamespaced: boolean): readonly Grant[] =>
@@ -394,32 +390,6 @@ export const isOnlyForChanges = (verb: string, resource: string): boolean => {
 export const isForRevert = (verb: string, resource: string): boolean =>
   rbac.revert.some(({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb));
 
-/** The order in which people read verbs. */
-const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
-
-/** Makes one rule of each resource, with every verb and every reason, sorted by group and resource. */
-const merged = (grants: readonly Grant[]): readonly Grant[] => {
-  const rows = grants.flatMap(({ apiGroups, resources, ...rest }) =>
-    apiGroups.flatMap((group) => resources.map((resource) => ({ group, resource, ...rest }))),
-  );
-  const byResource = Map.groupBy(rows, ({ group, resource, resourceNames = [] }) =>
-    [group, resource, ...resourceNames].join(' '),
-  );
-  return [...byResource]
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, same]) => {
-      const { group, resource, resourceNames } = same[0] as (typeof same)[number];
-      const verbs = new Set(same.flatMap((row) => row.verbs));
-      return {
-        apiGroups: [group],
-        resources: [resource],
-        ...(resourceNames === undefined ? {} : { resourceNames }),
-        verbs: [...verbs].toSorted((a, b) => VERBS.indexOf(a) - VERBS.indexOf(b)),
-        why: [...new Set(same.map(({ why }) => why))].join(' '),
-      };
-    });
-};
-
 const onRequest = ({ id, rbacOnRequest = [] }: Action): readonly Grant[] =>
   merged(rbacOnRequest.map((rule) => ({ ...rule, why: `The ${id} action.` })));
 
@@ -485,9 +455,16 @@ export const rbac = {
       apiGroups: ['metrics.k8s.io'],
       resources: ['nodes'],
       verbs: ['get'],
-      why: 'Whether a node has the memory that the raiseLimit action would let a pod use.',
+      why: 'Whether a node has the memory that a resize or the raiseLimit action would let a pod use.',
     },
   ]),
+  /** Cluster-wide, with `rbac.nodePods` and `watchNamespaces`. Without the latter, `watched` includes it. */
+  nodePods: merged(
+    [
+      { apiGroups: ['', 'metrics.k8s.io'], resources: ['pods'] },
+      { apiGroups: OWN, resources: ['healingactions'] },
+    ].map((rule) => ({ ...rule, verbs: ['list'], why: FOR_NODE_MEMORY })),
+  ),
   /** In each watched namespace, with `rbac.configMaps`. */
   configMaps: merged([
     {

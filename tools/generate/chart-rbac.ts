@@ -35,6 +35,7 @@ export const chartRbac: Generator = {
       ['everywhere-rules.yaml', rulesYaml(rbac.everywhere)],
       ['gitops-rules.yaml', rulesYaml(rbac.gitops)],
       ['node-metrics-rules.yaml', rulesYaml(rbac.nodeMetrics)],
+      ['node-pod-rules.yaml', rulesYaml(rbac.nodePods)],
       ['own-namespace-rules.yaml', rulesYaml(rbac.own)],
       ['revert-cluster-rules.yaml', rulesYaml(rbac.revertCluster)],
       ['revert-own-rules.yaml', rulesYaml(rbac.revertOwn)],

@@ -203,6 +203,7 @@ rbac:
   rollback: false
   configMaps: false
   nodeMetrics: false
+  nodePods: false
   podOwners: false
 podDisruptionBudget:
   enabled: true

@@ -7,7 +7,7 @@
 - apiGroups: [""]
   resources: [events]
   verbs: [list, watch]
-# What changed before an Incident. The raiseLimit action.
+# What changed before an Incident. The raiseLimit action. The resize action.
 - apiGroups: [""]
   resources: [limitranges]
   verbs: [list, watch]
@@ -27,7 +27,7 @@
 - apiGroups: [""]
   resources: [pods/resize]
   verbs: [patch]
-# What changed before an Incident. The raiseLimit action.
+# What changed before an Incident. The raiseLimit action. The resize action.
 - apiGroups: [""]
   resources: [resourcequotas]
   verbs: [list, watch]

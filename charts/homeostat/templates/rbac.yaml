@@ -51,6 +51,8 @@ rules:
   {{- end }}
   {{- if not .Values.watchNamespaces }}
   {{- .Files.Get "files/everywhere-rules.yaml" | trim | nindent 2 }}
+  {{- else if .Values.rbac.nodePods }}
+  {{- .Files.Get "files/node-pod-rules.yaml" | trim | nindent 2 }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -28,7 +28,9 @@ export const scopedLists = (
       const isWide =
         request.verb === 'list' &&
         request.namespace === undefined &&
-        !CLUSTER_SCOPED.has(request.resource);
+        !CLUSTER_SCOPED.has(request.resource) &&
+        // The pods of a node share its memory, whichever namespace they are in.
+        !request.fieldSelector?.startsWith('spec.nodeName=');
       if (!isWide) return cluster.send(request, signal);
       const replies = await Promise.all(
         namespaces.map((namespace) => cluster.send({ ...request, namespace }, signal)),

@@ -378,9 +378,11 @@ export interface Action<Id extends string = string, Params = unknown>
    */
   readonly requires?: { readonly resource: string; readonly kubernetes: string };
   /** Objects to read in addition to the common facts; a place without a name is listed. */
-  reads?(workload: WorkloadFacts): Readonly<Record<string, Place>>;
+  reads?(workload: WorkloadFacts, params?: Params): Readonly<Record<string, Place>>;
   /** Objects to look up once {@link Action.reads} is answered. The permission to read them is optional. */
   dependencies?(facts: ActionFacts<Params>): Readonly<Record<string, Place>>;
+  /** The node whose free memory it takes; see node-turns.ts. */
+  takesFromNode?(facts: ActionFacts<Params>): string | null;
   /** Selects Jobs of the namespace, once {@link Action.reads} is answered; `null`: none are read. */
   jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
   /** The logs of pods created since this time are searched for a migration; `null`: no logs are read. */

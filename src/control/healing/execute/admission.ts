@@ -34,6 +34,7 @@ import type { Action, ActionFacts, Intent } from './action.ts';
 import type { ExecutionOptions, ExecutionPorts, Submission } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
 import { type ActionPreview, resolveAndPreview } from './gather/preview.ts';
+import type { NodeTurns } from './node-turns.ts';
 import { attemptFor, recordCreation, recordKeyOf } from './protocol/record.ts';
 import { runsByWaiver } from './protocol/recorded-case.ts';
 import { approvalCaseFor } from './why-ask.ts';
@@ -49,6 +50,8 @@ export interface AdmissionContext {
   readonly epoch: number | null;
   /** Nothing is recorded: a plan that passes ends as `observed`. */
   readonly isOnlyCheck?: boolean;
+  /** Absent once the plan has its turn. */
+  readonly nodeTurns?: NodeTurns | undefined;
 }
 
 /** `isOutdated`: other HealingActions were recorded while it was evaluated, so new facts may give another result. */
@@ -385,6 +388,12 @@ const reasonToAskInstead = (result: Attempt, facts: GatheredFacts): ApprovalReas
   return facts.plan.live && runsByWaiver(facts) ? ASKS_INSTEAD[result.verdict.reason] : undefined;
 };
 
+/** A plan whose preconditions fail takes nothing from its node, so it needs no turn. */
+const nodeToWaitFor = (action: Action, { preview: { actFacts, objection } }: GatheredPlan) =>
+  actFacts.kind === 'known' && objection.kind === 'known' && objection.value === null
+    ? action.takesFromNode?.(actFacts.value)
+    : null;
+
 /**
  * Gathers the facts, applies the mode in force, and admits the plan. Nothing is admitted in mode Observe, or if the
  * plan already has an open HealingAction, which is then returned. A waived plan that a guard refuses may be tried again
@@ -399,6 +408,11 @@ const attempt = async (
   const { ports, options, action } = context;
   const request = { plan: submitted, recordName: null, action, isPreliminary };
   const gathered = await gather(request, ports, options);
+  const node = nodeToWaitFor(action, gathered);
+  if (node && context.nodeTurns) {
+    const inTurn = { ...context, nodeTurns: undefined };
+    return context.nodeTurns.run(node, () => attempt(inTurn, submitted, isPreliminary));
+  }
   const mode = lowestMode(gathered.facts);
   if (mode === 'Observe') return { kind: 'observed', facts: gathered.facts };
   // A plan that was made for an approver still needs approval if the mode has become Auto since.

@@ -49,6 +49,7 @@ import type {
 } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
 import { decideByMs, isLeakOver } from './leak-request.ts';
+import { NodeTurns } from './node-turns.ts';
 import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { hasMaskedValues, withMaskedValues } from './protocol/masked-values.ts';
@@ -151,6 +152,7 @@ export class Executor {
   readonly #options: ExecutionOptions;
   readonly #actions: readonly Action[];
   readonly #running = new Map<string, Promise<DriveEnd>>();
+  readonly #nodeTurns = new NodeTurns();
 
   constructor(
     ports: ExecutionPorts,
@@ -184,7 +186,8 @@ export class Executor {
     const epoch = ports.leadership.epoch(namespace);
     // NaN equals no epoch, so a replica that is not the leader gets a client that sends no writes.
     const cluster = this.#fenced(epoch ?? Number.NaN, namespace);
-    return admitPlan({ ports, options: this.#options, action, cluster, epoch, isOnlyCheck }, plan);
+    const context = { ports, options: this.#options, action, cluster, epoch, isOnlyCheck };
+    return admitPlan({ ...context, nodeTurns: this.#nodeTurns }, plan);
   }
 
   /**

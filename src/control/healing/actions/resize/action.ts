@@ -9,6 +9,7 @@ import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
+import { boundReads } from './bounds.ts';
 import { guards } from './guards.ts';
 import { settleResize, verifyResize } from './outcome.ts';
 import { preconditions } from './preconditions.ts';
@@ -34,7 +35,11 @@ export const resize: Action<'resize', ResizeParams> = {
   ...proposal,
   title: 'Raises the memory limit of one container in place.',
   params: resizeParams,
-  rbac: [{ apiGroups: [''], resources: ['pods/resize'], verbs: ['patch'] }],
+  rbac: [
+    { apiGroups: [''], resources: ['pods/resize'], verbs: ['patch'] },
+    { apiGroups: [''], resources: ['limitranges', 'resourcequotas'], verbs: ['list'] },
+  ],
+  ...boundReads,
   requires: { resource: 'pods/resize', kubernetes: '1.33' },
   guards,
   preconditions,

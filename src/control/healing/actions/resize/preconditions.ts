@@ -1,9 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
+import { misleadsHpa, setByVpa } from '../../diagnose/limits/objections.ts';
+import { amountText } from '../../diagnose/limits/resources.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import { memoryOf, type ResizeParams, raisedBytes } from './size.ts';
+import { boundOf, isBounded, limitFacts } from './bounds.ts';
+import { whyNodeUnknown } from './node-memory.ts';
+import { changeIn, memoryOf, type ResizeParams, wantedBytes } from './size.ts';
 
 const containerText = ({ container, target }: ActionFacts): string =>
   `container ${container} of pod ${target.namespace}/${target.name}`;
+
+/** A container is resized only once, and less than this would not let it outlive its original limit for long. */
+const MIN_INCREASE = 0.2;
+
+/** Says which bound rules out a useful increase. An existing HealingAction needs all of the amount that it has recorded. */
+const whyTooLittle = (facts: ActionFacts<ResizeParams>): string | null => {
+  const { limitBytes, limitText } = memoryOf(facts);
+  const recorded = facts.record.spec && parseQuantity(changeIn(facts.record.spec.intents[0]).to);
+  const needed = recorded ?? Math.min(wantedBytes(facts), (1 + MIN_INCREASE) * (limitBytes ?? 0));
+  const { by, most } = boundOf(facts);
+  if (most >= needed) return null;
+  const allowed = most > (limitBytes ?? 0) ? `only ${amountText('memory', most)}` : 'no increase';
+  return `its limit of ${limitText} would have to rise to ${amountText('memory', needed)}, and ${by} allows ${allowed}`;
+};
+
+/** A check that applies only with `when: NearLimit`. `problem` says what is wrong, as a clause. */
+const nearLimit = (
+  title: string,
+  problem: (facts: ActionFacts<ResizeParams>) => string | null,
+): Precondition<ResizeParams> => ({
+  title: `With \`when: NearLimit\`: ${title}`,
+  reason: 'NotResizable',
+  objection: (facts) => {
+    const clause = isBounded(facts.params) ? problem(facts) : null;
+    return clause && `the memory limit of ${containerText(facts)} is not raised: ${clause}`;
+  },
+});
 
 /** What must hold before a limit is raised. */
 export const preconditions: readonly Precondition<ResizeParams>[] = [
@@ -57,9 +89,20 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
     reason: 'NotResizable',
     objection: (facts) => {
       const { limitBytes, limitText } = memoryOf(facts);
-      return raisedBytes(facts) > (limitBytes ?? 0)
+      return wantedBytes(facts) > (limitBytes ?? 0)
         ? null
         : `${containerText(facts)} has the limit ${limitText}: \`byPercent\`, \`maxMemory\` or the pod-level limit allows no increase`;
     },
   },
+  nearLimit('is the limit free of a VerticalPodAutoscaler?', (facts) =>
+    setByVpa(limitFacts(facts)),
+  ),
+  nearLimit('does the utilization that an HPA measures stay the same?', (facts) =>
+    misleadsHpa(limitFacts(facts)),
+  ),
+  nearLimit('is the free memory of the node known?', whyNodeUnknown),
+  nearLimit(
+    'do the node, the ResourceQuotas and the LimitRanges allow a useful increase?',
+    whyTooLittle,
+  ),
 ];

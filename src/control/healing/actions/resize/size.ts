@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Intent } from '../../execute/action.ts';
+import { boundOf } from './bounds.ts';
 
 const MIB = 2 ** 20;
 /** With a steady leak, the container then runs at least 50% longer. */
@@ -84,8 +85,8 @@ export const memoryOf = ({
   };
 };
 
-/** Computes the new limit in bytes: whole MiB, within `maxMemory` and the limit of the whole pod. */
-export const raisedBytes = (facts: ActionFacts<ResizeParams>): number => {
+/** Computes the limit that the step asks for in bytes: whole MiB, within `maxMemory` and the limit of the whole pod. */
+export const wantedBytes = (facts: ActionFacts<ResizeParams>): number => {
   const { byPercent = DEFAULT_PERCENT, maxMemory = '' } = facts.params;
   const bytes = Math.min(
     ((memoryOf(facts).limitBytes ?? 0) * (100 + byPercent)) / 100,
@@ -94,6 +95,10 @@ export const raisedBytes = (facts: ActionFacts<ResizeParams>): number => {
   );
   return Math.floor(bytes / MIB) * MIB;
 };
+
+/** Computes the new limit in bytes. With `when: NearLimit` it may be lower than wanted; see bounds.ts. */
+export const raisedBytes = (facts: ActionFacts<ResizeParams>): number =>
+  Math.min(wantedBytes(facts), boundOf(facts).most);
 
 /** What the record stores about a resize; the request, the probe and the verification derive from it. */
 export interface ResizeChange {

@@ -20,7 +20,7 @@ import {
   resourceOf,
 } from './target.ts';
 
-interface Bound {
+export interface Bound {
   /** Names what sets the bound, for messages. */
   readonly by: string;
   /** The highest limit that is allowed. `null` if the object says nothing about this resource. */
@@ -41,7 +41,7 @@ const podsToRaise = (facts: LimitFacts) =>
   });
 
 /** Sums the limits or requests of all containers and sidecars of the pod. */
-const podTotal = (facts: LimitFacts, amounts: 'limits' | 'requests'): number =>
+export const podTotal = (facts: LimitFacts, amounts: 'limits' | 'requests'): number =>
   [
     ...listAt(facts.rawTarget, 'spec', 'containers'),
     ...listAt(facts.rawTarget, 'spec', 'initContainers').filter(isSidecar),
@@ -81,12 +81,14 @@ const quotaBounds = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
     const hard = amountAt(quota, 'spec', 'hard', key);
     if (hard === null || !isInScope(quota, facts.rawTarget)) return [];
     const amounts = requestKeys.includes(key) ? 'requests' : 'limits';
-    // In a rollout with a surge, the last old pod runs beside all new ones.
-    const surge = surges ? podTotal(facts, amounts) : 0;
     // If the quota does not report its usage yet, it counts as used up.
-    const free = hard - (amountAt(quota, 'status', 'used', key) ?? hard) - surge;
+    const unused = hard - (amountAt(quota, 'status', 'used', key) ?? hard);
+    const onePod = podTotal(facts, amounts);
+    const keepsOnePod = facts.mayBeReplaced === true && unused >= onePod;
+    // In a rollout with a surge, the last old pod runs beside all new ones.
+    const free = unused - (surges || keepsOnePod ? onePod : 0);
     return {
-      by: `\`${key}\` of ResourceQuota ${textAt(quota, 'metadata', 'name')}`,
+      by: `\`${key}\` of ResourceQuota ${textAt(quota, 'metadata', 'name')}${keepsOnePod ? ', less what a replacement needs,' : ''}`,
       most: presentLimit(facts) + free / Math.max(1, podsToRaise(facts).length),
     };
   });
@@ -115,7 +117,12 @@ const limitRangeBounds = (facts: LimitFacts, range: unknown): readonly Bound[] =
   });
 };
 
-export const nodeUsage = ({ dependencies }: LimitFacts): number | null =>
+export const hasMemoryPressure = (node: unknown): boolean =>
+  listAt(node, 'status', 'conditions').some(
+    (each) => textAt(each, 'type') === 'MemoryPressure' && textAt(each, 'status') !== 'False',
+  );
+
+export const nodeUsage = ({ dependencies }: Pick<LimitFacts, 'dependencies'>): number | null =>
   amountAt(dependencies?.['usage'], 'usage', 'memory');
 
 /**
@@ -129,16 +136,13 @@ const nodeBounds = (facts: LimitFacts): readonly Bound[] => {
   const allocatable = amountAt(node, 'status', 'allocatable', resource);
   const size = { by: `the size of node ${nodeName}`, most: allocatable };
   if (resource === 'cpu' || allocatable === null) return [size];
-  const hasMemoryPressure = listAt(node, 'status', 'conditions').some(
-    (each) => textAt(each, 'type') === 'MemoryPressure' && textAt(each, 'status') !== 'False',
-  );
   const podCount = Math.max(
     1,
     podsToRaise(facts).filter((each) => each.nodeName === nodeName).length,
   );
   // Without metrics of the node, only these pods are counted, each as if it were at its limit.
   const used = nodeUsage(facts) ?? podCount * presentLimit(facts);
-  const free = hasMemoryPressure ? 0 : NODE_SHARE * allocatable - used;
+  const free = hasMemoryPressure(node) ? 0 : NODE_SHARE * allocatable - used;
   return [
     size,
     { by: `the free memory of node ${nodeName}`, most: presentLimit(facts) + free / podCount },
@@ -148,7 +152,7 @@ const nodeBounds = (facts: LimitFacts): readonly Bound[] => {
 /** A smaller increase is not worth a change. */
 const MIN_INCREASE_FACTOR = 1.05;
 
-const tightestBound = (facts: LimitFacts, extraBounds: readonly Bound[]) => {
+export const tightestBound = (facts: LimitFacts, extraBounds: readonly Bound[]) => {
   const resource = resourceOf(facts);
   return [
     ...extraBounds,

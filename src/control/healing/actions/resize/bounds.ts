@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * How high a step with `when: NearLimit` may raise a limit. It runs without approval and before a leak is known, so it
+ * has the bounds of `raiseLimit`, and a stricter one for the node (node-memory.ts). Other steps read nothing of this.
+ */
+import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import { bestEffort } from '../../../gather/reads.ts';
+import { podTotal, tightestBound } from '../../diagnose/limits/bounds.ts';
+import { RESOURCES, stepsIn } from '../../diagnose/limits/resources.ts';
+import {
+  amountAt,
+  dependencies,
+  type LimitFacts,
+  presentLimit,
+  reads,
+} from '../../diagnose/limits/target.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+import { nodeIncrease, nodeReads } from './node-memory.ts';
+
+interface Step {
+  readonly when?: string | undefined;
+}
+
+export const isBounded = (step: Step | undefined): boolean => step?.when === 'NearLimit';
+
+/** Only this pod is resized, so it shares no quota with its peers. */
+export const limitFacts = (facts: ActionFacts): LimitFacts => ({
+  ...facts,
+  peers: [facts.target],
+  params: { resource: 'memory', method: 'InPlace' },
+  mayBeReplaced: true,
+});
+
+/** The parts of the action that gather the bounds. */
+export const boundReads = {
+  takesFromNode: ({ params, target }: ActionFacts<Step>) =>
+    isBounded(params) ? target.nodeName : null,
+  reads: (workload: WorkloadFacts, step?: Step) => (isBounded(step) ? reads(workload) : {}),
+  dependencies: (facts: ActionFacts<Step>) => {
+    if (!isBounded(facts.params)) return {};
+    const { vpas, ...ofNode } = dependencies(limitFacts(facts));
+    // A failed read of these is a refusal that names the remedy, so the restart does not wait for the resize.
+    return { vpas, ...bestEffort({ ...ofNode, ...nodeReads(facts) }) };
+  },
+};
+
+/** Returns the highest limit in bytes, which is never below the present one, and what sets it. */
+export const boundOf = (facts: ActionFacts<Step>): { by: string; most: number } => {
+  if (!isBounded(facts.params)) return { by: 'nothing', most: Infinity };
+  const limits = limitFacts(facts);
+  const present = presentLimit(limits);
+  const podLimit = amountAt(facts.rawTarget, 'spec', 'resources', 'limits', 'memory');
+  const { by, most } = tightestBound(limits, [
+    ...nodeIncrease(facts).map(({ by: what, bytes }) => ({ by: what, most: present + bytes })),
+    {
+      by: 'the limit of the whole pod, less that of its other containers,',
+      most: podLimit && podLimit - (podTotal(limits, 'limits') - present),
+    },
+  ]);
+  return { by, most: Math.max(present, stepsIn('memory', most) * RESOURCES.memory.step) };
+};

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * How much memory a node can still promise. The scheduler and the kubelet check only requests, so nothing else keeps
+ * higher limits from adding up to more than the node has.
+ *
+ * Memory is promised to a container up to its request, or up to the limit that a resize has given it. The resizes are
+ * taken from the HealingActions of every namespace on the node. Those are written before the patch, and the count is
+ * repeated just before it, so of two shards that resize at once, at least one sees the other.
+ */
+import { z } from 'zod';
+import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
+import { isOpen, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
+import { parseHealingAction } from '../../../../kubernetes/objects/parse-kinds.ts';
+import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
+import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Place } from '../../../gather/reads.ts';
+import { hasMemoryPressure, NODE_SHARE, nodeUsage } from '../../diagnose/limits/bounds.ts';
+import { amountText } from '../../diagnose/limits/resources.ts';
+import { amountAt, CORE } from '../../diagnose/limits/target.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+
+type Facts = Pick<ActionFacts, 'target' | 'container' | 'dependencies' | 'record' | 'nowMs'>;
+
+/** Three times the longest usual interval of metrics-server. */
+const MAX_AGE_MS = 180_000;
+const POD_METRICS = { group: 'metrics.k8s.io', version: 'v1beta1', resource: 'pods' } as const;
+
+const sum = (amounts: readonly number[]): number => amounts.reduce((a, b) => a + b, 0);
+const namespaceOf = (object: unknown): string => textAt(object, 'metadata', 'namespace');
+const itemsOf = ({ dependencies }: Facts, key: string) => listAt(dependencies, key, 'items');
+
+const podsOnNode = (facts: Facts): readonly unknown[] =>
+  itemsOf(facts, 'nodePods').filter(
+    (pod) =>
+      textAt(pod, 'spec', 'nodeName') === facts.target.nodeName &&
+      !['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase')),
+  );
+
+const namespacesOnNode = (facts: Facts) => [...new Set(podsOnNode(facts).map(namespaceOf))];
+
+/** The pods of the node and, once they are read, the usage and the resizes in their namespaces. */
+export const nodeReads = (facts: Facts): Readonly<Record<string, Place>> => ({
+  nodePods: {
+    ...CORE,
+    resource: 'pods',
+    fieldSelector: `spec.nodeName=${facts.target.nodeName}`,
+    isWhole: true,
+  },
+  ...Object.fromEntries(
+    namespacesOnNode(facts).flatMap((namespace) => [
+      [`usage/${namespace}`, { ...POD_METRICS, namespace }],
+      [
+        `resizes/${namespace}`,
+        { ...RECORDS, namespace, labelSelector: 'homeostat.dev/action=resize' },
+      ],
+    ]),
+  ),
+});
+
+const recordedChange = z.object({ from: z.string(), to: z.string() });
+
+/** Returns `null` if this version cannot read the HealingAction. */
+const resizeOf = (raw: unknown) => {
+  const record = parseHealingAction(raw);
+  if (record === null) return null;
+  try {
+    const { from, to } = recordedChange.parse(JSON.parse(record.spec.intents[0]?.body ?? ''));
+    return { record, from: parseQuantity(from) ?? 0, to: parseQuantity(to) ?? 0 };
+  } catch {
+    return null;
+  }
+};
+
+/** The real resizes of a pod, except the one that is being decided. */
+const resizesOf = (facts: Facts, pod: unknown) =>
+  itemsOf(facts, `resizes/${namespaceOf(pod)}`)
+    .filter((raw) => textAt(raw, 'spec', 'target', 'uid') === textAt(pod, 'metadata', 'uid'))
+    .filter((raw) => textAt(raw, 'spec', 'mode') !== 'DryRun')
+    .filter(
+      (raw) =>
+        namespaceOf(raw) !== facts.target.namespace ||
+        textAt(raw, 'metadata', 'name') !== facts.record.name,
+    )
+    .map(resizeOf);
+
+/** Says why the node's free memory is not known, with the remedy; `null` if it is known. */
+export const whyNodeUnknown = (facts: Facts): string | null => {
+  const { dependencies = {}, target, nowMs } = facts;
+  const node = `node ${target.nodeName}`;
+  if (amountAt(dependencies['node'], 'status', 'allocatable', 'memory') === null)
+    return `the allocatable memory of ${node} cannot be read`;
+  if (nodeUsage(facts) === null)
+    return `the memory usage of ${node} cannot be read, which needs metrics-server and the chart value \`rbac.nodeMetrics\``;
+  if (!(nowMs - Date.parse(textAt(dependencies['usage'], 'timestamp')) <= MAX_AGE_MS))
+    return `metrics-server has no recent memory usage of ${node}`;
+  const pods = podsOnNode(facts);
+  const isListed =
+    pods.some((pod) => textAt(pod, 'metadata', 'uid') === target.uid) &&
+    namespacesOnNode(facts).every((namespace) => dependencies[`resizes/${namespace}`]);
+  if (!isListed)
+    return `the pods of ${node} or their HealingActions cannot be listed; with \`watchNamespaces\`, that needs the chart value \`rbac.nodePods\``;
+  return pods.some((pod) => resizesOf(facts, pod).includes(null))
+    ? `this version cannot read a HealingAction about a pod of ${node}`
+    : null;
+};
+
+interface PodMemory {
+  readonly namespace: string;
+  /** Promised and not yet used, in bytes. */
+  readonly growth: number;
+  /** What resizes have added to its limits, in bytes. */
+  readonly given: number;
+  /** What doubling its other limits would take, in bytes. */
+  readonly mayNeed: number;
+}
+
+const memoryOfPod = (facts: Facts, pod: unknown): PodMemory => {
+  const namespace = namespaceOf(pod);
+  const metrics = itemsOf(facts, `usage/${namespace}`).find(
+    (each) => textAt(each, 'metadata', 'name') === textAt(pod, 'metadata', 'name'),
+  );
+  const resizes = resizesOf(facts, pod).filter((each) => each !== null);
+  const amountOf = (holder: unknown, field: 'limits' | 'requests'): number =>
+    amountAt(holder, 'resources', field, 'memory') ?? 0;
+  const inits = listAt(pod, 'spec', 'initContainers');
+
+  const containers = [...listAt(pod, 'spec', 'containers'), ...inits.filter(isSidecar)].map(
+    (spec) => {
+      const name = textAt(spec, 'name');
+      const limit = amountOf(spec, 'limits');
+      // A resize that has ended without a higher limit promises nothing.
+      const own = resizes.filter(
+        ({ record, from }) =>
+          record.spec.target.container === name && (isOpen(record) || limit > from),
+      );
+      const isTarget =
+        textAt(pod, 'metadata', 'uid') === facts.target.uid && name === facts.container;
+      const promised = Math.max(
+        isTarget ? limit : amountOf(spec, 'requests'),
+        ...own.map(({ to }) => to),
+      );
+      // Without metrics it counts as empty, so all that it was promised is still to come.
+      const usage = listAt(metrics, 'containers').find((each) => textAt(each, 'name') === name);
+      const used = amountAt(usage, 'usage', 'memory') ?? 0;
+      const given = Math.max(0, ...own.map(({ from, to }) => to - from));
+      return { used, growth: Math.max(0, promised - used), given, mayNeed: given ? 0 : limit };
+    },
+  );
+
+  const isStarting = textAt(pod, 'status', 'phase') === 'Pending';
+  const ofWholePod = Math.max(
+    amountAt(pod, 'spec', 'resources', 'requests', 'memory') ?? 0,
+    ...(isStarting ? inits.map((each) => amountOf(each, 'requests')) : []),
+  );
+  const total = (field: keyof (typeof containers)[number]) =>
+    sum(containers.map((each) => each[field]));
+  return {
+    namespace,
+    growth: Math.max(total('growth'), ofWholePod - total('used')),
+    given: total('given'),
+    mayNeed: total('mayNeed'),
+  };
+};
+
+/** Lists by how many bytes the node lets the target's limit rise, and why. It is 0 if anything is unknown. */
+export const nodeIncrease = (facts: Facts): readonly { by: string; bytes: number }[] => {
+  const { nodeName, namespace } = facts.target;
+  const node = facts.dependencies?.['node'];
+  if (whyNodeUnknown(facts) !== null) return [{ by: `node ${nodeName}`, bytes: 0 }];
+  if (hasMemoryPressure(node))
+    return [{ by: `node ${nodeName}, which has the condition MemoryPressure,`, bytes: 0 }];
+
+  const pods = podsOnNode(facts).map((pod) => memoryOfPod(facts, pod));
+  // The kubelet's eviction threshold is outside of the allocatable memory, so the rest is a reserve above it.
+  const usable = NODE_SHARE * (amountAt(node, 'status', 'allocatable', 'memory') ?? 0);
+  const used = nodeUsage(facts) ?? 0;
+  const growth = sum(pods.map((each) => each.growth));
+  const free = usable - used - growth;
+  const text = (bytes: number): string => amountText('memory', Math.max(0, bytes));
+  const ofNode = {
+    by: `node ${nodeName} (of ${text(usable)} below its reserve, ${text(used)} are used and ${text(growth)} are promised to pods)`,
+    bytes: free,
+  };
+  // The share was settled when the resize was recorded. What others took since then must not cancel it.
+  if (facts.record.spec !== undefined) return [ofNode];
+
+  // A namespace leaves the others what they may need, or else as much as it has taken itself.
+  const { true: own = [], false: others = [] } = Object.groupBy(pods, (each) =>
+    String(each.namespace === namespace),
+  );
+  const given = sum(own.map((each) => each.given));
+  const share = {
+    by: `the share of namespace ${namespace} in the free memory of node ${nodeName} (it has been given ${text(given)}, and ${text(free)} are free)`,
+    bytes: Math.max((free - given) / 2, free - sum(others.map((each) => each.mayNeed))),
+  };
+  return free > 0 ? [ofNode, share] : [ofNode];
+};
