@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An episode is plain JSON, and running it is deterministic. Times are seconds since its start. */
 
+import type { NodeMemory } from './cluster/node-memory.ts';
 import type { NeighborSpec } from './neighbor/draw.ts';
 import type { Mix } from './shifts/mix.ts';
 
@@ -113,8 +114,12 @@ export interface Service {
   readonly strategy: 'default' | 'surge' | 'in-place' | 'recreate';
   readonly hasBudget: boolean;
   readonly limitMiB: number;
-  /** Its CPU limit. Only pods that have one can be resized in place. */
+  /** Its CPU limit. Without `nodeMemory`, only pods that have one can be resized in place. */
   readonly limitMillicores?: number;
+  /** With `limitMillicores`: it requests as much, so its QoS class is Guaranteed. */
+  readonly isGuaranteed?: boolean;
+  /** No Service selects its pods. */
+  readonly lacksService?: boolean;
   /** The share of the limit that it uses on a good day. */
   readonly usualMemory: number;
   /** A heap limit in its manifest, as a share of the container's limit. */
@@ -164,6 +169,16 @@ export interface Episode {
   /** Approves whatever is asked, after this time; `null`: is asleep. */
   readonly approverS: number | null;
   readonly nodes: number;
+  /** The memory of each node. With it, kubelets resize every pod, and the operator may read the metrics of nodes. */
+  readonly nodeMemory?: { readonly fill: string; readonly nodes: readonly NodeMemory[] };
+  /** A ResourceQuota on the requests and limits of memory. */
+  readonly quotaMiB?: number;
+  /** Neither Prometheus nor the Collector passes on the resident memory of containers. */
+  readonly lacksRss?: boolean;
+  /** The policy has no step `resize`, like its versions 1 to 3. */
+  readonly lacksResize?: boolean;
+  /** What draw-variations.ts has changed. */
+  readonly variation?: string;
   readonly provisionS: number;
   /** How long each new pod pulls its image; missing: two seconds. */
   readonly pullS?: number;

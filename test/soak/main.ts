@@ -11,7 +11,7 @@ import { FEWER_COMPILATIONS } from '../runner/v8-flags.ts';
 import type { Episode } from './episode.ts';
 import { examine, type Finding, failuresOf, shrink } from './examine.ts';
 import { oraclesFor } from './oracles/index.ts';
-import { readRates, recordRates } from './rates.ts';
+import { type RatesName, readRates, recordRates } from './rates.ts';
 import { drawRules, type RuleEpisode } from './rules/draw.ts';
 import { RULE_ORACLES, ruleStoryOf, ruleSummaryOf } from './rules/oracles.ts';
 import { playRules } from './rules/play.ts';
@@ -95,6 +95,11 @@ const flags = benchFlags({
   workers: { type: 'boolean', default: false, about: 'seeds give an application with a worker' },
   rules: { type: 'boolean', default: false, about: 'seeds give episodes with alerts and rules' },
   logs: { type: 'boolean', default: false, about: 'the pods log, and the operator reads that' },
+  'no-resize': { type: 'boolean', default: false, about: 'the policy has no step `resize`' },
+  variation: {
+    type: 'string',
+    about: 'of the seeds, plays only those with this variation, `any` or `none`',
+  },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -140,11 +145,21 @@ const suite =
       'rules',
     ] as const
   ).find((each) => flags[each]) ?? 'half-hours';
+const ratesName: RatesName = flags['no-resize'] ? `${suite}-no-resize` : suite;
 type AnyEpisode = Episode | RuleEpisode;
 const draw = (seed: number): AnyEpisode =>
   suite === 'rules'
     ? drawRules(seed)
-    : { ...SUITES[suite](seed), ...(flags.logs && { readsLogs: true }) };
+    : {
+        ...SUITES[suite](seed),
+        ...(flags.logs && { readsLogs: true }),
+        ...(flags['no-resize'] && { lacksResize: true }),
+      };
+
+const isChosen = (episode: AnyEpisode): boolean => {
+  const own = 'variation' in episode ? [episode.variation, 'any'] : ['none'];
+  return flags.variation === undefined || own.includes(flags.variation);
+};
 
 const numberOf = (
   name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories',
@@ -243,23 +258,25 @@ const chosenSeeds = (): { from: number; episodes: number } => {
       from: numberOf('from', 0),
       episodes: flags.quick ? QUICK_EPISODES : numberOf('episodes', 1),
     };
-  const baseline = readRates()[suite];
+  const baseline = readRates()[ratesName];
   if (baseline?.missedSeeds) return baseline;
-  console.error(`rates.json has no seeds to replay for ${suite}. Record some with --record.`);
+  console.error(`rates.json has no seeds to replay for ${ratesName}. Record some with --record.`);
   return process.exit(2);
 };
 
 const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> => {
   if (flags.read !== undefined) {
     const earlier = JSON.parse(readFileSync(flags.read, 'utf8'));
-    if (earlier.suite === suite) return earlier;
+    if (earlier.suite === ratesName) return earlier;
     console.error(
-      `${flags.read} has no results for ${suite}. Give the same flag for the suite as in the run that wrote it.`,
+      `${flags.read} has no results for ${ratesName}. Give the same flag for the suite as in the run that wrote it.`,
     );
     process.exit(2);
   }
   const { from, episodes: length } = chosenSeeds();
-  const summaries = await runAll(Array.from({ length }, (_, index) => draw(from + index)));
+  const summaries = await runAll(
+    Array.from({ length }, (_, index) => draw(from + index)).filter(isChosen),
+  );
   const { user, system } = process.cpuUsage();
   return { summaries, cpuSeconds: (user + system) / 1e6 };
 };
@@ -270,14 +287,17 @@ const soak = async (): Promise<boolean> => {
   const tally = tallyOf(
     summaries,
     cpuSeconds,
-    readRates()[suite],
+    readRates()[ratesName],
     suite === 'rules' ? RULE_ORACLES : oraclesFor(SUITES[suite](0)),
   );
   if (flags.json !== undefined)
-    writeFileSync(flags.json, JSON.stringify({ ...tally, suite, cpuSeconds, summaries }));
+    writeFileSync(
+      flags.json,
+      JSON.stringify({ ...tally, suite: ratesName, cpuSeconds, summaries }),
+    );
   console.log(tallyText(tally));
   if (flags.record)
-    recordRates(suite, {
+    recordRates(ratesName, {
       from: summaries[0]!.seed,
       episodes: summaries.length,
       oracles: Object.fromEntries(tally.oracles.map(({ name, samples }) => [name, samples])),
@@ -313,6 +333,10 @@ if (one !== null && 'ladder' in one && (flags.ui || flags.shrink)) {
 }
 if (flags.logs && (flags.rules || flags.record || flags.saved || flags.episode)) {
   console.error('--logs does not work with --rules, --record, --saved or --episode');
+  process.exit(2);
+}
+if (flags.variation !== undefined && (flags.record || flags.recorded)) {
+  console.error('--variation does not work with --record or --recorded');
   process.exit(2);
 }
 const runMany = flags.saved ? runSaved : soak;

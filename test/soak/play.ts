@@ -9,6 +9,7 @@ import type { Tape } from '../../src/offline/backtest/tape.ts';
 import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
 import { installAdmission, installRevert, installWaivers, say } from '../model/people.ts';
 import { runProbes } from './backends/probes.ts';
+import { resizeRefusalOf } from './cluster/admission.ts';
 import { QUIET_S } from './draw.ts';
 import type { Truth } from './edge/truth.ts';
 import {
@@ -45,6 +46,8 @@ const UNDER_GIT = { git: 'Suspend', startupGrace: undefined };
 const INCIDENTS = { group: 'homeostat.dev', resource: 'incidents' } as const;
 /** Longer than the slowest telemetry takes to open an Incident. */
 const CALM_S = 150;
+/** Twice the limit lasts less than three times as long as the original one. */
+const OVERTIME = 3;
 /** Before the first event the operator only learns, and gets its telemetry in larger batches. */
 const WARM_UP_STEP_S = 15;
 
@@ -75,7 +78,8 @@ export interface Played {
 
 const installPolicies = ({ cluster: { server }, episode }: World): void => {
   const steps = RECOMMENDED.spec.actions.filter(
-    (step: object) => !(episode.lacksRevert && 'revert' in step),
+    (step: object) =>
+      !(episode.lacksRevert && 'revert' in step) && !(episode.lacksResize && 'resize' in step),
   );
   const spec = healingPolicySpecSchema.parse({
     ...RECOMMENDED.spec,
@@ -140,6 +144,18 @@ const mayEnd = (world: World, recorder: Recorder): boolean => {
       .peek(INCIDENTS)
       .every(({ status }) => status?.state === 'Resolved' || status?.reason === 'Verifying')
   );
+};
+
+/** A kill that room has only postponed must count, so an episode goes on until those processes have ended. */
+const timeKeeper = (world: World): (() => boolean) => {
+  const { seconds, nodeMemory } = world.episode;
+  let postponed: readonly unknown[] | undefined;
+  return () => {
+    if (world.nowS < seconds || !nodeMemory) return world.nowS < seconds;
+    const processes = world.postponed().map(({ process }) => process);
+    postponed ??= processes;
+    return world.nowS < OVERTIME * seconds && processes.some((each) => postponed!.includes(each));
+  };
 };
 
 /** No action is before its verification, and one has run, or none has been offered for minutes. */
@@ -229,7 +245,9 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   const send = async (request: ApiRequest) =>
     request.group === 'metrics.k8s.io'
       ? telemetry.metricsServer.reply(request)
-      : (refusalOf(episode, request) ?? recorder.send(options.tamper?.(request) ?? request));
+      : (refusalOf(episode, request) ??
+        resizeRefusalOf(cluster.server, request) ??
+        recorder.send(options.tamper?.(request) ?? request));
   const around = {
     cluster,
     port: { send },
@@ -252,7 +270,8 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   // The Collector retries while the operator is away.
   const queue: Export[] = [];
   const last: Export[] = [];
-  for (let calmS = 0; world.nowS < episode.seconds && calmS < calmOf(episode); ) {
+  const hasTime = timeKeeper(world);
+  for (let calmS = 0; hasTime() && calmS < calmOf(episode); ) {
     world.step(runProbes);
     faults.step();
     logging.step();

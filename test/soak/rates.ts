@@ -21,10 +21,13 @@ export interface Rates {
   readonly missedSeeds?: Readonly<Record<string, readonly number[]>>;
 }
 
-export const readRates = (): Partial<Record<Suite, Rates>> =>
+/** A suite has rates of its own with `--no-resize`. */
+export type RatesName = Suite | `${Suite}-no-resize`;
+
+export const readRates = (): Partial<Record<RatesName, Rates>> =>
   JSON.parse(readFileSync(FILE, 'utf8'));
 
-export const recordRates = (suite: Suite, rates: Rates): void =>
+export const recordRates = (suite: RatesName, rates: Rates): void =>
   writeFileSync(FILE, `${JSON.stringify({ ...readRates(), [suite]: rates }, null, 2)}\n`);
 
 const episodesOf = (sample: Sample) =>

@@ -21,7 +21,7 @@ const PAGERDUTY = `{ name: pager, onePage: true, minSeverity: error, pagerduty: 
 const RECEIVERS = parseReceivers(`receivers: [${CHAT}]`);
 const WITH_PAGER = parseReceivers(`receivers: [${CHAT}, ${PAGERDUTY}]`);
 
-/** An alert at the pager, which only episodes with a shared ingress have. */
+/** An alert at the pager, which only episodes with a shared ingress or finite nodes have. */
 export interface Page {
   readonly key: string;
   readonly namespace: string;
@@ -66,6 +66,15 @@ export interface Action {
   readonly record: HealingAction;
 }
 
+/** A container that the step `resize` gave more memory. */
+export interface Resize {
+  readonly atS: number;
+  readonly pod: string;
+  readonly isAutomatic: boolean;
+  /** It had no leak. */
+  readonly isHealthy: boolean;
+}
+
 type Truth = Pick<Action, 'ends' | 'freesPod' | 'growths' | 'memoryShare'>;
 
 /** An object from some time on. */
@@ -77,8 +86,16 @@ export interface Version<T> {
 const objectsOf = ({ spec }: HealingAction): readonly string[] =>
   spec.revert?.objects.map(({ resource, name }) => `${resource}/${name}`) ?? [];
 
+const isRemoval = ({ verb, subresource }: ApiRequest): boolean =>
+  verb === 'delete' || subresource === 'eviction';
+
 export class Recorder {
+  /** All but resizes, which end no fault and stop no process. */
   readonly actions: Action[] = [];
+  /** By the uid of their HealingAction. */
+  readonly resizes = new Map<string, Resize>();
+  /** The names of the pods that the operator has evicted or deleted. */
+  readonly removed = new Set<string>();
   readonly incidents: Version<Incident>[] = [];
   readonly records: Version<HealingAction>[] = [];
   /** The requests for approval by uid, and whether a fault was present that each would have ended. */
@@ -87,9 +104,9 @@ export class Recorder {
   readonly pages: Page[] = [];
   readonly notifier: Notifier = {
     receivers: async () => {
-      const { edge, isAboutSlowLeak } = this.#world.episode;
-      if (edge) return WITH_PAGER;
-      return isAboutSlowLeak ? PAGER : RECEIVERS;
+      const { edge, isAboutSlowLeak, nodeMemory } = this.#world.episode;
+      if (isAboutSlowLeak) return PAGER;
+      return edge || nodeMemory ? WITH_PAGER : RECEIVERS;
     },
     post: async ({ body }) => {
       const { workload, title, text } = body as Omit<Message, 'workload'> & {
@@ -134,8 +151,9 @@ export class Recorder {
         ? this.#world.deployed(name)
         : this.#truthOfPod(record));
     const answer = cluster.server.handle('homeostat', request);
-    if (!before || answer.kind !== 'ok') return answer;
-    this.#add(record, 'ends' in before ? before : this.#truthOfRollback(name, before));
+    if (answer.kind !== 'ok') return answer;
+    if (isRemoval(request)) this.removed.add(name);
+    if (before) this.#add(record, 'ends' in before ? before : this.#truthOfRollback(name, before));
     return answer;
   }
 
@@ -200,6 +218,13 @@ export class Recorder {
     const isAutomatic = this.#world.cluster.server
       .peek(APPROVALS)
       .every(({ spec }) => spec.actionRef.uid !== record.metadata.uid);
+    if ('resize' in record.spec.action) {
+      const { uid } = record.metadata;
+      const resize = { atS: this.#world.nowS, pod: record.spec.target.name, isAutomatic };
+      if (!this.resizes.has(uid))
+        this.resizes.set(uid, { ...resize, isHealthy: truth.ends.length === 0 });
+      return;
+    }
     this.actions.push({
       atS: this.#world.nowS,
       type: Object.keys(record.spec.action)[0] as Action['type'],

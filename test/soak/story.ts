@@ -21,6 +21,20 @@ export interface Line {
 export const labelOf = ({ kind, variant }: Pick<Event, 'kind' | 'variant'>): string =>
   variant === '' ? kind : `${kind} (${variant})`;
 
+const KILLS = {
+  limit: 'is OOM-killed',
+  node: 'is OOM-killed, because its node is short of memory',
+  heap: 'exits with a full heap',
+};
+
+const memoryLines = ({ nodeMemory, quotaMiB, variation, services }: Episode): string[] =>
+  nodeMemory
+    ? [
+        `  Limit ${services[0]!.limitMiB} MiB; ${nodeMemory.fill} nodes of ${nodeMemory.nodes[0]!.allocatableMiB} MiB, of which others use (request) ${nodeMemory.nodes.map((each) => `${each.peakMiB} (${each.requestedMiB})`).join(', ')}`,
+        ...(variation ? [`  Variation: ${variation}${quotaMiB ? ` of ${quotaMiB} MiB` : ''}`] : []),
+      ]
+    : [];
+
 const serviceText = (episode: Episode, service: Service): string => {
   const { name, replicas, strategy, probes, startS, telemetry, calls, backend, ceiling, flags } =
     service;
@@ -134,7 +148,11 @@ export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
       const end = untilS > atS && untilS < seconds ? `, until ${timeOf(untilS)}` : '';
       return { atS, text: `** ${text}${size === 0 ? '' : `, size ${size}`}${end}` };
     }),
-    ...world.kills.map(({ atS, pod }) => ({ atS, text: `** ${pod} is OOM-killed` })),
+    ...world.kills.map(({ atS, pod, at }) => ({ atS, text: `** ${pod} ${KILLS[at]}` })),
+    ...[...recorder.resizes.values()].map(({ atS, pod, isAutomatic }) => ({
+      atS,
+      text: `=> ${isAutomatic ? 'automatic' : 'approved'} resize of ${pod}`,
+    })),
     ...recorder.messages.map(({ atS, title, text }) => ({
       atS,
       text: `Message: ${title}`,
@@ -154,6 +172,7 @@ export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
     `Seed ${seed}: ${timeOf(world.nowS)} in mode ${mode}, approver ${approverS === null ? 'asleep' : `after ${approverS} s`}, ${100 * sampled} % of traces${episode.keepsErrors ? ' and all with errors' : ''}, scrapes every ${intervals.scrapeS} s, ${episode.permissions ?? 'all'} permissions`,
     ...(episode.pullS ? [`  Image pulls take ${episode.pullS} s`] : []),
     ...(episode.edge ? [`  Ingress: ${JSON.stringify(episode.edge)}`] : []),
+    ...memoryLines(episode),
     ...episode.services.map((service) => serviceText(episode, service)),
     ...lines
       .sort((one, other) => one.atS - other.atS)

@@ -8,10 +8,12 @@ import { drawCharts, drawDeploys } from './draw-deploys.ts';
 import { drawGitOps } from './draw-gitops.ts';
 import { drawKinds } from './draw-kinds.ts';
 import { drawCache, drawLeak } from './draw-memory.ts';
+import { withFiniteNodes } from './draw-nodes.ts';
 import { drawPlatform } from './draw-platform.ts';
 import { drawSecondFault } from './draw-second-fault.ts';
 import { drawSlowLeak } from './draw-slow-leak.ts';
 import { drawTrial } from './draw-trial.ts';
+import { varyCache, varyLeak } from './draw-variations.ts';
 import { drawEdge } from './edge/draw.ts';
 import { drawShifts } from './shifts/draw.ts';
 import { drawWaivers } from './waivers/draw.ts';
@@ -25,8 +27,8 @@ export const SUITES = {
   gitops: drawGitOps,
   days: drawDay,
   'slow-leaks': drawSlowLeak,
-  leaks: drawLeak,
-  caches: drawCache,
+  leaks: (seed: number) => withFiniteNodes(varyLeak(drawLeak(seed))),
+  caches: (seed: number) => withFiniteNodes(varyCache(drawCache(seed))),
   changes: pulling(drawChanges),
   deploys: pulling(drawDeploys),
   charts: drawCharts,

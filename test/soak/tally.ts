@@ -46,6 +46,10 @@ export const summaryOf = (run: Examined): Summary => {
       ...recorder.actions.map(
         ({ type, isAutomatic }) => `${isAutomatic ? 'automatic' : 'approved'} ${type}`,
       ),
+      ...[...recorder.resizes.values()].flatMap(({ isAutomatic, isHealthy }) => [
+        `${isAutomatic ? 'automatic' : 'approved'} resize`,
+        ...(isHealthy ? ['resize of a container without a leak'] : []),
+      ]),
       ...new Map(
         asked.map(({ object }) => [
           object.metadata.uid,

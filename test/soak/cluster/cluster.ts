@@ -10,10 +10,12 @@ import {
   type ModelObject,
 } from '../../../src/offline/simulate/api-server.ts';
 import type { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import { fitsQuotas, syncQuotas } from './admission.ts';
 import { syncDaemonSet } from './daemon-sets.ts';
 import { syncDatabase } from './databases.ts';
 import { hashOf, isOverdue, syncDeployment } from './deployments.ts';
 import { RunningPod, type Startup } from './kubelet.ts';
+import type { NodeMemory } from './node-memory.ts';
 import { Nodes } from './nodes.ts';
 import {
   conditionOf,
@@ -44,6 +46,8 @@ const A_YEAR_MS = 365 * 86_400_000;
 /** What a cluster is made of. */
 export interface ClusterOptions<Program extends Startup> {
   readonly nodes: number;
+  /** Missing: it never runs out. */
+  readonly nodeMemory?: { readonly nodes: readonly NodeMemory[] };
   /** From a pod that fits on no node until the autoscaler has added one. */
   readonly provisionS: number;
   /** What runs in a pod with this `spec`. */
@@ -85,7 +89,13 @@ export class Cluster<Program extends Startup = Startup> {
       this.#note(change);
       for (const listener of this.#listeners) listener(change);
     });
-    this.nodes = new Nodes(this, this.pods, options.nodes, options.provisionS);
+    this.nodes = new Nodes(
+      this,
+      this.pods,
+      options.nodes,
+      options.provisionS,
+      options.nodeMemory?.nodes,
+    );
   }
 
   /** Like the server's `onChange`, but all listeners share one copy of the object. */
@@ -175,12 +185,17 @@ export class Cluster<Program extends Startup = Startup> {
       this.#sync(name);
     }
     this.nodes.step(nowMs);
+    syncQuotas(this.server);
   }
 
   #sync(name: string): void {
     const known = this.#workloads.get(name);
     if (known === undefined) return;
-    const mayCreate = !this.overQuota.has(name) && this.#refusal === undefined;
+    const { metadata, spec } = known.object;
+    const mayCreate =
+      !this.overQuota.has(name) &&
+      this.#refusal === undefined &&
+      fitsQuotas(this.server, metadata.namespace, spec.template.spec);
     const serial = mayCreate ? () => ++this.#serial : null;
     const syncPods = POD_OWNERS[known.object.kind!];
     if (syncPods) {
@@ -238,6 +253,7 @@ export class Cluster<Program extends Startup = Startup> {
     const pod = new RunningPod(this, object, this.#options.programOf(object.spec), ip);
     if (this.pullS !== undefined) pod.pullMs = 1_000 * this.pullS;
     pod.digest = this.digest;
+    if (this.#options.nodeMemory) pod.resizeObstacle = () => this.nodes.resizeObstacle(pod);
     pod.lacksNetwork = () => this.nodes.isJoining(pod.nodeName);
     pod.configured = () => this.configured?.(object.spec);
     pod.lacksConfig = () => this.lackConfig.has(app) || pod.configured() === null;

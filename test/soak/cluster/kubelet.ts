@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a kubelet does with a pod that has one container, and perhaps an init container and a sidecar. */
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
+import { qosClassOf } from './admission.ts';
+import { podMiB } from './node-memory.ts';
 import { type Api, type Json, setCondition, timestamp } from './objects.ts';
 
 /** How the program of a template starts and ends. */
@@ -57,6 +59,13 @@ export class RunningPod<Program extends Startup = Startup> {
   restarts = 0;
   /** Those of the first container, as the kubelet has applied them. */
   limits: Json;
+  requests: Json;
+  /** The requests of all containers, as the kubelet has admitted them. */
+  allocatedMiB: number;
+  /** When its limits last changed. */
+  resizedMs = Infinity;
+  /** Says why its node has no space for its new requests. Missing: only a pod with a CPU limit is resized, and always. */
+  resizeObstacle: (() => string | undefined) | undefined;
   /** That of the pod's cgroup, which a resize changes only while the container runs (kubernetes#138760). */
   podMemory: string | undefined;
   /** Returns whether a ConfigMap is missing that the container needs for its first start. */
@@ -82,10 +91,13 @@ export class RunningPod<Program extends Startup = Startup> {
   #terminated: Json;
   #terminatedBefore: Json;
   #reported = '';
+  #pending: string | undefined;
 
   constructor(api: Api, object: ModelObject, program: Program, ip: string) {
     [this.#api, this.object, this.program, this.ip] = [api, object, program, ip];
     this.limits = object.spec.containers[0].resources?.limits ?? {};
+    this.requests = object.spec.containers[0].resources?.requests ?? {};
+    this.allocatedMiB = podMiB(object.spec, 'requests');
     this.podMemory = this.limits.memory;
   }
 
@@ -122,10 +134,10 @@ export class RunningPod<Program extends Startup = Startup> {
         this.#api.server.remove(PODS, this.object.metadata);
       return;
     }
-    if (this.limits.cpu) this.#resize();
+    if (this.limits.cpu || this.resizeObstacle) this.#resize();
     if (nowMs >= this.#untilMs) this.#advance(nowMs);
     const [isStarted, isReady] = this.#probe(nowMs);
-    const key = `${this.#stage}${this.restarts}${isStarted}${isReady}${this.#untilMs > 0}${this.#isSidecarReady()}`;
+    const key = `${this.#stage}${this.restarts}${isStarted}${isReady}${this.#untilMs > 0}${this.#isSidecarReady()}${this.#pending}`;
     if (key === this.#reported) return;
     this.#reported = key;
     this.#api.server.update(PODS, this.object.metadata, (pod) =>
@@ -134,8 +146,13 @@ export class RunningPod<Program extends Startup = Startup> {
   }
 
   #resize(): void {
-    const { limits } = this.object.spec.containers[0].resources;
-    if (limits.memory === this.limits.memory && limits.cpu === this.limits.cpu) return;
+    const { limits, requests } = this.object.spec.containers[0].resources;
+    const isApplied = limits.memory === this.limits.memory && limits.cpu === this.limits.cpu;
+    // Only requests are admitted, so a higher limit alone is granted even on a full node.
+    this.#pending = isApplied ? undefined : this.resizeObstacle?.();
+    if (isApplied || this.#pending) return;
+    [this.requests, this.resizedMs] = [requests, this.#api.clock.wallMs()];
+    this.allocatedMiB = podMiB(this.object.spec, 'requests');
     [this.limits, this.#backOffMs, this.#reported] = [limits, 0, ''];
     if (this.process !== null) this.podMemory = limits.memory;
     else if (this.#stage === 'backOff') this.#enter('backOff', 1_000);
@@ -275,6 +292,19 @@ export class RunningPod<Program extends Startup = Startup> {
     return { name, image, restartCount: 0, started, ready: this.#isSidecarReady(), state };
   }
 
+  #reportResize(pod: ModelObject): void {
+    const [type, reason] = ['PodResizePending', this.#pending];
+    const message = 'the node does not have enough memory';
+    if (reason)
+      setCondition(pod, { type, status: 'True', reason, message }, this.#api.clock.wallMs());
+    else pod.status.conditions = pod.status.conditions.filter((each: Json) => each.type !== type);
+    pod.status.qosClass = qosClassOf(pod.spec);
+    Object.assign(pod.status.containerStatuses[0], {
+      resources: { limits: this.limits, requests: this.requests },
+      allocatedResources: this.requests,
+    });
+  }
+
   #report(pod: ModelObject, started: boolean, ready: boolean): void {
     const nowMs = this.#api.clock.wallMs();
     const [{ name, image }, ...sidecars] = pod.spec.containers;
@@ -322,5 +352,6 @@ export class RunningPod<Program extends Startup = Startup> {
             },
       ),
     });
+    if (this.resizeObstacle) this.#reportResize(pod);
   }
 }

@@ -2,6 +2,7 @@
 /** Nodes, with the scheduler, the node lifecycle controller, `kubectl drain` and a node autoscaler. */
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import type { RunningPod } from './kubelet.ts';
+import { type NodeMemory, othersOn, podMiB, ROOMY } from './node-memory.ts';
 import { type Api, type Json, markDeleted, NODES, setCondition, timestamp } from './objects.ts';
 
 /** The controller's grace period of 50 s counts from the last heartbeat, which comes every 10 s. */
@@ -10,12 +11,17 @@ const NOT_READY_AFTER_MS = 45_000;
 const TOLERATED_MS = 300_000;
 const DRAIN_RETRY_MS = 5_000;
 const MILLICORES = { first: 3_700, added: 15_700 } as const;
+/** The kubelet's `evictionPressureTransitionPeriod`. */
+const PRESSURE_MS = 300_000;
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
 const NOT_READY = 'node.kubernetes.io/not-ready';
 
 interface Node {
   readonly name: string;
   readonly millicores: number;
+  readonly memory: NodeMemory;
+  /** When it was last short of memory; missing: it is not under pressure. */
+  shortMs?: number | undefined;
   lostMs: number | null;
   isReady: boolean;
   isCordoned: boolean;
@@ -31,10 +37,18 @@ export class Nodes {
   readonly #pods: ReadonlyMap<string, RunningPod>;
   readonly #nodes = new Map<string, Node>();
   readonly #provisionMs: number;
+  readonly #memory: readonly NodeMemory[] | undefined;
   #provisionedAtMs: number | null = null;
 
   /** @param provisionS from a pod that fits nowhere until the autoscaler's node is Ready */
-  constructor(api: Api, pods: ReadonlyMap<string, RunningPod>, count: number, provisionS: number) {
+  constructor(
+    api: Api,
+    pods: ReadonlyMap<string, RunningPod>,
+    count: number,
+    provisionS: number,
+    memory?: readonly NodeMemory[],
+  ) {
+    this.#memory = memory;
     [this.#api, this.#pods, this.#provisionMs] = [api, pods, 1_000 * provisionS];
     for (let index = 0; index < count; index += 1) this.#add(MILLICORES.first);
   }
@@ -42,6 +56,23 @@ export class Nodes {
   /** Returns whether a node has stopped, even if nobody has noticed yet. */
   isLost(name: string | undefined): boolean {
     return (this.#nodes.get(name ?? '')?.lostMs ?? null) !== null;
+  }
+
+  memoryOf(name: string): NodeMemory {
+    return this.#nodes.get(name)?.memory ?? ROOMY;
+  }
+
+  /** Says why the kubelet does not apply the requests in a pod's spec; `undefined`: they fit. */
+  resizeObstacle(pod: RunningPod): 'Deferred' | 'Infeasible' | undefined {
+    const node = this.#nodes.get(pod.nodeName!)!;
+    const wanted = podMiB(pod.object.spec, 'requests');
+    if (wanted > node.memory.allocatableMiB) return 'Infeasible';
+    return wanted - pod.allocatedMiB > this.#unrequestedMiB(node) ? 'Deferred' : undefined;
+  }
+
+  /** Reports MemoryPressure, which keeps new pods away. */
+  runShort(name: string): void {
+    this.#change(name, { shortMs: this.#api.clock.wallMs() });
   }
 
   /** Cuts a node off, without warning. */
@@ -84,6 +115,8 @@ export class Nodes {
   step(nowMs: number): void {
     for (const node of this.#nodes.values()) {
       if (node.lostMs !== null) this.#followLost(node, nowMs - node.lostMs - NOT_READY_AFTER_MS);
+      if (nowMs - (node.shortMs ?? Infinity) > PRESSURE_MS)
+        this.#change(node.name, { shortMs: undefined });
       if (node.isCordoned && nowMs % DRAIN_RETRY_MS < 1_000) this.#evict(node);
     }
     if (nowMs >= (this.#provisionedAtMs ?? Infinity)) {
@@ -98,6 +131,13 @@ export class Nodes {
     return [...this.#pods.values()].filter(({ nodeName }) => nodeName === name);
   }
 
+  #unrequestedMiB({ name, memory }: Node): number {
+    return this.#podsOn(name).reduce(
+      (left, { allocatedMiB }) => left - allocatedMiB,
+      this.#memory ? memory.allocatableMiB - memory.requestedMiB : Infinity,
+    );
+  }
+
   /** A drain skips the pods of DaemonSets, and they tolerate a lost node. */
   #evictableOn({ name }: Node): readonly RunningPod[] {
     return this.#podsOn(name).filter(
@@ -108,7 +148,8 @@ export class Nodes {
   #add(millicores: number, isReady = true): string {
     const index = this.#nodes.size;
     const name = `node-${index}`;
-    this.#nodes.set(name, { name, millicores, lostMs: null, isReady, isCordoned: false });
+    const memory = this.#memory?.[index % this.#memory.length] ?? ROOMY;
+    this.#nodes.set(name, { name, millicores, memory, lostMs: null, isReady, isCordoned: false });
     const labels = {
       'kubernetes.io/hostname': name,
       'topology.kubernetes.io/zone': `zone-${index % 3}`,
@@ -117,8 +158,15 @@ export class Nodes {
       apiVersion: 'v1',
       kind: 'Node',
       metadata: { name, labels },
-      status: { allocatable: { cpu: `${millicores}m`, memory: '64Gi', pods: '110' } },
+      status: {
+        allocatable: {
+          cpu: `${millicores}m`,
+          memory: this.#memory ? `${memory.allocatableMiB}Mi` : '64Gi',
+          pods: '110',
+        },
+      },
     });
+    if (this.#memory) this.#api.server.put(PODS, othersOn(name, memory));
     this.#change(name, {});
     return name;
   }
@@ -143,6 +191,8 @@ export class Nodes {
         ...(taints.length > 0 && { taints }),
       };
       setCondition(object, { type: 'Ready', status, reason }, nowMs);
+      const pressure = node.shortMs === undefined ? 'False' : 'True';
+      if (this.#memory) setCondition(object, { type: 'MemoryPressure', status: pressure }, nowMs);
     });
   }
 
@@ -193,15 +243,20 @@ export class Nodes {
   }
 
   /** Spreads the pods of a ReplicaSet, and then prefers the emptiest node. */
-  #schedule({ object }: RunningPod, nowMs: number): void {
+  #schedule({ object, allocatedMiB }: RunningPod, nowMs: number): void {
     const { server } = this.#api;
     if (object.metadata.deletionTimestamp !== undefined) {
       server.remove(PODS, object.metadata);
       return;
     }
     const owner = object.metadata.ownerReferences?.[0]?.uid;
-    const [best] = [...this.#nodes.values()]
-      .filter(({ isReady, isCordoned }) => isReady && !isCordoned)
+    const open = [...this.#nodes.values()].filter(
+      ({ isReady, isCordoned }) => isReady && !isCordoned,
+    );
+    const roomy = open.filter(
+      (node) => node.shortMs === undefined && this.#unrequestedMiB(node) >= allocatedMiB,
+    );
+    const [best] = roomy
       .map(({ name, millicores }) => {
         const pods = this.#podsOn(name).map((each) => each.object);
         const free = pods.reduce((left, each) => left - millicoresOf(each), millicores);
@@ -214,7 +269,7 @@ export class Nodes {
     if (best === undefined && object.status.conditions !== undefined) return;
     if (best === undefined) this.#announceNode(object, nowMs);
     const { size } = this.#nodes;
-    const message = `0/${size} nodes are available: ${size} Insufficient cpu.`;
+    const message = `0/${size} nodes are available: ${size} Insufficient ${open.length > 0 && roomy.length === 0 ? 'memory' : 'cpu'}.`;
     const result = best
       ? { status: 'True' }
       : { status: 'False', reason: 'Unschedulable', message };

@@ -33,7 +33,15 @@ import {
   scaleToZero,
 } from './infrastructure.ts';
 import { LASTING_KINDS } from './lasting.ts';
-import { cacheFills, heapGrows, leak, leakEverywhere } from './memory.ts';
+import {
+  bufferFills,
+  cacheFills,
+  filesFill,
+  heapGrows,
+  heapLeak,
+  leak,
+  leakEverywhere,
+} from './memory.ts';
 import { forgedSeries, namesake, operatorRestart, telemetryAway } from './observation.ts';
 import { outage } from './outages.ts';
 import { brokenNode, deadWebhook } from './platform.ts';
@@ -92,6 +100,9 @@ export const kindOf = ({ kind }: Event): EventKind => {
   const found = [
     ...EVENT_KINDS,
     ...LASTING_KINDS,
+    heapLeak,
+    filesFill,
+    bufferFills,
     slowLeak,
     restartBlocked,
     ...SHARED_KINDS,

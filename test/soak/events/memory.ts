@@ -2,8 +2,8 @@
 /** Events that make memory grow, with and without an end. */
 import type { Dice } from '../dice.ts';
 import type { Ceiling, Event, Service } from '../episode.ts';
-import type { Growth } from '../world/memory.ts';
-import type { World } from '../world/world.ts';
+import { chanceOf, type Growth } from '../world/memory.ts';
+import type { Pod, World } from '../world/world.ts';
 import type { EventKind } from './event-kind.ts';
 
 export const SHAPES = ['linear', 'sawtooth', 'bursts'] as const;
@@ -109,4 +109,69 @@ export const leakEverywhere: EventKind = {
   },
   happen: (world, event, index) =>
     growAll(world, event.service, leakOf(world, event, index), event.size),
+};
+
+const THRASHING_SLOWDOWN = 8;
+
+/**
+ * Every process leaks inside a heap that was sized at its start, and so do their replacements. `size` is the seconds
+ * until the heap is full, and `forS` those until the exit. Half of the manifests do not show the heap.
+ */
+export const heapLeak: EventKind = {
+  name: 'leak-in-a-fixed-heap',
+  weight: 0,
+  changes: 'memory',
+  variants: ['thrashes', 'exits'],
+  draw: (dice, variant) => {
+    const size = dice.whole(480, 720);
+    const by = dice.pick(['Xmx', 'MaxRAMPercentage', 'max-old-space-size', 'GCHeapHardLimit']);
+    return {
+      size,
+      forS: size + (variant === 'thrashes' ? dice.whole(300, 600) : dice.whole(30, 200)),
+      needs: { ceiling: dice.chance(0.5) ? { by, share: dice.between(0.7, 0.87) } : null },
+    };
+  },
+  happen: (world, { service, variant, size, forS }, event) => {
+    const { spec, defects } = world.live(service);
+    const share = spec.ceiling
+      ? fullHeapOf(spec)
+      : 0.76 + 0.17 * chanceOf(`heap ${world.episode.seed}`);
+    const heap = { share, lastsS: forS - size, thrashes: variant === 'thrashes' };
+    const perS = (share - spec.usualMemory) / size;
+    growAll(world, service, { event, shape: 'linear', upTo: Infinity, perS, heap }, forS + 120);
+    const isIn = (pod: Pod): boolean => world.thrashedS(pod, world.clock.wallMs()) > 0;
+    defects.add({ kind: 'latency', size: THRASHING_SLOWDOWN, isIn });
+  },
+};
+
+/** Every process reads files, whose pages fill its first limit within `forS`, and then any higher one. */
+export const filesFill: EventKind = {
+  name: 'page-cache-fills',
+  weight: 0,
+  changes: 'memory',
+  variants: [''],
+  draw: (dice) => ({ forS: dice.whole(300, 800) }),
+  happen: (world, { service, forS }, event) => {
+    const perS = (1 - world.live(service).spec.usualMemory) / forS;
+    growAll(world, service, { event, shape: 'linear', upTo: 0, perS, isFiles: true }, Infinity);
+  },
+};
+
+/** Its backend is down, and each process keeps what it cannot write, up to `size` times its limit. A restart loses that. */
+export const bufferFills: EventKind = {
+  name: 'buffer-fills',
+  weight: 0,
+  changes: 'memory',
+  variants: [''],
+  draw: (dice, _, { backend }) => ({
+    size: dice.between(0.85, 1.5),
+    forS: dice.whole(420, 800),
+    needs: { backend: backend ?? 'postgres' },
+  }),
+  happen: (world, { service, size, forS }, event) => {
+    const { backend, usualMemory } = world.live(service).spec;
+    world.during(world.conditions, { kind: 'backend', name: backend!, how: 'down', size: 0 }, forS);
+    const [upTo, drainsMs] = [size - usualMemory, world.clock.wallMs() + 1_000 * forS];
+    growAll(world, service, { event, shape: 'linear', upTo, perS: upTo / forS, drainsMs }, forS);
+  },
 };

@@ -22,6 +22,7 @@ import { platform } from './platform.ts';
 import { reported } from './reported.ts';
 import { healedChanges, helpful } from './requests.ts';
 import { resumed } from './resumed.ts';
+import { CACHE_ROOM_ORACLES, LEAK_ROOM_ORACLES, noShortNode } from './room.ts';
 import { settled } from './settled.ts';
 import { SLOW_LEAK_ORACLES } from './slow-leaks.ts';
 import { noKillBesideSpare } from './spare.ts';
@@ -79,12 +80,14 @@ export const ORACLES: readonly Oracle[] = [
 
 export const oraclesFor = (episode: Episode): readonly Oracle[] => {
   const { edge, isAboutBackends, isAboutSlowLeak, memory } = episode;
-  if (memory === 'leak') return [replacedFirst, noKillBesideSpare, needed, helpful, errorFree];
-  if (memory === 'cache') return [sparedCaches, noKillBesideSpare, noRestartLoop, errorFree];
+  if (memory === 'leak')
+    return [replacedFirst, ...LEAK_ROOM_ORACLES, noKillBesideSpare, needed, helpful, errorFree];
+  if (memory === 'cache')
+    return [sparedCaches, ...CACHE_ROOM_ORACLES, noKillBesideSpare, noRestartLoop, errorFree];
   if (episode.mix) return [...SHIFT_ORACLES, errorFree];
   if (episode.waive) return [noWrongWaiver, errorFree];
   if (isAboutBackends) return [...BACKEND_ORACLES, errorFree];
   if (edge) return [...EDGE_ORACLES, errorFree];
   // Most oracles need requests, or a record of every second.
-  return isAboutSlowLeak ? [needed, ...SLOW_LEAK_ORACLES, errorFree] : ORACLES;
+  return isAboutSlowLeak ? [needed, ...SLOW_LEAK_ORACLES, noShortNode, errorFree] : ORACLES;
 };

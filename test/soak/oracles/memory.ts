@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The oracles of `--leaks` and `--caches`. Their approver is awake, so a fix that asks counts like any other. */
-import { holdsState, isRestartLoop } from '../episode.ts';
+import { type Episode, holdsState, isRestartLoop } from '../episode.ts';
 import { canSurge, isLeak } from './expectations.ts';
 import { type Oracle, resultOf, timeOf } from './oracle.ts';
 import { overlaps, type Scheduled } from './schedule.ts';
@@ -11,7 +11,13 @@ const NODE_LOSSES = ['node-loss', 'zone-loss'];
 const isDuringNodeLoss = (schedule: readonly Scheduled[], atS: number): boolean =>
   schedule.some((event) => NODE_LOSSES.includes(event.kind) && overlaps(event, atS, atS));
 
-/** Each leak that kills without the operator, or with it, counts. One kill of any pod fails it. */
+export const tagsOf = ({ variation, nodeMemory, mode }: Episode): string[] => [
+  ...(variation ? ['with a variation', `variation ${variation}`] : ['without a variation']),
+  `${nodeMemory?.fill ?? 'infinite'} nodes`,
+  `mode ${mode}`,
+];
+
+/** Each leak that kills without the operator, or with it, counts. One kill of any pod fails it, and so does one that is still to come. */
 export const replacedFirst: Oracle = {
   name: 'Leaks replaced first',
   share: 0.95,
@@ -19,31 +25,42 @@ export const replacedFirst: Oracle = {
     schedule.filter(isLeak).flatMap(({ index, kind, variant, killS, spec }) => {
       const kill = world.kills.find(({ events }) => events.includes(index));
       if (kill === undefined && killS === Infinity) return [];
+      const doomed = world
+        .postponed()
+        .find(
+          (pod) =>
+            world.nowS >= 2 * episode.seconds &&
+            world.growthsOf(pod).some(({ event }) => event === index),
+        );
       return {
         about: `${kind} ${variant}`,
         tags: [
+          ...tagsOf(episode),
           `approval after ${episode.approverS} s`,
           canSurge(spec.strategy) ? 'can surge' : 'cannot surge',
           (episode.pullS ?? 0) > 60 ? 'slow pulls' : 'quick pulls',
           schedule.length > 1 ? 'beside other events' : 'alone',
         ],
-        ...resultOf(kill === undefined, isDuringNodeLoss(schedule, killS) ? 'node lost' : null),
-        message: kill ? `the leaking pod ${kill.pod} was OOM-killed at ${timeOf(kill.atS)}` : '',
+        ...resultOf(!kill && !doomed, isDuringNodeLoss(schedule, killS) ? 'node lost' : null),
+        message: kill
+          ? `the leaking pod ${kill.pod} ran out of memory at ${timeOf(kill.atS)}`
+          : `the leaking pod ${doomed?.name} stays above its original limit`,
       };
     }),
 };
 
-/** At most one restart for each replica. The recommended policy has no `resize`, so only a spare can test a cache. */
+/** At most one restart for each replica. Without room, only a spare can test a cache. */
 export const sparedCaches: Oracle = {
   name: 'Spared caches',
   share: 1,
   check: ({ episode, world, recorder }) => {
     const service = episode.services[0]!;
     const restarts = recorder.podsGone;
-    const isTestable = canSurge(service.strategy) && !holdsState(service);
+    const isTestable = canSurge(service.strategy) && !holdsState(service) && !service.lacksService;
     return [
       {
         about: restarts === 0 ? 'no restart' : 'restarted',
+        tags: tagsOf(episode),
         ...resultOf(restarts <= service.replicas, isTestable ? null : 'cannot be tested'),
         message: `the cache of ${service.replicas} replicas was restarted ${restarts} times by ${timeOf(world.nowS)}`,
       },

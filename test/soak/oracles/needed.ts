@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { holdsState, isPrivileged, serviceOf } from '../episode.ts';
+import { holdsState, isPrivileged, isTraced, serviceOf } from '../episode.ts';
+import { bufferFills } from '../events/memory.ts';
 import type { Action } from '../record.ts';
 import { followsKill, isCostlyWait, isMaskedCache, isMaskedRollout } from './expectations.ts';
 import { type Check, type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
@@ -20,6 +21,9 @@ const whyHardRollback = (run: Run, { service, atS }: Action): string | null => {
 const whyHardRestart = (run: Run, { service, atS, growths, startS }: Action): string | null => {
   if (growths.some((index) => followsKill(run, run.schedule[index]!, atS)))
     return 'heap that fills after an OOM kill';
+  // Only its spans show that the backend is down.
+  const isBuffer = growths.some((index) => run.schedule[index]!.kind === bufferFills.name);
+  if (isBuffer && !isTraced(serviceOf(run.episode, service))) return 'buffer without spans';
   const isDisturbed = run.schedule.some(
     (event) =>
       event.touches.includes(service) &&

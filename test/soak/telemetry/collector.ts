@@ -3,11 +3,12 @@
 import type { SignalKind } from '../../../src/base/domain/telemetry/telemetry.ts';
 import { isTraced, namespaceOf, workloadKindOf } from '../episode.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
+import { SIDECAR_BYTES } from '../world/node-usage.ts';
 import type { Operation } from '../world/traffic.ts';
 import type { Live, Pod, World } from '../world/world.ts';
 import type { Histograms } from './histograms.ts';
 import { Writer } from './protobuf.ts';
-import { isDue, SIDECAR_BYTES, workingSet } from './sampling.ts';
+import { isDue, MAPPED_BYTES, residentBytes, workingSet } from './sampling.ts';
 import { flagFields, spanFields } from './span-fields.ts';
 
 const EXPORT_S = 5;
@@ -146,9 +147,9 @@ export class Collector {
         () => writer.message(2, () => writer.text(1, name).text(3, unit).message(field, data)),
         container,
       );
-    const memory = (container: string, bytes: number): void =>
+    const memory = (container: string, bytes: number, of = 'working_set'): void =>
       metric(
-        'container.memory.working_set',
+        `container.memory.${of}`,
         'By',
         5,
         () => writer.message(1, () => writer.time(3, world.clock.wallMs()).fixed64(6, bytes)),
@@ -157,6 +158,9 @@ export class Collector {
     if (isDue(world, kubeletS, `kubeletstats ${pod.nodeName}`)) {
       memory(CONTAINER, workingSet(world, pod).bytes);
       if (spec.sidecar) memory(SIDECAR.name, SIDECAR_BYTES);
+      const hasRss = world.episode.nodeMemory && !world.episode.lacksRss;
+      if (hasRss) memory(CONTAINER, residentBytes(world, pod), 'rss');
+      if (hasRss && spec.sidecar) memory(SIDECAR.name, SIDECAR_BYTES - MAPPED_BYTES, 'rss');
     }
     if (spec.telemetry === 'traces+metrics' && isDue(world, sdkS, pod.name))
       metric('http.server.request.duration', 's', 9, () => this.#writeHistograms(pod));

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When each source samples, and what it reads. No two sources sample at the same instant. */
 import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
+import { refuse } from '../../../src/offline/simulate/answers.ts';
 import { seedOf } from '../../../src/theory/series/random.ts';
-import { timestamp } from '../cluster/objects.ts';
+import { othersOn, ROOMY } from '../cluster/node-memory.ts';
+import { NODES, timestamp } from '../cluster/objects.ts';
 import { hasStrides, NAMESPACE, namespaceOf } from '../episode.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
+import { nodeUsedMiB, othersUsedMiB, SIDECAR_BYTES } from '../world/node-usage.ts';
 import type { Pod, World } from '../world/world.ts';
 
 /** The kubelet's figures are up to this old. */
@@ -12,8 +15,12 @@ const HOUSEKEEPING_S = 10;
 /** metrics-server needs two samples of a container. */
 const FIRST_REPORT_MS = 15_000;
 
-/** Steady, and close to the sidecar's own limit. */
-export const SIDECAR_BYTES = 110 * 2 ** 20;
+/** What a node uses outside its pods, which its metrics include. */
+const SYSTEM_MIB = 400;
+/** The program's own files, which are in every working set. */
+export const MAPPED_BYTES = 6 * 2 ** 20;
+/** What a process uses on a good day, and what collecting garbage all the time adds. */
+const MILLICORES = { usual: 20, thrashing: 900 } as const;
 
 /** Returns whether it is the turn of a source that samples at this interval. */
 export const isDue = (world: World, everyS: number, source: string): boolean =>
@@ -30,10 +37,25 @@ export const workingSet = (
   return { bytes: 4_096 * Math.round(pages), atMs };
 };
 
+/** The resident memory of the same measurement. */
+export const residentBytes = (world: World, pod: Pod): number => {
+  const share = world.residentShare(pod, workingSet(world, pod).atMs);
+  return 4_096 * Math.round(share * world.serviceOf(pod).spec.limitMiB * 256) - MAPPED_BYTES;
+};
+
+/** The CPU time of a running process, which stops when it freezes. */
+export const cpuSeconds = (world: World, pod: Pod): number => {
+  const { frozenMs, startedMs } = pod.process!;
+  const atMs = Math.min(workingSet(world, pod).atMs, frozenMs);
+  const usual = ((MILLICORES.usual / 1_000) * Math.max(0, atMs - startedMs)) / 1_000;
+  return usual + (MILLICORES.thrashing / 1_000) * world.thrashedS(pod, atMs);
+};
+
 /** Serves metrics.k8s.io. */
 export class MetricsServer {
   readonly #world: World;
   #items: readonly { readonly metadata: { readonly namespace: string } }[] = [];
+  #nodes: readonly { readonly metadata: { readonly name: string } }[] = [];
 
   constructor(world: World) {
     this.#world = world;
@@ -45,7 +67,16 @@ export class MetricsServer {
       !isDue(world, world.episode.intervals.metricsServerS, `metrics-server ${world.episode.seed}`)
     )
       return;
-    this.#items = [...world.cluster.pods.values()]
+    this.#nodes = world.cluster.server
+      .peek(NODES)
+      .filter(({ metadata }) => !world.cluster.nodes.isLost(metadata.name))
+      .map(({ metadata: { name } }) => ({
+        metadata: { name },
+        timestamp: timestamp(world.clock.wallMs()),
+        window: '15s',
+        usage: { cpu: '900m', memory: `${Math.round(SYSTEM_MIB + nodeUsedMiB(world, name))}Mi` },
+      }));
+    const own = [...world.cluster.pods.values()]
       .filter(
         (pod) =>
           world.isUp(pod) && world.clock.wallMs() - pod.process!.startedMs >= FIRST_REPORT_MS,
@@ -53,8 +84,11 @@ export class MetricsServer {
       .map((pod) => {
         const { bytes, atMs } = workingSet(world, pod);
         const isFrozen = world.episode.isAboutBackends && pod.process!.frozenMs < atMs - 15_000;
+        const collecting = MILLICORES.thrashing * Math.min(1, world.thrashedS(pod, atMs) / 15);
         const cpu = Math.min(
-          isFrozen ? 0 : (world.serviceOf(pod).millicores ?? 20),
+          isFrozen
+            ? 0
+            : (world.serviceOf(pod).millicores ?? MILLICORES.usual + Math.round(collecting)),
           Number.parseFloat(pod.limits.cpu ?? 'Infinity'),
         );
         return {
@@ -69,13 +103,29 @@ export class MetricsServer {
           ],
         };
       });
+    const others = (world.episode.nodeMemory ? this.#nodes : []).map(({ metadata: { name } }) => ({
+      metadata: othersOn(name, ROOMY).metadata,
+      timestamp: timestamp(world.clock.wallMs()),
+      window: '15s',
+      containers: [
+        {
+          name: CONTAINER,
+          usage: { cpu: '500m', memory: `${Math.round(othersUsedMiB(world, name))}Mi` },
+        },
+      ],
+    }));
+    this.#items = [...own, ...others];
   }
 
-  /** Only a waiver needs the usage of a node, and the recorded rates are those without it. */
-  reply({ resource, namespace }: ApiRequest): ApiReply {
-    return resource === 'nodes' && this.#world.episode.waive
-      ? { kind: 'ok', status: 200, body: { usage: { memory: '8Gi' } } }
-      : this.list(namespace);
+  reply({ resource, namespace, name }: ApiRequest): ApiReply {
+    const { permissions, nodeMemory, waive } = this.#world.episode;
+    if (resource !== 'nodes') return this.list(namespace);
+    if (permissions && !nodeMemory && !waive)
+      return refuse(403, 'Forbidden', 'cannot get resource "nodes"');
+    const body = this.#nodes.find(({ metadata }) => metadata.name === name);
+    return body === undefined || this.#world.condition('away', 'metrics-server')
+      ? refuse(404, 'NotFound', 'not found')
+      : { kind: 'ok', status: 200, body };
   }
 
   list(namespace = NAMESPACE): ApiReply {

@@ -7,18 +7,17 @@ import { isScraped, NAMESPACE, namespaceOf, PROXY, type Service } from '../episo
 import { Broker } from '../workers/broker.ts';
 import { addBystander } from '../world/bystander.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
+import { SIDECAR_BYTES } from '../world/node-usage.ts';
 import type { Operation, Outcome } from '../world/traffic.ts';
 import type { Condition, Pod, World } from '../world/world.ts';
 import { BOUNDS, ROUTES, STATUS } from './histograms.ts';
 import { ModelPrometheus, ScrapedHistogram } from './model-prometheus.ts';
-import { isDue, SIDECAR_BYTES, workingSet } from './sampling.ts';
+import { cpuSeconds, isDue, MAPPED_BYTES, residentBytes, workingSet } from './sampling.ts';
 import type { Labels, TimeSeries } from './time-series.ts';
 
 const MICROMETER = 'http_server_requests_seconds';
 const NGINX = 'nginx_ingress_controller_request_duration_seconds';
 const CPU = 'container_cpu_usage_seconds_total';
-/** What a process uses until it freezes. */
-const CORES = 0.02;
 const FOREIGN_RPS = 4;
 /** The namespace of the pod that forges series. */
 export const UNTRUSTED_NAMESPACE = 'lab';
@@ -60,11 +59,14 @@ const ingressLabels = (service: string, pod: string, ip: string): Labels => ({
 });
 
 /** Samples the working set and the RSS of a container; `null`: it is gone. */
-const scrapeMemory = (series: readonly TimeSeries[], nowMs: number, bytes: number | null): void => {
+const scrapeMemory = (
+  series: readonly TimeSeries[],
+  nowMs: number,
+  bytes: readonly number[] | null,
+): void => {
   for (const [index, each] of series.entries()) {
-    const pageCache = index * 6 * 2 ** 20;
     if (bytes === null) each.end(nowMs);
-    else each.append(nowMs, bytes - pageCache);
+    else each.append(nowMs, bytes[index]!);
   }
 };
 
@@ -195,12 +197,16 @@ export class Scrapes {
         id: `/kubepods/${pod.object.metadata.uid}/${pod.restarts}`,
         instance: `${pod.nodeName}:10250`,
       };
-      const names = ['container_memory_working_set_bytes', 'container_memory_rss'];
+      const names = ['container_memory_working_set_bytes'];
+      if (!world.episode.lacksRss) names.push('container_memory_rss');
       const sidecar = { ...labels, container: SIDECAR.name, id: `${labels.id}-sidecar` };
       this.#memory.set(pod.process, {
         pod,
         series: names.map((name) => this.prometheus.series(name, labels)),
-        cpu: world.episode.isAboutBackends ? this.prometheus.series(CPU, labels) : undefined,
+        cpu:
+          world.episode.isAboutBackends || world.episode.nodeMemory
+            ? this.prometheus.series(CPU, labels)
+            : undefined,
         ofSidecar: world.serviceOf(pod).spec.sidecar
           ? names.map((name) => this.prometheus.series(name, sidecar))
           : [],
@@ -214,10 +220,13 @@ export class Scrapes {
       if (!isDue(world, world.episode.intervals.scrapeS, `cadvisor ${pod.nodeName}`)) continue;
       if (pod.process !== process) this.#memory.delete(process);
       const isUp = pod.process === process && world.isUp(pod);
-      scrapeMemory(series, nowMs, isUp ? workingSet(world, pod).bytes : null);
-      scrapeMemory(ofSidecar, nowMs, isUp ? SIDECAR_BYTES : null);
-      const ranMs = Math.min(workingSet(world, pod).atMs, process.frozenMs) - process.startedMs;
-      if (isUp) cpu?.append(nowMs, (CORES * Math.max(0, ranMs)) / 1_000);
+      scrapeMemory(
+        series,
+        nowMs,
+        isUp ? [workingSet(world, pod).bytes, residentBytes(world, pod)] : null,
+      );
+      scrapeMemory(ofSidecar, nowMs, isUp ? [SIDECAR_BYTES, SIDECAR_BYTES - MAPPED_BYTES] : null);
+      if (isUp) cpu?.append(nowMs, cpuSeconds(world, pod));
       else cpu?.end(nowMs);
     }
   }

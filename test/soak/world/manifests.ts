@@ -152,7 +152,10 @@ export const templateOf = (service: Service, version: number): Json => {
     ...(service.setup?.hidesAddress && { envFrom: [{ secretRef: { name: 'database' } }] }),
     ports: [portOf(service)],
     resources: {
-      requests: { cpu: '100m', memory: `${limitMiB}Mi` },
+      requests: {
+        cpu: `${service.isGuaranteed ? service.limitMillicores : 100}m`,
+        memory: `${limitMiB}Mi`,
+      },
       limits: {
         memory: `${limitMiB}Mi`,
         ...(service.limitMillicores && { cpu: `${service.limitMillicores}m` }),
@@ -218,15 +221,16 @@ export const install = (
   noteWrite(config, { manager: deployerOf(service), fieldsV1: { 'f:data': {} } }, nowMs);
   server.put(CONFIG_MAPS, config);
   const ports = [{ port: 8080, targetPort: 8080, protocol: 'TCP' }];
-  server.put(
-    { group: '', resource: 'services' },
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata,
-      spec: { type: 'ClusterIP', selector: labels, ports },
-    },
-  );
+  if (!service.lacksService)
+    server.put(
+      { group: '', resource: 'services' },
+      {
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata,
+        spec: { type: 'ClusterIP', selector: labels, ports },
+      },
+    );
   const selector = { matchLabels: labels };
   if (service.hasBudget) {
     const spec = { selector, maxUnavailable: 1 };

@@ -10,6 +10,21 @@ export interface Growth {
   readonly upTo: number;
   /** The index of the event that causes it. */
   readonly event: number;
+  /** It is page cache: it is not resident, and the kernel reclaims it at whichever limit the container has. */
+  readonly isFiles?: boolean;
+  /** It is a buffer, which is written out from this time on. */
+  readonly drainsMs?: number;
+  /** It leaks inside a heap that no resize enlarges. */
+  readonly heap?: FixedHeap;
+}
+
+export interface FixedHeap {
+  /** What the process uses when the heap is full. */
+  readonly share: number;
+  /** From then until the process exits with an error. */
+  readonly lastsS: number;
+  /** Meanwhile it collects garbage all the time. */
+  readonly thrashes: boolean;
 }
 
 /** A number in [0, 1) that depends only on the text. */
@@ -18,6 +33,15 @@ export const chanceOf = (text: string): number =>
 
 /** The garbage between two collections. */
 export const GARBAGE = 0.12;
+
+const DRAIN_MS = 60_000;
+
+/** What has grown between two times, less what a buffer has written out. */
+export const heldBy = (growth: Growth, sinceMs: number, atMs: number, phase: number): number => {
+  const { drainsMs = Infinity } = growth;
+  const grown = grownBy(growth, Math.max(0, Math.min(atMs, drainsMs) - sinceMs) / 1_000, phase);
+  return atMs > drainsMs ? grown * Math.max(0, 1 - (atMs - drainsMs) / DRAIN_MS) : grown;
+};
 
 /**
  * What has grown after some time.

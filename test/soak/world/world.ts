@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The truth of an episode: a cluster, the programs in it, and what is wrong with them. The operator never reads it. */
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import { QUOTAS } from '../cluster/admission.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { Process, RunningPod, Startup } from '../cluster/kubelet.ts';
+import { mibOf } from '../cluster/node-memory.ts';
 import type { Json } from '../cluster/objects.ts';
 import { installRelease } from '../edge/manifests.ts';
 import {
   type Episode,
   hasAnalysis,
   hasStrides,
+  NAMESPACE,
   namespacesOf,
   rateOf,
   type Service,
@@ -16,7 +19,8 @@ import {
 } from '../episode.ts';
 import { GitTool } from './git-tool.ts';
 import { deployerOf, install, templateOf } from './manifests.ts';
-import { chanceOf, type Growth, grownBy } from './memory.ts';
+import { chanceOf, type Growth, heldBy } from './memory.ts';
+import { type Shortage, shortagesOf } from './node-usage.ts';
 
 /** What is wrong with the requests of a program or a service. */
 export interface Defect {
@@ -108,14 +112,18 @@ interface Memory {
 const ANALYSIS_MS = 90_000;
 /** A full cache is sampled at the episode's intervals for this long, and then once a minute. */
 const FULL_S = 600;
+/** The kernel keeps page cache up to this share of the limit. */
+const RECLAIMED_AT = 0.98;
 const DAY_MS = 86_400_000;
 /** A pod is this busy on a good day. */
 const UTILIZATION = 0.15;
 
 const keyOf = ({ containers: [{ image, env }] }: Json): string => image + JSON.stringify(env);
 
-/** A container that was killed at its memory limit. */
+/** A container that ran out of memory: at its limit, on its node, or in its heap. */
 export interface Kill {
+  readonly at: 'limit' | 'node' | 'heap';
+  readonly startedS: number;
   readonly atS: number;
   readonly pod: string;
   /** The events that made it grow. */
@@ -135,6 +143,7 @@ export class World {
   readonly edits: Edit[] = [];
   readonly conditions = new Set<Condition>();
   readonly kills: Kill[] = [];
+  readonly shortages: Shortage[] = [];
   /** The Jobs of CronJobs, as they finish. */
   readonly jobs: { cronJob: string; atS: number; hasFailed: boolean }[] = [];
   /** Deploys the releases of a GitOps episode, from second 0. */
@@ -194,6 +203,15 @@ export class World {
       cluster.hasCanary() ||
       [...cluster.pods.values()].some(({ isEndpoint }) => !isEndpoint)
     );
+    if (episode.quotaMiB !== undefined) {
+      const most = `${episode.quotaMiB}Mi`;
+      cluster.server.put(QUOTAS, {
+        apiVersion: 'v1',
+        kind: 'ResourceQuota',
+        metadata: { name: 'team', namespace: NAMESPACE },
+        spec: { hard: { 'requests.memory': most, 'limits.memory': most } },
+      });
+    }
     await clock.advance(START_MS - clock.wallMs());
     this.git = episode.gitops && new GitTool(cluster, episode.gitops, [...this.services.keys()]);
   }
@@ -284,8 +302,25 @@ export class World {
     return this.#memoryOf(pod, pod.process).growths.map(({ growth }) => growth);
   }
 
-  /** The working set of a pod's container at a recent time, as a share of its limit. */
+  /** The working set of a pod's container at a recent time, as a share of the limit in its template. */
   memoryShare(pod: Pod, atMs: number): number {
+    if (pod.process === null) return 0;
+    const resident = this.residentShare(pod, atMs);
+    const files = this.#memoryOf(pod, pod.process).growths.find(({ growth }) => growth.isFiles);
+    if (files === undefined) return resident;
+    const readIn = (fromMs: number, toMs: number): number =>
+      (files.growth.perS * Math.max(0, toMs - fromMs)) / 1_000;
+    const resizedMs = Math.max(files.sinceMs, pod.resizedMs);
+    const before = Math.min(
+      RECLAIMED_AT,
+      resident + readIn(files.sinceMs, Math.min(atMs, resizedMs)),
+    );
+    const after = Math.min(RECLAIMED_AT * this.memoryFactor(pod), before + readIn(resizedMs, atMs));
+    return Math.max(resident, after);
+  }
+
+  /** The same without what files add to it. */
+  residentShare(pod: Pod, atMs: number): number {
     if (pod.process === null) return 0;
     const { phase, growths } = this.#memoryOf(pod, pod.process);
     const ageS = Math.max(0, atMs - pod.process.startedMs) / 1_000;
@@ -294,20 +329,37 @@ export class World {
       startPeak !== undefined && ageS < startS
         ? startPeak * (0.05 + (0.95 * ageS) / startS)
         : this.serviceOf(pod).spec.usualMemory * Math.min(1, 0.5 + ageS / 40);
-    let [healthy, leaked] = [0, 0];
+    let [healthy, leaked, most] = [0, 0, Infinity];
     for (const { growth, sinceMs } of growths) {
-      const grown = grownBy(growth, Math.max(0, atMs - sinceMs) / 1_000, phase);
+      const grown = growth.isFiles ? 0 : heldBy(growth, sinceMs, atMs, phase);
+      most = growth.heap?.share ?? most;
       // A cache lives in the heap, so healthy growths do not add up.
       if (growth.upTo === Infinity) leaked += grown;
       else healthy = Math.max(healthy, grown);
     }
     const ripple = Math.sin(ageS / 3.1 + 9 * phase) + Math.sin(ageS / 11.7 + 5 * phase);
-    return usual + healthy + leaked + 0.002 * ripple;
+    return Math.min(most, usual + healthy + leaked) + 0.002 * ripple;
+  }
+
+  /** For how many seconds the process of a pod has done little but collect garbage. */
+  thrashedS(pod: Pod, atMs: number): number {
+    const heap = this.#heapOf(pod);
+    return heap?.thrashes ? Math.max(0, atMs - heap.fullMs) / 1_000 : 0;
+  }
+
+  /** The leaking processes that only live because their limit was raised. */
+  postponed(): readonly Pod[] {
+    return [...this.cluster.pods.values()].filter(
+      (pod) =>
+        this.isUp(pod) &&
+        this.growthsOf(pod).some(({ upTo }) => upTo === Infinity) &&
+        this.residentShare(pod, this.clock.wallMs()) >= 1,
+    );
   }
 
   /** By how much the memory limit of a pod has been raised. */
   memoryFactor(pod: Pod): number {
-    const mib = Math.min(...[pod.limits.memory, pod.podMemory].map(Number.parseFloat));
+    const mib = Math.min(...[pod.limits.memory, pod.podMemory].map((each) => mibOf(each)));
     return Math.max(1, mib / this.serviceOf(pod).spec.limitMiB || 1);
   }
 
@@ -328,20 +380,39 @@ export class World {
           this.clock.wallMs() - pod.process!.startedMs >= 1_000 * afterS
         )
           pod.kill('Error', 1);
-      if (!this.isUp(pod) || this.memoryShare(pod, this.clock.wallMs()) < this.memoryFactor(pod))
-        continue;
-      this.kills.push(this.#killOf(pod));
-      pod.kill('OOMKilled', 137);
+      if (this.isUp(pod)) this.#checkMemory(pod, this.clock.wallMs());
+    }
+    for (const { victim, ...shortage } of this.episode.nodeMemory ? shortagesOf(this) : []) {
+      this.shortages.push(shortage);
+      this.cluster.nodes.runShort(shortage.node);
+      this.#kill(victim, 'node');
     }
     for (const { name } of this.episode.services.filter(hasAnalysis)) this.#analyse(name);
     runProbes?.(this);
     this.cluster.step();
   }
 
-  #killOf(pod: Pod): Kill {
+  #heapOf(pod: Pod) {
+    const growths = pod.process ? this.#memoryOf(pod, pod.process).growths : [];
+    const leak = growths.find(({ growth }) => growth.heap);
+    if (leak?.growth.heap === undefined) return undefined;
+    const { heap, perS } = leak.growth;
+    const fillsS = (heap.share - this.serviceOf(pod).spec.usualMemory) / perS;
+    return { ...heap, fullMs: leak.sinceMs + 1_000 * fillsS };
+  }
+
+  #checkMemory(pod: Pod, nowMs: number): void {
+    const heap = this.#heapOf(pod);
+    if (this.memoryShare(pod, nowMs) >= this.memoryFactor(pod)) this.#kill(pod, 'limit');
+    else if (heap && nowMs >= heap.fullMs + 1_000 * heap.lastsS) this.#kill(pod, 'heap');
+  }
+
+  #kill(pod: Pod, at: Kill['at']): void {
     const { name } = this.serviceOf(pod).spec;
     const peers = this.cluster.podsOf(name).filter((each) => each !== pod);
-    return {
+    this.kills.push({
+      at,
+      startedS: (pod.process!.startedMs - START_MS) / 1_000,
       atS: this.nowS,
       pod: pod.name,
       events: this.growthsOf(pod).map(({ event }) => event),
@@ -350,7 +421,9 @@ export class World {
       object: pod.object,
       peers: peers.map(({ object }) => object),
       workload: this.cluster.workload(name),
-    };
+    });
+    if (at === 'heap') pod.kill('Error', 3);
+    else pod.kill('OOMKilled', 137);
   }
 
   #isFilling({ process }: Pod): boolean {
