@@ -26,6 +26,10 @@ export const stepMode = (mode: Mode, policy: Policy, step: Step): Mode =>
 export const stepsInUse = ({ spec }: Policy): readonly PolicyActionStep[] =>
   spec.actions.filter(({ mode }) => mode !== 'Observe');
 
+/** Returns whether containers get a higher memory limit as they near theirs, before a leak is known. */
+export const givesRoom = (policy: Policy): boolean =>
+  stepsInUse(policy).some((step) => Object(step['resize']).when === 'NearLimit');
+
 /** For checks that take a dry run as if it acted: whether the step would ask first. */
 export const asksFirst = (policy: Policy, step: Step): boolean =>
   policy.spec.mode === 'Approve' || stepMode('Auto', policy, step) === 'Approve';

@@ -5,7 +5,7 @@ import type { ListedIncident } from '../console/model/parts.ts';
 import { pendingRequests, titleOf } from '../console/views/approvals.ts';
 import { faultRows } from '../console/views/incident-list.ts';
 import { actionsByIncident, PARSERS } from '../console/views/objects.ts';
-import { factsOf, isLeak } from '../control/incidents/text/facts.ts';
+import { factsOf, isLeak, isOnlyNearLimit } from '../control/incidents/text/facts.ts';
 import { effectOf } from '../control/incidents/text/request.ts';
 import { shortFormOf } from '../control/incidents/text/short-form.ts';
 import { summaryOf } from '../control/incidents/text/summary.ts';
@@ -48,7 +48,10 @@ export const printOpenIncidents = (
   const print = (row: ListedIncident, indent: string, hasLines: boolean): void => {
     const incident = incidents.get(reference(row));
     // The time is that of the fault, and a leak grows long before its Incident opens.
-    const lead = incident !== undefined && isLeak(incident) ? 'leaking for ' : '';
+    const lead =
+      incident !== undefined && isLeak(incident) && !isOnlyNearLimit(incident)
+        ? 'leaking for '
+        : '';
     page.line(
       `${indent}${row.title}: `,
       { bad: row.state.text },

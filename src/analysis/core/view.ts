@@ -20,6 +20,8 @@ export interface ContainerView {
   readonly unused?: string | undefined;
   /** `null`: no sample of the quantity was ever accepted. */
   gauge(quantity: GaugeQuantity): GaugeView | null;
+  /** The newest sample of a quantity, however old. Unlike {@link gauge}, this builds no series. */
+  newest(quantity: GaugeQuantity): number | undefined;
   /** Requests per bucket, aligned by time with {@link gauge}; `null`: none are reported, which is not zero. */
   requests(): {
     readonly startMs: UnixMs;

@@ -14,8 +14,15 @@ import { chooseMemorySource } from '../windows/memory-source.ts';
 import { Ceilings } from './ceilings.ts';
 import { Ladder } from './ladder.ts';
 import { Level, type LevelSettings } from './level.ts';
-import { DEFAULTS, memoryLeakParams, releasedMemoryLeakParams, timesOf } from './params.ts';
+import {
+  boundMemoryLeakParams,
+  DEFAULTS,
+  memoryLeakParams,
+  releasedMemoryLeakParams,
+  timesOf,
+} from './params.ts';
 import { Plateaus } from './plateaus.ts';
+import { givingRoom } from './room.ts';
 import { Siblings } from './siblings.ts';
 import { afterStartup } from './startup.ts';
 import { neededMs, usualReplacementMs, within, withReplacementTime } from './urgency.ts';
@@ -56,11 +63,11 @@ class FixedResolution implements BoundDetector {
   }
 }
 
-export const memoryLeak = defineDetector({
+const bound = defineDetector({
   id: 'MemoryLeak',
   title: 'The memory baseline grows towards the limit',
   needs: ['metrics'],
-  params: memoryLeakParams,
+  params: boundMemoryLeakParams,
   releasedParams: releasedMemoryLeakParams,
   reference:
     'Sen 1968 (trend), Huber 1981 (regression), Schwarz 1978 (shapes), Gibbs and Candès 2021 (intervals)',
@@ -68,13 +75,18 @@ export const memoryLeak = defineDetector({
     const minSlopeBytesPerHour = params.minSlopeBytesPerHour ?? DEFAULTS.minSlopeBytesPerHour;
     const general = { trigger, detector: 'MemoryLeak', minSlopeBytesPerHour };
     const { resolution, horizon } = timesOf(params);
+    const withRoom = (analysis: BoundDetector): BoundDetector =>
+      params.givesRoom ? givingRoom(analysis, trigger) : analysis;
     if (resolution === undefined) {
       const horizonMs = horizon === undefined ? null : durationMs(horizon);
       const trend = new Ceilings(new Ladder(general, horizonMs));
-      return afterStartup(horizonMs === null ? new Plateaus(new Siblings(trend)) : trend);
+      return afterStartup(withRoom(horizonMs === null ? new Plateaus(new Siblings(trend)) : trend));
     }
     const setting = { ...general, resolutionMs: durationMs(resolution), leastPoints: LEAST_POINTS };
     const horizonMs = durationMs(horizon ?? DEFAULTS.horizon);
-    return afterStartup(new Ceilings(new FixedResolution(setting, horizonMs)));
+    return afterStartup(withRoom(new Ceilings(new FixedResolution(setting, horizonMs))));
   },
 });
+
+/** A policy cannot set what the operator adds to the parameters. */
+export const memoryLeak = { ...bound, params: memoryLeakParams };

@@ -75,6 +75,11 @@ export const memoryLeakParams = ruled(
   },
 );
 
+/** The operator adds whether the policy has a step with `resize.when: NearLimit`. */
+export const boundMemoryLeakParams = memoryLeakParams.safeExtend({
+  givesRoom: z.boolean().optional(),
+});
+
 /** Schema of `detector.params`, the first release's form. It must not change. */
 export const releasedMemoryLeakParams = ruled(
   z.object({

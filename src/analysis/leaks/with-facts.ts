@@ -16,6 +16,7 @@ export const withFacts = (
       facts: change(container.facts),
       unused: container.unused,
       gauge: (quantity) => container.gauge(quantity),
+      newest: (quantity) => container.newest(quantity),
       requests: () => container.requests(),
     })),
 });

@@ -143,6 +143,10 @@ export class GaugeSeries {
     return this.#raw.lastSeenMs;
   }
 
+  get newestValue(): number | undefined {
+    return this.#raw.isEmpty ? undefined : this.#raw.newestValue;
+  }
+
   /** See `RawSamples.at`. */
   at(timeMs: UnixMs): number | null {
     return this.#raw.at(timeMs);

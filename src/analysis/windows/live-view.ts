@@ -37,6 +37,10 @@ export class LiveContainer implements ContainerView {
     return { ...view, contestedMs: Math.max(floodedMs, view.contestedMs ?? floodedMs) };
   }
 
+  newest(quantity: GaugeQuantity): number | undefined {
+    return this.#window?.gauge(quantity)?.newestValue;
+  }
+
   requests(): ReturnType<ContainerView['requests']> {
     const ring = this.#window?.requests(this.#spec.resolutionMs);
     const live = ring?.series(this.#spec.windowBuckets) ?? null;

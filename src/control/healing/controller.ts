@@ -17,6 +17,7 @@ import { isStopgap } from '../../base/domain/actions/action-traits.ts';
 import { type Diagnosis, diagnosisOf, type Plan } from '../../base/domain/actions/healing.ts';
 import { isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { isNearLimit, needsRoom } from '../../base/domain/evidence/room.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { stackOf } from '../../base/domain/runtime/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
@@ -288,9 +289,7 @@ export class HealingController {
     const risksData = (plan: Plan): boolean => this.#risksData(policy, plan);
     const willNeedApproval = (plan: Plan): boolean =>
       this.#earlyChecks.needsApproval(plan) || this.#needsApproval(policy, plan);
-    const resizesAutomatically = policy.spec.actions
-      .map((step) => actionOf(step).type)
-      .some((id) => isStopgap(id) && stepMode(mode, policy, id) === 'Auto');
+    const resizesAutomatically = this.#resizesAutomatically(policy);
     return plansFor(remedies, {
       ...input,
       willNeedApproval,
@@ -300,6 +299,13 @@ export class HealingController {
       mayResize: ({ diagnosis }) =>
         resizesAutomatically && !refusals.of(stopgapKey(runKey(diagnosis.evidence))),
     });
+  }
+
+  #resizesAutomatically(policy: HealingPolicy): boolean {
+    const mode = modeOf(this.#ports, this.#options, policy);
+    return policy.spec.actions
+      .map((step) => actionOf(step).type)
+      .some((id) => isStopgap(id) && stepMode(mode, policy, id) === 'Auto');
   }
 
   /**
@@ -357,7 +363,8 @@ export class HealingController {
     const { refusals } = this.#parts;
     const { policy } = watched;
     const mode = modeOf(this.#ports, this.#options, policy);
-    const byWorkload = Map.groupBy(leaks, ({ subject }) => subject.workload?.uid);
+    const known = leaks.filter(({ evidence }) => !isNearLimit(evidence));
+    const byWorkload = Map.groupBy(known, ({ subject }) => subject.workload?.uid);
     for (const diagnoses of byWorkload.values()) {
       if (signal.aborted) return;
       const problem = { nowMs: clock.wallMs(), policy, mode, diagnoses };
@@ -375,7 +382,7 @@ export class HealingController {
   }
 
   /**
-   * Submits at most one stopgap for each workload. They are planned anew here, after the fixes were submitted, because
+   * Submits one stopgap for each workload, or all that give room. They are planned here, after the fixes were submitted, because
    * a stopgap depends on whether the guards have refused the fix, and for how long.
    */
   async #submitStopgaps(
@@ -387,6 +394,7 @@ export class HealingController {
     const { refusals } = this.#parts;
     const { namespace, generation } = policy.metadata;
     const plans = this.#propose(policy, diagnoses).filter(({ step }) => isStopgap(step.action));
+    const mayResize = this.#resizesAutomatically(policy);
     // Forget the refusals of stopgaps that are no longer planned.
     const plannedKeys = new Set(plans.map(refusalKey));
     for (const key of diagnoses.map(({ evidence }) => stopgapKey(runKey(evidence))))
@@ -400,7 +408,9 @@ export class HealingController {
       if (busyWorkloads.has(uid)) continue;
       if (refusals.isBackingOff(refusalKey(plan), generation, clock.monoMs())) continue;
       const isCreated = await this.#submissions.submit(policy, plan, signal);
-      if (isCreated) busyWorkloads.add(uid);
+      // Replicas that started together near their limit together, and may have only seconds left.
+      const isUrgent = needsRoom(plan.diagnosis.evidence) && mayResize;
+      if (isCreated && !isUrgent) busyWorkloads.add(uid);
     }
   }
 

@@ -7,10 +7,13 @@
  * widely between two instants. Every allowance for noise comes from metrics.k8s.io, so a sender cannot widen it.
  */
 
-import type { CorroborationSeries } from '../../base/domain/actions/healing.ts';
+import { isStopgap } from '../../base/domain/actions/action-traits.ts';
+import type { CorroborationSeries, Plan } from '../../base/domain/actions/healing.ts';
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { hasPassedLimit, needsRoom } from '../../base/domain/evidence/room.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { humanDuration } from '../../base/domain/text/duration.ts';
+import { wholeMib } from '../../base/domain/text/format.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import { median } from '../../theory/series/quantile.ts';
@@ -110,6 +113,33 @@ const withGapsFilled = (all: Points, { measures, window }: Evidence): Points => 
       ? point
       : { ...point, telemetryBytes: point.telemetryBytes ?? claimedAt(point.timeMs) },
   );
+};
+
+/** Its readings can be a minute old, in which a fast leak doubles. Room disrupts nothing, so this much is enough. */
+const LAGGING_SHARE = 0.5;
+
+/**
+ * Returns the memory that metrics.k8s.io must show, if the plan rests on a level and not on a trend. That is so for
+ * room, and for what follows when the original limit is passed.
+ */
+export const levelToConfirm = ({ step, diagnosis: { evidence } }: Plan): number | undefined => {
+  const { floorBytes = Infinity, originalLimitBytes } = evidence.measures;
+  if (isStopgap(step.action)) return needsRoom(evidence) ? LAGGING_SHARE * floorBytes : undefined;
+  return hasPassedLimit(evidence) ? originalLimitBytes : undefined;
+};
+
+/** Says why the recent samples of metrics.k8s.io do not confirm a level; `null` if one of them does. */
+export const levelDisagreement = (
+  { points }: CorroborationSeries,
+  bytes: number,
+  nowMs: UnixMs,
+): string | null => {
+  const recent = points.filter(({ timeMs }) => nowMs - timeMs <= MAX_AGE_MS);
+  if (recent.length === 0) return 'metrics.k8s.io has no recent sample';
+  const highest = Math.max(...recent.map(({ independentBytes }) => independentBytes));
+  return highest >= bytes
+    ? null
+    : `metrics.k8s.io reports at most ${wholeMib(highest)} so far, and must show ${wholeMib(bytes)}`;
 };
 
 /** Says why metrics.k8s.io does not confirm the evidence; `null` if it does. */

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { detectorOf, isGroupTrigger } from '../../api/healing-policy.ts';
+import { detectorOf, type HealingPolicy, isGroupTrigger } from '../../api/healing-policy.ts';
 import { namesOneTarget } from '../../api/policy-target.ts';
 import { invariantTrigger } from '../../api/remediation-rule.ts';
+import { givesRoom } from '../../api/step-mode.ts';
 import {
   type ServiceDelta,
   type ServiceFacts,
@@ -26,6 +27,14 @@ interface Bound {
   readonly bindings: readonly Binding[];
 }
 
+/** Adds what a detector must know about the rest of the policy. */
+const boundParams = (policy: HealingPolicy, detector: string, params: unknown): unknown => {
+  if (detector === ALERT) return { ...Object(params), isOnlyTarget: namesOneTarget(policy) };
+  return detector === 'MemoryLeak' && givesRoom(policy)
+    ? { ...Object(params), givesRoom: true }
+    : params;
+};
+
 const bindingsOf = ({ policy, targets }: WatchedPolicy): readonly Binding[] =>
   policy.spec.triggers.flatMap((trigger) => {
     const { type, params } = detectorOf(trigger);
@@ -39,7 +48,7 @@ const bindingsOf = ({ policy, targets }: WatchedPolicy): readonly Binding[] =>
         trigger: trigger.name,
       },
       detector: type,
-      params: type === ALERT ? { ...Object(params), isOnlyTarget: namesOneTarget(policy) } : params,
+      params: boundParams(policy, type, params),
       containers: targets.containers,
     };
   });
@@ -94,7 +103,7 @@ export class Bindings {
   refresh(state: ClusterState, analysis: Analysis): Refreshed {
     const changes = state.takeChanges();
     // All pods are sent, those too that no policy selects: telemetry names them, and calls go to them.
-    const deltas = this.#deltas.next(changes.pods);
+    const deltas = this.#deltas.next(changes.pods, state.actions());
     const services = [...this.#changedServices(state.services()), ...(changes.routes ?? [])];
     if (deltas.length + services.length > 0) analysis.apply(deltas, services);
     const { reverts } = changes;
@@ -156,7 +165,7 @@ export class Bindings {
     const before = this.#bound.get(policy.metadata.uid);
     if (before?.watched === watched) return before;
     const { containers } = targets;
-    const triggers = JSON.stringify(policy.spec.triggers);
+    const triggers = JSON.stringify([policy.spec.triggers, givesRoom(policy)]);
     return before?.triggers === triggers && before.containers === containers
       ? { ...before, watched }
       : { watched, triggers, containers, bindings: bindingsOf(watched) };

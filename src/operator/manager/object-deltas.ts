@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { HealingAction } from '../../api/healing-action.ts';
 import type { PodFacts } from '../../base/domain/actions/healing.ts';
 import type { ContainerFacts, ObjectDelta } from '../../base/domain/cluster/entity.ts';
 import { sharingParts } from '../../base/domain/runtime/shared-parts.ts';
 import type { KnownPod, PodChanges } from '../../kubernetes/cache/pod-index.ts';
+import { isStopgapRecord } from '../../kubernetes/objects/healing-action.ts';
+import { resizeIn } from '../../kubernetes/objects/resizes.ts';
 
 /** Phases of a pod whose containers will not run again: others have its addresses now. */
 const ENDED = ['Succeeded', 'Failed'];
@@ -51,23 +54,51 @@ const upsertOf = (known: KnownPod): ObjectDelta => {
   };
 };
 
+/** Adds the original limit of each container that has the limit of one of its pod's resizes. */
+const withOriginalLimits = (delta: ObjectDelta, resizes: readonly HealingAction[] = []) => {
+  if (delta.kind !== 'upsert' || resizes.length === 0) return delta;
+  const containers = delta.containers.map((facts) => {
+    const resize = resizes
+      .filter(({ spec }) => spec.target.container === facts.ref.container)
+      .map(resizeIn)
+      .find((each) => each?.toBytes === facts.memoryLimitBytes);
+    return resize ? { ...facts, originalLimitBytes: resize.fromBytes } : facts;
+  });
+  return { ...delta, containers };
+};
+
 /** Filters the changes of pods for the analysis worker: most change nothing that it reads. */
 export class ObjectDeltas {
   readonly #sent = new Map<string, ObjectDelta>();
+  #records: readonly HealingAction[] = [];
+  /** By the uid of the pod. One that is deleted before its pod still counts here. */
+  readonly #resizes = new Map<string, readonly HealingAction[]>();
 
-  /** Takes the pods that changed since the last call. */
-  next(pods: PodChanges['pods']): readonly ObjectDelta[] {
+  /** Takes the pods that changed since the last call, and all HealingActions. */
+  next(pods: PodChanges['pods'], records: readonly HealingAction[] = []): readonly ObjectDelta[] {
     const deltas: ObjectDelta[] = [];
-    for (const [podUid, known] of pods) {
+    const send = (podUid: string, upsert: ObjectDelta): void => {
       const before = this.#sent.get(podUid);
-      if (known === null) {
-        if (this.#sent.delete(podUid)) deltas.push({ kind: 'delete', podUid });
-        continue;
-      }
-      const delta = sharingParts(before ?? deltas.at(-1), upsertOf(known));
-      if (delta === before) continue;
+      const whole = withOriginalLimits(upsert, this.#resizes.get(podUid));
+      const delta = sharingParts(before ?? deltas.at(-1), whole);
+      if (delta === before) return;
       this.#sent.set(podUid, delta);
       deltas.push(delta);
+    };
+    for (const [podUid, known] of pods) {
+      if (known !== null) send(podUid, upsertOf(known));
+      else if (this.#sent.delete(podUid)) deltas.push({ kind: 'delete', podUid });
+      if (known === null) this.#resizes.delete(podUid);
+    }
+    // The two watches are independent, so a resize may be seen before or after its effect, and before its pod.
+    if (records === this.#records && deltas.length === 0) return deltas;
+    this.#records = records;
+    for (const record of records.filter(isStopgapRecord)) {
+      const podUid = record.spec.target.uid;
+      const [sent, known = []] = [this.#sent.get(podUid), this.#resizes.get(podUid)];
+      if (!sent || known.some(({ metadata }) => metadata.uid === record.metadata.uid)) continue;
+      this.#resizes.set(podUid, [...known, record]);
+      send(podUid, sent);
     }
     return deltas;
   }

@@ -64,6 +64,8 @@ export interface ContainerFacts {
   readonly templateHash: string;
   /** Memory limit in bytes as it is in force now; `null`: none is set, so no time to OOM exists. */
   readonly memoryLimitBytes: number | null;
+  /** The limit before Homeostat raised it in place; missing if the present limit is not from such a resize. */
+  readonly originalLimitBytes?: number;
   /** Missing if the manifest declares no heap or cache size below the memory limit. */
   readonly heapCeiling?: HeapCeiling;
   /** CPU limit as it is in force now, the container's or else the pod's; missing: none is set. */

@@ -45,6 +45,10 @@ export const INCIDENT_REASONS = {
   RecoveryUnconfirmed:
     'The problem does not show now, but no container has run long enough since the last kill or replacement to prove that it is over.',
   Merged: 'The problem is part of the Incident in `status.foldedInto`, which goes on.',
+  RoomGiven:
+    'The memory limit of a container that neared it was raised in place. It is not known yet whether it leaks.',
+  LeveledOff:
+    'The memory of a container that was given room has stopped growing. `status.manualStep` makes its limit permanent.',
   TimeGained: 'The container was resized, and still leaks.',
   AwaitingRevert:
     'The workload is rolled back, and Argo CD or Flux is suspended until Git no longer has the bad template.',

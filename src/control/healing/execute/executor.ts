@@ -18,11 +18,13 @@ import {
   subjectKey,
 } from '../../../base/domain/evidence/evidence.ts';
 import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
+import { isNearLimit } from '../../../base/domain/evidence/room.ts';
 import { requestOf } from '../../../kubernetes/objects/approval-request.ts';
 import {
   actionIdOf,
   isAwaitingApproval,
   isLeakRule,
+  isStopgapRecord,
   isTrial,
   otherPartsOf,
   undoesDeploy,
@@ -85,6 +87,7 @@ const ifFiring = (
   evidence: Evidence | null | undefined,
 ): Evidence | null => {
   if (evidence?.firing !== true) return null;
+  if (isNearLimit(evidence) && !isStopgapRecord(record)) return null;
   // A symptom that only callers report is enough for a trial, which finds out whether the fault is in the pods.
   return isTrial(record) || !isReportedByCallers(evidence) ? evidence : null;
 };

@@ -3,9 +3,11 @@
  * An approval request about a memory leak may wait through many runs of its container. This file reads from the
  * newest evidence whether the request is still needed, and by when it has to be decided.
  */
+
 import { LEAK_CLASSES } from '../../../analysis/leaks/assess.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type Evidence, hasCleared } from '../../../base/domain/evidence/evidence.ts';
+import { hasRoom } from '../../../base/domain/evidence/room.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { isStopgapRecord } from '../../../kubernetes/objects/healing-action.ts';
 import { measuresOf } from '../../incidents/evidence.ts';
@@ -25,6 +27,8 @@ export const isLeakOver = (
 ): boolean => {
   const isLeakClass = (LEAK_CLASSES as ReadonlySet<string>).has(newest.classification);
   if (startedAtMs === null || isLeakClass || !hasCleared(newest)) return false;
+  // Room was given instead, and the memory has stopped growing in it.
+  if (hasRoom(newest)) return newest.measures['leveledBytes'] !== undefined;
   const { floorBytes = 0, limitBytes = 0, slopeBytesPerSecond = 0 } = measuresOf(cause.measures);
   const leakedSince = (ms: UnixMs): number =>
     (slopeBytesPerSecond * (newest.newestSampleMs - ms)) / 1_000;

@@ -3,11 +3,19 @@
  * Decides which leaking pods are due for a fix, and in which order. The remedies for leaks call `planForLeaks`.
  *
  * A pod is due when its OOM kill is nearer than the *horizon* of its trigger, or when leak-queue.ts needs it to go
- * early. A fix that needs approval is requested sooner. A *stopgap* is a resize that only postpones the kill.
+ * early. A fix that needs approval is requested sooner. A *stopgap* is a resize that only postpones the kill. Under
+ * `resize.when: NearLimit` the resize comes first, and the fix waits for the proof (see base/domain/evidence/room.ts).
  */
 
 import { APPROVAL_TIMEOUT, type HealingPolicy, isActingMode } from '../../../api/healing-policy.ts';
+import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
 import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/actions/healing.ts';
+import {
+  awaitsProof,
+  hasRoom,
+  isNearLimit,
+  needsRoom,
+} from '../../../base/domain/evidence/room.ts';
 import { durationMs } from '../../../base/domain/text/duration.ts';
 import { stopgapOn } from '../../safety/counted-records.ts';
 import { hasTriggerFor } from '../detect/triggers.ts';
@@ -23,7 +31,7 @@ const isLeakOf = (policy: HealingPolicy, { cause, evidence }: Diagnosis): boolea
 const byUrgency = (a: PlannedLeak, b: PlannedLeak): number =>
   a.timeToOomMs - b.timeToOomMs || (a.plan.target.pod.uid < b.plan.target.pod.uid ? -1 : 1);
 
-/** Lists the leaks, the most urgent first. */
+/** Lists the leaks, the most urgent first. Memory that only nears its limit counts for a resize, and for no other step. */
 export const leaksFor = (
   { policy, mode, diagnoses }: PlanInput,
   step: PlanStep,
@@ -31,6 +39,7 @@ export const leaksFor = (
   const common = { policyUid: policy.metadata.uid, step, live: isActingMode(mode) };
   return diagnoses
     .filter((each) => isLeakOf(policy, each))
+    .filter(({ evidence }) => isStopgap(step.action) || !isNearLimit(evidence))
     .flatMap((diagnosis) => {
       const { incident, subject, evidence } = diagnosis;
       const { lower80TimeToOomMs: timeToOomMs = Number.NaN, horizonMs = Number.NaN } =
@@ -136,6 +145,21 @@ export const isTestedByResize = (
   return resize.open && nowMs - resize.createdAtMs < RESIZE_MS;
 };
 
+/** After a resize, the analysis needs a round to see the new limit. */
+const NEW_LIMIT_MS = 60_000;
+
+/** Returns whether the restart waits because the container is about to get room. It does not if that is refused or stuck. */
+const awaitsRoom = ({ plan }: PlannedLeak, { mayResize, records = [], nowMs }: PlanInput) => {
+  if (!needsRoom(plan.diagnosis.evidence) || !plan.live || !mayResize?.(plan)) return false;
+  const resize = stopgapOn(
+    plan.target,
+    records.filter(({ live }) => live),
+  );
+  if (resize === undefined) return true;
+  if (resize.phase === 'Succeeded') return nowMs - (resize.finishedAtMs ?? 0) < NEW_LIMIT_MS;
+  return resize.open && nowMs - resize.createdAtMs < RESIZE_MS;
+};
+
 const hasOpenAction = (
   { plan: { target, step } }: PlannedLeak,
   { records = [] }: PlanInput,
@@ -178,16 +202,19 @@ const asksForException = (
 /**
  * Plans a step for leaking pods before they are OOMKilled, the most urgent first. The controller then takes one pod of
  * a workload at a time. A pod that has had its stopgap stays due however much time that gained, because the next chance
- * to replace it may be the only one.
+ * to replace it may be the only one. Room is no such stopgap, since it is given before a leak is known.
  */
 export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] => {
   const liveRecords = input.records?.filter((record) => record.live) ?? [];
   // A pod whose fix has begun stays in the list, because the controller makes its peers wait for it.
   const leaks = leaksFor(input, step).filter(
-    (leak) => !isTestedByResize(leak, input) || hasOpenAction(leak, input),
+    (leak) =>
+      !(awaitsRoom(leak, input) || isTestedByResize(leak, input)) || hasOpenAction(leak, input),
   );
   const queues = Map.groupBy(
-    leaks.filter((leak) => !hasOpenAction(leak, input)),
+    leaks.filter(
+      (leak) => !hasOpenAction(leak, input) && !awaitsProof(leak.plan.diagnosis.evidence),
+    ),
     ({ plan }) => plan.target.workload.uid,
   );
   const schedules = new Map(
@@ -197,11 +224,13 @@ export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] 
     const { early, late } = schedules.get(leak.plan.target.workload.uid) ?? {};
     const skipsCooldown = leak === late && asksForException(leak, input);
     const plan = skipsCooldown ? { ...leak.plan, skipsCooldown } : leak.plan;
-    const isDue =
-      leak === early ||
-      leak.timeToOomMs < leak.horizonMs ||
-      stopgapOn(plan.target, liveRecords) !== undefined;
-    if (isDue) return [plan];
+    const { evidence } = plan.diagnosis;
+    const hasGainedTime =
+      stopgapOn(plan.target, liveRecords) !== undefined &&
+      !needsRoom(evidence) &&
+      !hasRoom(evidence);
+    const isDue = leak === early || leak.timeToOomMs < leak.horizonMs || hasGainedTime;
+    if (isDue && (!awaitsProof(evidence) || hasOpenAction(leak, input))) return [plan];
     return isTimeToAsk({ ...leak, plan }, input) ? [{ ...plan, needsApproval: true }] : [];
   };
   return leaks

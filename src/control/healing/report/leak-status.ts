@@ -10,6 +10,7 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, IncidentStatus } from '../../../api/incident.ts';
 import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import { isNearLimit, NEAR_LIMIT, needsRoom } from '../../../base/domain/evidence/room.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,
@@ -33,10 +34,12 @@ import type { Recovery } from '../diagnose/faults/problems.ts';
 import { type ExpectedRefusal, expectedKillOf } from '../diagnose/leaks/expected-kill.ts';
 import {
   type FiringRun,
+  hasShownLeak,
   isLiveFix,
   type LeakState,
   lastTried,
 } from '../diagnose/leaks/recovery.ts';
+import { afterRoom } from './room-status.ts';
 
 /** Everything that the status is computed from. */
 export interface LeakInput {
@@ -216,6 +219,48 @@ const headlineOf = (input: LeakInput): LeakHeadline => {
 };
 
 /**
+ * Returns whether nothing shows a leak yet. A trend that looks like one does not count while room is on its way, since
+ * a cache looks the same.
+ */
+const isOnlyNearLimit = ({ leak, refusalOf }: LeakInput): boolean => {
+  const { status, firing, nearLimit, actions } = leak;
+  const hasNeared =
+    status.evidence !== undefined ||
+    firing.length + nearLimit.length > 0 ||
+    actions.some(({ spec }) => 'needsRoom' in spec.cause.measures);
+  const awaitsRoom = (run: FiringRun): boolean =>
+    needsRoom(run.evidence) && !refusalOf(run.evidence) && !lastAttemptOn(run, leak);
+  const isFixing = actions.some((each) => !isStopgapRecord(each) && isOpen(each));
+  return hasNeared && !hasShownLeak(status) && !isFixing && firing.every(awaitsRoom);
+};
+
+/** Chooses the headline while no leak is known. */
+const nearLimitHeadline = ({ leak, recovery, ending, refusalOf }: LeakInput): LeakHeadline => {
+  const busy = inProgress(leak, (each) => isStopgapRecord(each) && each.spec.mode !== 'DryRun');
+  const gone = leak.desiredReplicas === 0 ? resolutionOf(recovery, ending) : undefined;
+  const resizeOf = ({ pod }: FiringRun) =>
+    leak.actions.findLast((each) => isStopgapRecord(each) && each.spec.target.uid === pod.uid);
+  // The evidence of a run is a round behind its resize.
+  const waiting = [...leak.firing, ...leak.nearLimit].find(
+    ({ evidence, container }) => evidence.measures['limitBytes'] === container.memoryLimitBytes,
+  );
+  if (busy || gone || !waiting) return busy ?? gone ?? afterRoom(leak);
+  const [refusal, last] = [refusalOf(waiting.evidence), resizeOf(waiting)];
+  if (refusal !== null) return { state: 'Open', ...refused(refusal) };
+  if (last !== undefined && !isOpen(last)) return { state: 'Open', ...resultOf(last) };
+  return { state: 'Open', reason: 'Detected', message: asNearLimit(waiting.evidence).summary };
+};
+
+const asNearLimit = (evidence: Evidence): Evidence =>
+  isNearLimit(evidence)
+    ? evidence
+    : {
+        ...evidence,
+        classification: NEAR_LIMIT,
+        summary: `${evidence.subject.container}: memory rises towards its limit`,
+      };
+
+/**
  * Names the group leader whose restart waits for a leader transfer. The quorum controller reads this, and does the
  * transfer.
  */
@@ -257,6 +302,7 @@ const hasSameProblems = (before: IncidentStatus, { problems }: IncidentReport): 
 const hasKeyFieldChanged = (before: IncidentStatus, report: IncidentReport): boolean =>
   before.state !== report.state ||
   before.reason !== report.reason ||
+  isNearLimit(before.evidence?.[0]) !== isNearLimit((report.evidence ?? before.evidence)?.[0]) ||
   !hasSameProblems(before, report) ||
   before.blockedUntil !== report.blockedUntil ||
   (before.expectedKill === undefined) !== (report.expectedKill === undefined) ||
@@ -289,7 +335,7 @@ const evidenceFromAction = (action: HealingAction | undefined): Partial<Incident
   const row = {
     quantity,
     workload: action.spec.workload.name,
-    classification: 'leak',
+    classification: 'needsRoom' in measures && isStopgapRecord(action) ? NEAR_LIMIT : 'leak',
     observedAt,
     summary,
     measures,
@@ -305,10 +351,14 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
   const { leak, problems = [] } = input;
   const before = input.incident.status;
   const { openedAt, occurrences, current, needsCodeFixSince } = leak.status;
-  const headline = headlineOf(input);
+  const isNear = isOnlyNearLimit(input);
+  const headline = isNear ? nearLimitHeadline(input) : headlineOf(input);
   const hasReturned =
     before?.state === 'Resolved' || before?.state === 'Flapping' || needsCodeFixSince !== undefined;
-  const evidence = leak.firing[0]?.evidence;
+  const urgent = (leak.firing[0] ?? (isNear ? leak.nearLimit[0] : undefined))?.evidence;
+  const evidence = urgent && isNear ? asNearLimit(urgent) : urgent;
+  const isRowMissing =
+    before?.evidence === undefined || (!isNear && isNearLimit(before.evidence[0]));
   const report: IncidentReport = {
     ...headline,
     openedAt,
@@ -319,9 +369,11 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     problems: problems.length > 0 ? problems : undefined,
     leaderToMove: leaderToMoveOf(input),
     expectedKill:
-      headline.state === 'Resolved' ? undefined : expectedKillOf(leak, input.expectedRefusalOf),
+      headline.state === 'Resolved' || isNear
+        ? undefined
+        : expectedKillOf(leak, input.expectedRefusalOf),
     ...actionNames(leak.actions),
-    ...(before?.evidence === undefined && evidenceFromAction(leak.actions.at(-1))),
+    ...(isRowMissing && evidenceFromAction(leak.actions.at(-1))),
     ...(evidence && {
       cause: { type: evidence.detector, summary: evidence.summary.slice(0, MAX_CAUSE_SUMMARY) },
       evidence: [evidenceRow(evidence)],

@@ -3,6 +3,7 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, IncidentStatus, Violation } from '../../../api/incident.ts';
 import { REQUEST_CAUSES } from '../../../api/incident.ts';
+import { isNearLimit } from '../../../base/domain/evidence/room.ts';
 
 /** What the text about an Incident is written from. */
 export interface IncidentFacts {
@@ -49,6 +50,13 @@ export const detectorOf = ({ spec }: Pick<IncidentFacts, 'spec'>): string =>
 /** Returns whether an Incident is about the memory of a container. */
 export const isLeak = (facts: Pick<IncidentFacts, 'spec'>): boolean =>
   detectorOf(facts) === 'MemoryLeak';
+
+/** Returns whether that memory only nears its limit, so that nothing may be called a leak. */
+export const isOnlyNearLimit = ({
+  status,
+}: {
+  readonly status?: IncidentStatus | undefined;
+}): boolean => isNearLimit(status?.evidence?.[0]) && !status?.occurrences?.oomKills;
 
 /** Returns the pod and container in which the problem shows now; `undefined` if it is not about pods. */
 export const placeOf = ({

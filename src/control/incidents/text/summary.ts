@@ -18,7 +18,14 @@ import { OUTAGE_TITLES } from '../../../base/domain/evidence/outage.ts';
 import { findingTitle } from '../concurrency-text.ts';
 import { notServingIn } from '../not-serving.ts';
 import { causeOf } from './cause.ts';
-import { asShown, causingOutage, detectorOf, type IncidentFacts, isLeak } from './facts.ts';
+import {
+  asShown,
+  causingOutage,
+  detectorOf,
+  type IncidentFacts,
+  isLeak,
+  isOnlyNearLimit,
+} from './facts.ts';
 import { platformLines, victimTitle } from './platform.ts';
 import { impactText } from './problem.ts';
 import { suspectsRestart } from './release.ts';
@@ -101,6 +108,7 @@ const shiftTitle = ({ outage, diagnosis }: IncidentFacts['status']): string | un
 const symptomName = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
   const { concurrency: [finding] = [], diagnosis } = facts.status;
   if (finding !== undefined) return findingTitle(finding);
+  if (isOnlyNearLimit(facts)) return 'Memory near the limit';
   const alert = facts.status.evidence?.find(
     ({ classification }) => classification === 'alert',
   )?.key;

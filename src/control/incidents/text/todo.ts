@@ -21,7 +21,7 @@ import { HELM_CONFLICT, takesFields } from '../../../kubernetes/objects/helm-fie
 import { certainOutcome } from '../outcome.ts';
 import { decisionText, dueMs, isApplied, objectText } from './action.ts';
 import { adviceText, nextStepOf } from './advice.ts';
-import { causingObject, type IncidentFacts, isLeak, isOwnFault } from './facts.ts';
+import { causingObject, type IncidentFacts, isLeak, isOnlyNearLimit, isOwnFault } from './facts.ts';
 import { isDeployedByHelm, isPartOf } from './suspect.ts';
 import { deadlineText, type Reading } from './time.ts';
 import { sentences } from './words.ts';
@@ -82,6 +82,10 @@ const codeStep = (facts: IncidentFacts): Step | null => {
   const { needsCodeFixSince, occurrences, evidence } = facts.status;
   const isProven =
     occurrences?.oomKills || occurrences?.crashes || evidence?.[0]?.measures['reachedLimit'];
+  if (isOnlyNearLimit(facts) && needsCodeFixSince === undefined)
+    return facts.status.reason === 'RoomGiven'
+      ? { text: 'nothing yet: it will show whether the memory levels off' }
+      : { text: 'if the container needs that much memory, raise its limit' };
   if (needsCodeFixSince !== undefined && isLeak(facts) && !isProven)
     return {
       text: `look for the leak: the growth came back after a restart. No pod has reached its limit, so it may be a cache: if so, raise the limit, or give its full size in the pod annotation ${EXPECTED_MEMORY}`,
@@ -355,6 +359,8 @@ const closedSteps = (facts: IncidentFacts, program: string) => {
   const { outcome, reason } = facts.status;
   if (certainOutcome(facts.status) === 'NoLongerObserved')
     return [{ text: 'it is not known to be over: if the workload still runs, check it yourself' }];
+  if (reason === 'LeveledOff' && facts.status.manualStep)
+    return [manualStep(facts.status.manualStep)];
   const lasting = lastingEdit(facts);
   if (lasting !== null) return [lasting];
   if (outcome === undefined ? reason !== 'Effective' : outcome !== 'Healed') return [];

@@ -12,7 +12,7 @@ import { DEADLOCK } from '../../../base/domain/evidence/deadlock.ts';
 import { SEND_MEMORY } from '../../../base/domain/telemetry/coverage.ts';
 import { RESOURCE_METRICS } from '../../../base/domain/telemetry/telemetry.ts';
 import type { Guard, GuardInput } from '../guard.ts';
-import { memoryDisagreement } from '../memory-agreement.ts';
+import { levelDisagreement, levelToConfirm, memoryDisagreement } from '../memory-agreement.ts';
 import { podText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
 
@@ -55,14 +55,19 @@ const checkDeadlock = ({ plan, approvalReason }: GuardInput): Verdict =>
 export const corroborated: Guard<'corroborated'> = {
   id: 'corroborated',
   title:
-    'Does metrics.k8s.io show the same growth, or was the container OOMKilled in that time? If it is the only source: is the action a restart, which then asks? For a symptom: is the pod not Ready, is approval required, or is the action a rollback? For a deadlock: does a probe fail, do authenticated senders of two workloads agree, or is approval required?',
+    'Does metrics.k8s.io show the same growth, or was the container OOMKilled in that time? For room, and once the original limit is passed: does it show that level? If it is the only source: is the action a restart, which then asks? For a symptom: is the pod not Ready, is approval required, or is the action a rollback? For a deadlock: does a probe fail, do authenticated senders of two workloads agree, or is approval required?',
   check: (input) => {
     const { nowMs, plan, corroboration } = input;
     if (plan.diagnosis.cause === DEADLOCK && !isUndo(plan.step.action)) return checkDeadlock(input);
     if (plan.diagnosis.evidence.symptom !== undefined) return checkSymptom(input);
-    if (plan.diagnosis.evidence.quantity === RESOURCE_METRICS) return checkSingleSource(plan);
+    const level = levelToConfirm(plan);
+    if (level === undefined && plan.diagnosis.evidence.quantity === RESOURCE_METRICS)
+      return checkSingleSource(plan);
     return withFacts({ corroboration }, ({ corroboration: series }) => {
-      const found = memoryDisagreement(series, plan.diagnosis.evidence, nowMs);
+      const found =
+        level === undefined
+          ? memoryDisagreement(series, plan.diagnosis.evidence, nowMs)
+          : levelDisagreement(series, level, nowMs);
       if (found === null) return PASS;
       const message = `${podText(plan.target.pod)}, container ${plan.target.container}: ${found}`;
       return { kind: 'Refuse', reason: 'NotCorroborated', message };

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Decides when a leaking pod gets a resize. A resize is only a stopgap; the fix is the pod's replacement. So a resize
- * is proposed when the fix would come too late, or to test whether the memory is a cache that levels off. The
- * "horizon" is the time to OOM at which the policy acts on a leak.
+ * is proposed when the fix would come too late, or to test whether the memory is a cache that levels off. With
+ * `when: NearLimit`, the evidence says when (see analysis/leaks/room.ts). The "horizon" is the time to OOM at which the policy acts on a leak.
  */
+
 import { isStopgap } from '../../../../base/domain/actions/action-traits.ts';
 import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
+import { hasRoom, needsRoom } from '../../../../base/domain/evidence/room.ts';
 import { isDisturbing, stopgapOn } from '../../../safety/counted-records.ts';
 import { isTestedByResize, leaksFor } from '../../plan/leaks.ts';
 import type { PlanInput, PlannedLeak, Remedy } from '../../plan/remedy.ts';
@@ -33,7 +35,7 @@ const claimsPod = ({ open, phase, actedAtMs }: ActionSummary): boolean =>
   (open && actedAtMs === null) || phase === 'Executing' || phase === 'Simulated';
 
 /**
- * Decides whether a leaking pod is resized now. The early exits rule a resize out. After them it is due either as a
+ * Decides whether a leaking pod is resized now. The early exits rule a resize out. After them it is due as room, as a
  * test for a cache, or because the replacement would come too late.
  */
 const isDue = (leak: PlannedLeak, problem: PlanInput): boolean => {
@@ -43,10 +45,7 @@ const isDue = (leak: PlannedLeak, problem: PlanInput): boolean => {
   const { evidence } = plan.diagnosis;
   // A higher limit does not enlarge a heap that has its own ceiling.
   const isHeapLimited = evidence.measures['fullHeapBytes'] !== undefined;
-  if (isHeapLimited) return false;
-  // The blocker is the refusal that holds back the fix for this leak, if there is one.
-  const blocker = blockers?.get(evidence);
-  if (BLOCKS_BOTH.has(blocker?.reason ?? '')) return false;
+  if (isHeapLimited || hasRoom(evidence)) return false;
 
   // Real actions and dry runs are kept apart: each counts only for plans of its own kind.
   const workloadActions = records.filter(
@@ -57,6 +56,10 @@ const isDue = (leak: PlannedLeak, problem: PlanInput): boolean => {
   const fixes = workloadActions.filter(({ action }) => !isStopgap(action));
   const podFixes = fixes.filter(({ targetUid }) => targetUid === target.pod.uid);
   if (podFixes.some(claimsPod)) return false;
+  if (needsRoom(evidence)) return true;
+  // The blocker is the refusal that holds back the fix for this leak, if there is one.
+  const blocker = blockers?.get(evidence);
+  if (BLOCKS_BOTH.has(blocker?.reason ?? '')) return false;
 
   // The restart is waiting for this resize, which shows whether the memory levels off. So it is due as soon as the
   // restart would be, or earlier if a replacement is slow.
@@ -72,7 +75,7 @@ const isDue = (leak: PlannedLeak, problem: PlanInput): boolean => {
 };
 
 export const proposal: Omit<Remedy, 'id'> = {
-  fits: 'Each leaking pod that would run out of memory before its replacement is allowed or Ready, or that may be a cache whose template has been restarted before.',
+  fits: 'Each leaking pod that would run out of memory before its replacement is allowed or Ready, or that may be a cache whose template has been restarted before. With `when: NearLimit`, each container whose memory nears its limit.',
   treats: 'Pod',
   propose: (problem, [step]) =>
     leaksFor(problem, step)

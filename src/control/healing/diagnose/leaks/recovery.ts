@@ -16,6 +16,7 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { Occurrences } from '../../../../api/incident-occurrences.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { isNearLimit } from '../../../../base/domain/evidence/room.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import {
@@ -45,6 +46,8 @@ export interface LeakState {
   readonly cure: HealingAction | undefined;
   /** The most urgent first. */
   readonly firing: readonly FiringRun[];
+  /** The runs that near their limit, and are not known to leak. */
+  readonly nearLimit: readonly FiringRun[];
   /** The HealingActions for this leak. */
   readonly actions: readonly HealingAction[];
   readonly desiredReplicas: number;
@@ -127,6 +130,12 @@ const hasReturned = (
   return replacements > 0 && newRuns.some(hasLeaked);
 };
 
+/** Returns whether an Incident is about more than memory that nears its limit. */
+export const hasShownLeak = (status: IncidentStatus | undefined): boolean =>
+  status?.evidence?.some((row) => !isNearLimit(row)) === true ||
+  status?.needsCodeFixSince !== undefined ||
+  (status?.occurrences?.oomKills ?? 0) > 0;
+
 /**
  * Brings the counts of a leak's Incident up to date, and sorts its runs and actions for the decisions of this pass.
  */
@@ -136,9 +145,11 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
   const before = incident.status;
   const openedMs = openedAtMs(incident);
   const runs = facts.runs.filter(({ pod }) => !pod.deleting);
-  const firing = runs
+  const urgent = runs
     .filter((run): run is FiringRun => run.evidence?.firing === true)
     .sort((a, b) => timeLeftMs(a) - timeLeftMs(b));
+  const firing = urgent.filter(({ evidence }) => !isNearLimit(evidence));
+  const nearLimit = urgent.filter(({ evidence }) => isNearLimit(evidence));
 
   // Count the leaking runs, kills and replacements since the Incident was opened.
   const finishedEarlier = ({ status }: HealingAction): boolean =>
@@ -151,7 +162,8 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
     incident,
     nowMs,
     containers: facts.runs,
-    showing: firing,
+    // Once a leak is known, a pod that only nears its limit is no further case of it.
+    showing: firing.length > 0 || hasShownLeak(before) ? firing : nearLimit,
     actions: workloadActions,
   });
 
@@ -176,7 +188,7 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
   const isCured =
     last && phaseOf(last) === 'Succeeded' && counts.occurrences.removedBy === 'Homeostat';
   const cure = isCured && !hasPlateau ? last : undefined;
-  return { firing, desiredReplicas, nowMs, runs, status, actions, cure };
+  return { firing, nearLimit, desiredReplicas, nowMs, runs, status, actions, cure };
 };
 
 /**
@@ -338,7 +350,8 @@ const successorOf = (leak: LeakState): Run | undefined => {
 /** Returns what shows that the leak of a watched workload is over, or why that is not known. */
 export const recoveryOfLeak = (leak: LeakState): Recovery => {
   const { status, runs, firing, cure, nowMs } = leak;
-  if (firing[0] !== undefined) return { state: 'Firing', message: firing[0].evidence.summary };
+  const [urgent] = [...firing, ...leak.nearLimit];
+  if (urgent !== undefined) return { state: 'Firing', message: urgent.evidence.summary };
   const plateau = plateauIn(runs);
   if (plateau) return { state: 'Clear', message: plateau.summary };
   const [recorded] = status.evidence ?? [];

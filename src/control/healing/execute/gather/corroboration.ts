@@ -12,7 +12,7 @@ import type {
 } from '../../../../base/domain/actions/healing.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { GaugeQuantity } from '../../../../base/domain/telemetry/telemetry.ts';
-import { MIN_POINTS, requiredSpanMs } from '../../../safety/memory-agreement.ts';
+import { levelToConfirm, MIN_POINTS, requiredSpanMs } from '../../../safety/memory-agreement.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 
 /** The most points in one query to the analysis. */
@@ -49,6 +49,22 @@ const restoredPoints = async (
   }
 };
 
+/** A level is confirmed by metrics.k8s.io alone, and needs no history. */
+const levelsOf = (
+  samples: readonly { readonly timeMs: UnixMs; readonly bytes: number }[],
+  quantity: string,
+  nowMs: UnixMs,
+): Fact<CorroborationSeries> => {
+  if (samples.length === 0)
+    return unknown('metrics.k8s.io has no sample; if that lasts, check that metrics-server runs');
+  const points = samples.map(({ timeMs, bytes }) => ({
+    timeMs,
+    independentBytes: bytes,
+    telemetryBytes: null,
+  }));
+  return known({ quantity, points, oomKilledAtMs: null }, nowMs, 'metrics.k8s.io');
+};
+
 /**
  * Pairs the target's metrics.k8s.io samples with telemetry at the same times. The result is unknown for a symptom,
  * which is not about memory. A series that is too short is also unknown rather than contradicting: it may be short only
@@ -73,6 +89,7 @@ export const gatherCorroboration = async (
     container,
     range,
   );
+  if (levelToConfirm(plan) !== undefined) return levelsOf(samples, evidence.quantity, nowMs);
   const newestMs = samples.at(-1)?.timeMs ?? 0;
   // Points that an earlier process saved extend the series back from its first sample.
   const restored = await restoredPoints(plan, samples[0]?.timeMs ?? 0, ports);

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A pod keeps no trace of its earlier limits. The HealingAction of a resize does, and is kept as long as the pod. */
+import type { HealingAction } from '../../api/healing-action.ts';
+import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
+import { isStopgapRecord } from './healing-action.ts';
+import { textAt } from './raw-json.ts';
+
+/** The memory limit of a container before and after a resize. */
+export interface Resize {
+  readonly fromBytes: number;
+  readonly toBytes: number;
+}
+
+const parsed = (body = ''): unknown => {
+  try {
+    return JSON.parse(body);
+  } catch {
+    return undefined;
+  }
+};
+
+/** Reads the resize of a HealingAction, which may not have been applied; `undefined` for a dry run or another action. */
+export const resizeIn = (record: HealingAction): Resize | undefined => {
+  if (!isStopgapRecord(record) || record.spec.mode === 'DryRun') return undefined;
+  const change = parsed(record.spec.intents[0]?.body);
+  const [fromBytes, toBytes] = ['from', 'to'].map((field) => parseQuantity(textAt(change, field)));
+  return fromBytes && toBytes ? { fromBytes, toBytes } : undefined;
+};
