@@ -249,7 +249,9 @@ const evaluate = (run: Run, container: ContainerView, round: Round): Evidence | 
   const step = memory && { run, facts, memory, known, replacementMs: round.replacementMs() };
   let evidence = known;
   if (originalLimitBytes)
-    evidence = step ? withRoom(step, originalLimitBytes) : withMeasures(known, { originalLimitBytes });
+    evidence = step
+      ? withRoom(step, originalLimitBytes)
+      : withMeasures(known, { originalLimitBytes });
   else if (step) evidence = withoutRoom(step, isHigher);
   run.isChanged = evidence !== known;
   return run.isChanged || wasChanged ? evidence : undefined;
@@ -267,7 +269,9 @@ export const givingRoom = (analysis: BoundDetector, trigger: TriggerRef): BoundD
     save: () => analysis.save?.(),
     restore: (saved) => analysis.restore?.(saved),
     detect: (view, nowMs) => {
-      const found = new Map(analysis.detect(view, nowMs).map((each) => [keyOf(each.subject), each]));
+      const found = new Map(
+        analysis.detect(view, nowMs).map((each) => [keyOf(each.subject), each]),
+      );
       const present = new Map<string, Run>();
       let usualMs: number | undefined;
       const replacementMs = (): number => {

@@ -3,6 +3,7 @@
 // the field has another value. A field that the operator ignores makes its row fail; a field without
 // a row fails the test at the end.
 
+import { givesRoom } from '../../../src/api/step-mode.ts';
 import { describe, expect, it } from 'vitest';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { fieldOf } from '../../../src/api/choice.ts';
@@ -283,6 +284,13 @@ const ROWS: readonly Row[] = [
         resize.intents({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }),
     }),
   ),
+  {
+    field: 'actions[].resize.when',
+    one: { actions: [{ name: 'resize', resize: { when: 'Leaking' } }] },
+    other: { actions: [{ name: 'resize', resize: { when: 'NearLimit' } }] },
+    // loop/room.test.ts plays both.
+    ends: givesRoom,
+  },
   ...Object.entries({ within: '1s', git: 'Override', startupGrace: '5m' }).map(
     ([name, value]): Row => ({
       field: `actions[].rollback.${name}`,

@@ -10,7 +10,7 @@ import { trialStage } from './trial-stage.ts';
 const MIB = 2 ** 20;
 const METRICS = { group: 'metrics.k8s.io', resource: 'pods' };
 
-const sampleOf = ({ name, object }: RunningPod, asInt: number, nowMs: number) => ({
+const sampleOf = ({ name, object }: RunningPod, memory: Record<string, number>, nowMs: number) => ({
   resource: {
     attributes: Object.entries({
       'k8s.namespace.name': WEB.namespace,
@@ -21,7 +21,7 @@ const sampleOf = ({ name, object }: RunningPod, asInt: number, nowMs: number) =>
   },
   scopeMetrics: [
     {
-      metrics: ['working_set', 'rss'].map((kind) => ({
+      metrics: Object.entries(memory).map(([kind, asInt]) => ({
         name: `container.memory.${kind}`,
         unit: 'By',
         gauge: { dataPoints: [{ timeUnixNano: `${nowMs}000000`, asInt }] },
@@ -42,6 +42,9 @@ export const leakStage = async (options: Json) => {
     answersAfterS = 0,
     steps = [],
     policy,
+    /** The samples that are sent, for the process's own memory and its page cache. */
+    samples = (rss: number, cache: number) => ({ working_set: rss + cache, rss }),
+    cacheShareAt = () => 0,
   } = options;
   const [kills, asked] = [[] as string[], new Set<string>()];
   /** All pods so far, in the order in which they started. */
@@ -54,7 +57,9 @@ export const leakStage = async (options: Json) => {
       const ageS = (nowMs - pod.process.startedMs) / 1_000;
       const share = shareAt(ageS, { nowS: nowMs / 1_000, podIndex: pods.indexOf(pod) });
       const bytes = Math.round(256 * MIB * (share + 0.001 * Math.sin(nowMs)));
-      if (bytes >= MIB * Number.parseInt(pod.limits.memory, 10)) {
+      const freeBytes = MIB * Number.parseInt(pod.limits.memory, 10) - bytes;
+      const cache = Math.round(Math.max(0, Math.min(256 * MIB * cacheShareAt(ageS), freeBytes - MIB)));
+      if (freeBytes <= 0) {
         kills.push(pod.name);
         pod.kill('OOMKilled', 137);
       }
@@ -62,9 +67,9 @@ export const leakStage = async (options: Json) => {
         server.put(METRICS, {
           metadata: { ...WEB, name: pod.name },
           timestamp: new Date(nowMs).toISOString(),
-          containers: [{ name: 'app', usage: { memory: `${bytes}` } }],
+          containers: [{ name: 'app', usage: { memory: `${bytes + cache}` } }],
         } as Json);
-      return nowMs % (1_000 * sampleS) === 0 ? sampleOf(pod, bytes, nowMs) : [];
+      return samples && nowMs % (1_000 * sampleS) === 0 ? sampleOf(pod, samples(bytes, cache), nowMs) : [];
     });
   const answer = ({ records, clock, server }: RevertStage): void => {
     for (const record of records.filter(({ metadata }) => !asked.has(metadata.name))) {

@@ -101,6 +101,7 @@ export const viewOf = (
     facts,
     unused,
     gauge: (quantity) => gauges[quantity] ?? null,
+    newest: (quantity) => gauges[quantity]?.newestValue,
     requests: () => requests ?? null,
   }));
   return {

@@ -41,7 +41,7 @@ const permanentLimit = ({ spec, metadata }: HealingAction): ManualStep => {
     { ...spec.workload, namespace: metadata.namespace },
     { spec: { template: { spec: { [list]: containers } } } },
     {
-      type: 'MemoryLimit',
+      type: 'Memory',
       container,
       field: 'resources.limits.memory',
       observed: '',

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+/** `resize.when: NearLimit`: a container that nears its limit of 256Mi gets room, and is restarted on proof. */
+import { describe, expect, it } from 'vitest';
+import type { Json } from '../../soak/cluster/objects.ts';
+import { leakStage } from './leak-stage.ts';
+
+const MIB = 2 ** 20;
+const ROOM = { when: 'NearLimit', byPercent: 100 };
+const WITHOUT_RSS = (rss: number, cache: number) => ({ working_set: rss + cache });
+
+const open = async ({ resize = ROOM, mode, ...options }: Json) => {
+  const { stage, until } = await leakStage({
+    replicas: 1,
+    steps: [{ name: 'room', resize, mode }],
+    adjust: ({ spec }: Json) =>
+      Object.assign(spec.template.spec.containers[0].resources.limits, { cpu: '1' }),
+    ...options,
+  });
+  const of = (action: string): Json[] => stage.records.filter(({ spec }) => action in spec.action);
+  const phases = (action: string) => of(action).map(({ status }) => status?.phase);
+  return { stage, until, of, phases };
+};
+
+describe('a cache', () => {
+  it.each([
+    ['one pod', { replicas: 1 }],
+    ['three pods', { replicas: 3 }],
+    ['a pod with a sample a minute', { sampleS: 60 }],
+    ['a pod without resident memory', { samples: WITHOUT_RSS }],
+    ['a pod that only metrics-server sees', { samples: null }],
+  ])('at 95 %% in %s gets room, and no restart', async (_, options) => {
+    const { stage, until, phases } = await open({ top: 0.95, ...options });
+    const said = new Set<string>();
+    await stage.run(1_500, () => {
+      const { summary, message, expectedKill } = stage.incident ?? {};
+      said.add(JSON.stringify([summary, message]));
+      expect(expectedKill).toBeUndefined();
+    });
+    expect(await until(1_501)).toEqual({ evictions: 0, kills: 0, requests: 0 });
+    expect(phases('resize')).toEqual(stage.cluster.podsOf('web').map(() => 'Succeeded'));
+    expect([...said].filter((text) => /leak/i.test(text))).toEqual([]);
+    expect(stage.incident).toMatchObject({ state: 'Resolved', reason: 'LeveledOff' });
+    const [, patch = ''] = /-p '(.*)'$/.exec(stage.incident.summary.commands[0]) ?? [];
+    expect(JSON.parse(patch).spec.template.spec.containers).toMatchObject([
+      { name: 'app', resources: { limits: { memory: '512Mi' } } },
+    ]);
+  });
+
+  it('stays although the previous pod of its template has leaked', async () => {
+    const shareAt = (ageS: number, { podIndex }: Json) =>
+      Math.min(podIndex === 0 ? Infinity : 0.95, 0.2 + ageS / 600);
+    const { until, phases } = await open({ shareAt });
+    expect(await until(1_500)).toMatchObject({ evictions: 1, kills: 0 });
+    expect(phases('resize')).toEqual(['Succeeded', 'Succeeded']);
+  });
+
+  it('is restarted under `when: Leaking`', async () => {
+    const { until } = await open({ top: 0.95, resize: { ...ROOM, when: 'Leaking' } });
+    expect(await until(600)).toMatchObject({ evictions: 1, kills: 0 });
+  });
+});
+
+describe('page cache', () => {
+  const filling = { shareAt: () => 0.3, cacheShareAt: (ageS: number) => ageS / 400 };
+
+  it('gets no room where resident memory is known', async () => {
+    const { stage, until } = await open(filling);
+    await until(900);
+    expect(stage.records).toEqual([]);
+  });
+
+  it('is no proof', async () => {
+    const { until, phases } = await open({ top: 0.9, cacheShareAt: (ageS: number) => ageS / 2_000 });
+    expect(await until(1_500)).toMatchObject({ evictions: 0, kills: 0 });
+    expect(phases('resize')).toEqual(['Succeeded']);
+  });
+});
+
+describe('a leak', () => {
+  it.each([
+    ['two minutes', { fullS: 120 }],
+    ['two minutes, with samples every 30 s', { fullS: 120, sampleS: 30 }],
+    ['eight minutes, in three pods', { fullS: 480, replicas: 3 }],
+  ])('that kills in %s is restarted after the proof, and never killed', async (_, options) => {
+    const { until, of } = await open(options);
+    const { evictions, kills, requests } = await until(3 * options.fullS + 60);
+    expect({ kills, requests }).toEqual({ kills: 0, requests: 0 });
+    expect(evictions).toBeGreaterThanOrEqual(2);
+    for (const { spec, status } of of('restart')) {
+      expect(spec.cause.measures).toMatchObject({ originalLimitBytes: `${256 * MIB}` });
+      expect(Number(spec.cause.measures.floorBytes)).toBeGreaterThanOrEqual(256 * MIB);
+      expect(['Failed', 'Inconclusive']).not.toContain(status?.phase);
+    }
+  });
+
+  it('is still restarted at its original limit by the next operator', async () => {
+    const { stage, until, phases } = await open({});
+    await until(400);
+    expect(phases('resize')).toEqual(['Succeeded']);
+    expect(stage.incident.reason).toBe('RoomGiven');
+    stage.kill();
+    expect(await until(470)).toMatchObject({ evictions: 0 });
+    expect(await until(560)).toMatchObject({ evictions: 1, kills: 0 });
+    expect(stage.incident.evidence[0].classification).toBe('leak');
+  });
+
+  it('gives an approver of the restart time', async () => {
+    const actions = [
+      { name: 'restart', restart: {}, mode: 'Approve' },
+      { name: 'room', resize: ROOM },
+    ];
+    const { until } = await open({ policy: { actions }, answersAfterS: 300 });
+    expect(await until(950)).toEqual({ evictions: 1, kills: 0, requests: 1 });
+  });
+
+  it.each([
+    ['without resident memory', { samples: WITHOUT_RSS }, 0],
+    ['that only metrics-server sees', { samples: null }, 1],
+  ])('%s is restarted by its trend', async (_, options, requests) => {
+    const { until, phases } = await open(options);
+    expect(await until(1_100)).toEqual({ evictions: 1, kills: 0, requests });
+    expect(phases('resize')[0]).toBe('Succeeded');
+  });
+
+  it.each([
+    ['no room can be given', { ...ROOM, maxMemory: '256Mi' }],
+    ['the room is too little for the proof', { ...ROOM, byPercent: 2 }],
+  ])('is restarted in time if %s', async (_, resize) => {
+    const { until } = await open({ resize, startS: 30 });
+    expect(await until(560)).toMatchObject({ evictions: 1, kills: 0 });
+  });
+});
+
+describe('the resize', () => {
+  it('is recorded once in a dry run', async () => {
+    const { stage, until, phases } = await open({ top: 0.85, policy: { mode: 'DryRun' } });
+    await until(900);
+    expect(phases('resize')).toEqual(['Simulated']);
+    expect(stage.cluster.podsOf('web')[0]?.limits.memory).toBe('256Mi');
+  });
+
+  it('asks in Approve', async () => {
+    const { until, of } = await open({ top: 0.83, fullS: 900, mode: 'Approve' });
+    expect(await until(900)).toEqual({ evictions: 0, kills: 0, requests: 1 });
+    expect(of('resize')).toMatchObject([{ spec: { mode: 'Approve' }, status: { phase: 'Succeeded' } }]);
+  });
+
+  it('is not made on telemetry that metrics-server contradicts', async () => {
+    const samples = (rss: number) => ({ working_set: 3 * rss, rss: 3 * rss });
+    const { stage, until } = await open({ shareAt: (ageS: number) => 0.1 + ageS / 3_000, samples });
+    await until(680);
+    expect(stage.records).toEqual([]);
+    expect(stage.incident.reason).toBe('NotCorroborated');
+  });
+
+  it('leads to no restart on a proof that metrics-server contradicts', async () => {
+    const samples = (rss: number) => ({ working_set: 1.15 * rss, rss: 1.15 * rss });
+    const rounded = (rss: number) =>
+      Object.fromEntries(Object.entries(samples(rss)).map(([kind, n]) => [kind, Math.round(n)]));
+    const { until, phases } = await open({ top: 0.95, samples: rounded });
+    expect(await until(900)).toMatchObject({ evictions: 0 });
+    expect(phases('resize')).toEqual(['Succeeded']);
+  });
+});
