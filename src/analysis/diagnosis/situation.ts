@@ -10,6 +10,7 @@ import {
   observationIn,
   subjectKey,
 } from '../../base/domain/evidence/evidence.ts';
+import { isNearLimit } from '../../base/domain/evidence/room.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { WaitStore } from '../concurrency/waits/wait-store.ts';
@@ -247,7 +248,8 @@ const isOnlyStarting = (
 
 export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   const flows = use(SignalStore);
-  const firing = withoutCallerReports(use(Triggers).firing());
+  // Memory that only nears its limit harms nothing yet, so it explains no symptom.
+  const firing = withoutCallerReports(use(Triggers).firing()).filter((each) => !isNearLimit(each));
   const seen = [
     ...flows
       .shifted(nowMs)

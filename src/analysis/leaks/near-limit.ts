@@ -14,9 +14,11 @@ import { type Pace, samplesSince } from './pace.ts';
 /** Above this fraction of the limit, any rise is enough. */
 export const NEAR_SHARE = 0.8;
 /** Below this fraction, no rise is. */
-export const LEAST_SHARE = 0.5;
+export const LEAST_SHARE = 0.4;
 /** In between, the kill must be this near: one sample to see it, one that may be late, and the time of a resize. */
 const NEAR_KILL = { samples: 2, ms: 30_000 } as const;
+/** Two samples show no interval yet. */
+const USUAL_INTERVAL_MS = 30_000;
 /** Memory rises if it is this fraction of the limit above everything that is older than one of the spans. */
 const RISE = { share: 0.01, spansMs: [20_000, 120_000, 600_000] } as const;
 /** A program loads at its start, faster than it grows later. */
@@ -77,7 +79,7 @@ export const riseToLimit = (memory: RunMemory): number | null => {
   if (bytesPerMs === null) return null;
   // The working set decides the level, because shared memory cannot be reclaimed and is not counted as resident.
   if (gauge.newestValue > NEAR_SHARE * limitBytes) return bytesPerMs;
-  const nearMs = NEAR_KILL.samples * (gauge.sampleIntervalMs || 0) + NEAR_KILL.ms;
+  const nearMs = NEAR_KILL.samples * (gauge.sampleIntervalMs || USUAL_INTERVAL_MS) + NEAR_KILL.ms;
   return paceAt(memory, bytesPerMs).leftMs < nearMs ? bytesPerMs : null;
 };
 

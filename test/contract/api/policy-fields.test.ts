@@ -3,12 +3,12 @@
 // the field has another value. A field that the operator ignores makes its row fail; a field without
 // a row fails the test at the end.
 
-import { givesRoom } from '../../../src/api/step-mode.ts';
 import { describe, expect, it } from 'vitest';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { fieldOf } from '../../../src/api/choice.ts';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
+import { givesRoom } from '../../../src/api/step-mode.ts';
 import type { ActionSummary } from '../../../src/base/domain/actions/healing.ts';
 import { raiseLimit } from '../../../src/control/healing/actions/raise-limit/action.ts';
 import { resize } from '../../../src/control/healing/actions/resize/action.ts';

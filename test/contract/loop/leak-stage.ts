@@ -2,7 +2,7 @@
 /** Adds growing memory, both of its sources, OOM kills and an approver to a {@link RevertStage}. */
 import { say } from '../../model/people.ts';
 import type { RunningPod } from '../../soak/cluster/kubelet.ts';
-import type { Json } from '../../soak/cluster/objects.ts';
+import { type Json, NODES } from '../../soak/cluster/objects.ts';
 import { START_MS } from '../../soak/episode.ts';
 import { type RevertStage, WEB } from './revert-stage.ts';
 import { trialStage } from './trial-stage.ts';
@@ -29,6 +29,15 @@ const sampleOf = ({ name, object }: RunningPod, memory: Record<string, number>, 
     },
   ],
 });
+
+const putNodeMetrics = ({ server, clock }: RevertStage): void => {
+  for (const { metadata } of server.peek(NODES))
+    server.put({ ...METRICS, resource: 'nodes' }, {
+      metadata: { name: metadata.name },
+      timestamp: new Date(clock.wallMs()).toISOString(),
+      usage: { memory: '2Gi' },
+    } as Json);
+};
 
 /** Each process would reach its limit after `fullS`, but stops at the share `top` of it. `shareAt` replaces that course. */
 export const leakStage = async (options: Json) => {
@@ -58,7 +67,9 @@ export const leakStage = async (options: Json) => {
       const share = shareAt(ageS, { nowS: nowMs / 1_000, podIndex: pods.indexOf(pod) });
       const bytes = Math.round(256 * MIB * (share + 0.001 * Math.sin(nowMs)));
       const freeBytes = MIB * Number.parseInt(pod.limits.memory, 10) - bytes;
-      const cache = Math.round(Math.max(0, Math.min(256 * MIB * cacheShareAt(ageS), freeBytes - MIB)));
+      const cache = Math.round(
+        Math.max(0, Math.min(256 * MIB * cacheShareAt(ageS), freeBytes - MIB)),
+      );
       if (freeBytes <= 0) {
         kills.push(pod.name);
         pod.kill('OOMKilled', 137);
@@ -69,7 +80,9 @@ export const leakStage = async (options: Json) => {
           timestamp: new Date(nowMs).toISOString(),
           containers: [{ name: 'app', usage: { memory: `${bytes + cache}` } }],
         } as Json);
-      return samples && nowMs % (1_000 * sampleS) === 0 ? sampleOf(pod, samples(bytes, cache), nowMs) : [];
+      return samples && nowMs % (1_000 * sampleS) === 0
+        ? sampleOf(pod, samples(bytes, cache), nowMs)
+        : [];
     });
   const answer = ({ records, clock, server }: RevertStage): void => {
     for (const record of records.filter(({ metadata }) => !asked.has(metadata.name))) {
@@ -85,6 +98,7 @@ export const leakStage = async (options: Json) => {
     own.telemetry = () => {
       answer(own);
       const resourceMetrics = samplesOf(own);
+      if (own.clock.wallMs() % 15_000 === 0) putNodeMetrics(own);
       const body = new TextEncoder().encode(JSON.stringify({ resourceMetrics })).buffer;
       return resourceMetrics.length > 0
         ? ([{ signal: 'metrics', contentType: 'json', body }] as Json)

@@ -70,7 +70,10 @@ describe('page cache', () => {
   });
 
   it('is no proof', async () => {
-    const { until, phases } = await open({ top: 0.9, cacheShareAt: (ageS: number) => ageS / 2_000 });
+    const { until, phases } = await open({
+      top: 0.9,
+      cacheShareAt: (ageS: number) => ageS / 2_000,
+    });
     expect(await until(1_500)).toMatchObject({ evictions: 0, kills: 0 });
     expect(phases('resize')).toEqual(['Succeeded']);
   });
@@ -142,7 +145,9 @@ describe('the resize', () => {
   it('asks in Approve', async () => {
     const { until, of } = await open({ top: 0.83, fullS: 900, mode: 'Approve' });
     expect(await until(900)).toEqual({ evictions: 0, kills: 0, requests: 1 });
-    expect(of('resize')).toMatchObject([{ spec: { mode: 'Approve' }, status: { phase: 'Succeeded' } }]);
+    expect(of('resize')).toMatchObject([
+      { spec: { mode: 'Approve' }, status: { phase: 'Succeeded' } },
+    ]);
   });
 
   it('is not made on telemetry that metrics-server contradicts', async () => {

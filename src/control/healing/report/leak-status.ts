@@ -328,6 +328,9 @@ const isWorthWriting = (
   return !areDetailsCurrent(before, message, leak);
 };
 
+const causeTypeOf = (evidence: Pick<Evidence, 'classification'>, detector: string): string =>
+  isNearLimit(evidence) ? 'NearLimit' : detector;
+
 /** A pod may be evicted before the first report, and then only its HealingAction has the evidence. */
 const evidenceFromAction = (action: HealingAction | undefined): Partial<IncidentReport> => {
   if (action === undefined) return {};
@@ -340,7 +343,7 @@ const evidenceFromAction = (action: HealingAction | undefined): Partial<Incident
     summary,
     measures,
   };
-  return { cause: { type, summary }, evidence: [row] };
+  return { cause: { type: causeTypeOf(row, type), summary }, evidence: [row] };
 };
 
 /**
@@ -375,7 +378,10 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     ...actionNames(leak.actions),
     ...(isRowMissing && evidenceFromAction(leak.actions.at(-1))),
     ...(evidence && {
-      cause: { type: evidence.detector, summary: evidence.summary.slice(0, MAX_CAUSE_SUMMARY) },
+      cause: {
+        type: causeTypeOf(evidence, evidence.detector),
+        summary: evidence.summary.slice(0, MAX_CAUSE_SUMMARY),
+      },
       evidence: [evidenceRow(evidence)],
     }),
   };
