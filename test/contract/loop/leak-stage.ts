@@ -55,6 +55,7 @@ export const leakStage = async (options: Json) => {
     samples = (rss: number, cache: number) => ({ working_set: rss + cache, rss }),
     cacheShareAt = () => 0,
   } = options;
+  const sendsEveryMs = samples ? 1_000 * sampleS : Infinity;
   const [kills, asked] = [[] as string[], new Set<string>()];
   /** All pods so far, in the order in which they started. */
   const pods: RunningPod[] = [];
@@ -80,7 +81,7 @@ export const leakStage = async (options: Json) => {
           timestamp: new Date(nowMs).toISOString(),
           containers: [{ name: 'app', usage: { memory: `${bytes + cache}` } }],
         } as Json);
-      return samples && nowMs % (1_000 * sampleS) === 0
+      return nowMs % sendsEveryMs === 0
         ? sampleOf(pod, samples(bytes, cache), nowMs)
         : [];
     });
