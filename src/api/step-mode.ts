@@ -26,9 +26,12 @@ export const stepMode = (mode: Mode, policy: Policy, step: Step): Mode =>
 export const stepsInUse = ({ spec }: Policy): readonly PolicyActionStep[] =>
   spec.actions.filter(({ mode }) => mode !== 'Observe');
 
+export const isRoomStep = (step: PolicyActionStep | undefined): boolean =>
+  Object(step?.['resize']).when === 'NearLimit';
+
 /** Returns whether containers get a higher memory limit as they near theirs, before a leak is known. */
 export const givesRoom = (policy: Policy): boolean =>
-  stepsInUse(policy).some((step) => Object(step['resize']).when === 'NearLimit');
+  stepsInUse(policy).some(isRoomStep);
 
 /** For checks that take a dry run as if it acted: whether the step would ask first. */
 export const asksFirst = (policy: Policy, step: Step): boolean =>

@@ -2,7 +2,7 @@
 /** Homeostat's healing steps in the model: the real guards decide, and the real `predict` says what happens. */
 
 import type { InvariantSpec } from '../../../api/invariant-spec.ts';
-import { asksFirst } from '../../../api/step-mode.ts';
+import { asksFirst, isRoomStep } from '../../../api/step-mode.ts';
 import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
 import {
   type Plan,
@@ -119,6 +119,13 @@ const admit = (
   };
 };
 
+/**
+ * Leaves out the steps that give room. Whether they run depends on the free memory of a node, they yield to a VPA, and
+ * the restart must be possible with and without them.
+ */
+const modelledPlans = ({ problem }: State): readonly Plan[] =>
+  problem?.plans.filter(({ step }) => !isRoomStep(problem.policy.value.spec.actions[step.index])) ?? [];
+
 /** Names the policy of a problem as an actor. */
 export const policyActor = ({ policy: { id } }: Pick<ModelProblem, 'policy'>): string =>
   `${id.kind} ${id.name}`;
@@ -136,7 +143,7 @@ export class Healing {
     this.#isResizeContested = isResizeContested;
     this.admissionsIn = cachedBy(podsKey, (state) =>
       state.action === null && state.outage === null
-        ? (state.problem?.plans.map((plan) => admit(snapshots, gates, state, plan)) ?? [])
+        ? modelledPlans(state).map((plan) => admit(snapshots, gates, state, plan))
         : [],
     );
   }
