@@ -108,3 +108,47 @@ describe('ObjectDeltas', () => {
     ]);
   });
 });
+
+describe('the original limit of a container', () => {
+  const MIB = 2 ** 20;
+  const withLimit = (memory: string) => {
+    const raw = rawPod({});
+    const containers = [{ name: 'app', resources: { limits: { memory } } }];
+    return changes({ pod: observedPod({ ...raw, spec: { containers } })!, owner: null });
+  };
+  const resizes = (mode = 'Auto') =>
+    [
+      {
+        metadata: { uid: 'resize-1' },
+        spec: {
+          mode,
+          action: { resize: {} },
+          target: { uid: 'u1', container: 'app' },
+          intents: [{ body: JSON.stringify({ from: '256Mi', to: '512Mi' }) }],
+        },
+      },
+    ] as never;
+  const originalsIn = (deltas: ReturnType<ObjectDeltas['next']>) =>
+    deltas.flatMap((each) => (each.kind === 'upsert' ? each.containers : [])).at(-1)
+      ?.originalLimitBytes;
+
+  it('is sent whichever of the pod and the HealingAction is seen first', () => {
+    const [podFirst, actionFirst, records] = [new ObjectDeltas(), new ObjectDeltas(), resizes()];
+    podFirst.next(withLimit('512Mi'));
+    expect(originalsIn(podFirst.next(changes(), records))).toBe(256 * MIB);
+    actionFirst.next(changes(), records);
+    expect(originalsIn(actionFirst.next(withLimit('512Mi'), records))).toBe(256 * MIB);
+  });
+
+  it('outlasts the HealingAction, but not a limit that somebody else sets', () => {
+    const deltas = new ObjectDeltas();
+    expect(originalsIn(deltas.next(withLimit('256Mi'), resizes()))).toBeUndefined();
+    expect(originalsIn(deltas.next(withLimit('512Mi'), []))).toBe(256 * MIB);
+    expect(originalsIn(deltas.next(withLimit('1Gi'), []))).toBeUndefined();
+  });
+
+  it('is not taken from a dry run', () => {
+    const deltas = new ObjectDeltas().next(withLimit('512Mi'), resizes('DryRun'));
+    expect(originalsIn(deltas)).toBeUndefined();
+  });
+});
