@@ -30,8 +30,7 @@ export const isRoomStep = (step: PolicyActionStep | undefined): boolean =>
   Object(step?.['resize']).when === 'NearLimit';
 
 /** Returns whether containers get a higher memory limit as they near theirs, before a leak is known. */
-export const givesRoom = (policy: Policy): boolean =>
-  stepsInUse(policy).some(isRoomStep);
+export const givesRoom = (policy: Policy): boolean => stepsInUse(policy).some(isRoomStep);
 
 /** For checks that take a dry run as if it acted: whether the step would ask first. */
 export const asksFirst = (policy: Policy, step: Step): boolean =>

@@ -81,9 +81,7 @@ export const leakStage = async (options: Json) => {
           timestamp: new Date(nowMs).toISOString(),
           containers: [{ name: 'app', usage: { memory: `${bytes + cache}` } }],
         } as Json);
-      return nowMs % sendsEveryMs === 0
-        ? sampleOf(pod, samples(bytes, cache), nowMs)
-        : [];
+      return nowMs % sendsEveryMs === 0 ? sampleOf(pod, samples(bytes, cache), nowMs) : [];
     });
   const answer = ({ records, clock, server }: RevertStage): void => {
     for (const record of records.filter(({ metadata }) => !asked.has(metadata.name))) {

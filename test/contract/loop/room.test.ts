@@ -28,7 +28,7 @@ describe('a cache', () => {
     ['a pod with a sample a minute', { sampleS: 60 }],
     ['a pod without resident memory', { samples: WITHOUT_RSS }],
     ['a pod that only metrics-server sees', { samples: null }],
-  ])('at 95 %% in %s gets room, and no restart', async (_, options) => {
+  ])('that nearly fills %s gets room, and no restart', async (_, options) => {
     const { stage, until, phases } = await open({ top: 0.95, ...options });
     const said = new Set<string>();
     await stage.run(1_500, () => {
@@ -40,7 +40,7 @@ describe('a cache', () => {
     expect(phases('resize')).toEqual(stage.cluster.podsOf('web').map(() => 'Succeeded'));
     expect([...said].filter((text) => /leak/i.test(text))).toEqual([]);
     expect(stage.incident).toMatchObject({ state: 'Resolved', reason: 'LeveledOff' });
-    const [, patch = ''] = /-p '(.*)'$/.exec(stage.incident.summary.commands[0]) ?? [];
+    const [, patch = ''] = /-p '(.*)'$/.exec(stage.incident.manualStep.command) ?? [];
     expect(JSON.parse(patch).spec.template.spec.containers).toMatchObject([
       { name: 'app', resources: { limits: { memory: '512Mi' } } },
     ]);

@@ -124,7 +124,8 @@ const admit = (
  * the restart must be possible with and without them.
  */
 const modelledPlans = ({ problem }: State): readonly Plan[] =>
-  problem?.plans.filter(({ step }) => !isRoomStep(problem.policy.value.spec.actions[step.index])) ?? [];
+  problem?.plans.filter(({ step }) => !isRoomStep(problem.policy.value.spec.actions[step.index])) ??
+  [];
 
 /** Names the policy of a problem as an actor. */
 export const policyActor = ({ policy: { id } }: Pick<ModelProblem, 'policy'>): string =>

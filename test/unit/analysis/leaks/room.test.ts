@@ -45,7 +45,10 @@ const play = ({ shareAt, cacheAt = () => 0, seconds, sampleS = 10, trend, ...sto
   for (let atS = 10; atS <= seconds; atS += 10) {
     const times = Array.from({ length: Math.floor(atS / sampleS) + 1 }, (_, i) => i * sampleS);
     const gaugeOf = (at: (seconds: number) => number): GaugeView => {
-      const samples = { timeMs: times.map((s) => 1_000 * s), value: times.map((s) => LIMIT * at(s)) };
+      const samples = {
+        timeMs: times.map((s) => 1_000 * s),
+        value: times.map((s) => LIMIT * at(s)),
+      };
       const buckets = bucketsOf(samples, { startMs: 0, stepMs: 10_000, length: atS / 10 + 1 });
       return {
         get buckets() {
@@ -65,7 +68,11 @@ const play = ({ shareAt, cacheAt = () => 0, seconds, sampleS = 10, trend, ...sto
     for (const evidence of detector.detect(viewOf(10_000, [{ facts, gauges }]), 1_000 * atS))
       rounds.push({ atS, evidence });
   }
-  return { rounds, built, first: (is: typeof needsRoom) => rounds.find((r) => is(r.evidence))?.atS };
+  return {
+    rounds,
+    built,
+    first: (is: typeof needsRoom) => rounds.find((r) => is(r.evidence))?.atS,
+  };
 };
 
 const SEEDS = Array.from({ length: 12 }, (_, index) => index + 1);
@@ -121,7 +128,11 @@ describe('with room', () => {
   it.each([
     ['waits for the proof', { ttoMedianTimeToOomMs: 100_000 }, true],
     ['does not wait if the room would run out', { ttoMedianTimeToOomMs: 50_000 }, false],
-    ['does not wait if the heap is full', { ttoMedianTimeToOomMs: 100_000, fullHeapBytes: 1 }, false],
+    [
+      'does not wait if the heap is full',
+      { ttoMedianTimeToOomMs: 100_000, fullHeapBytes: 1 },
+      false,
+    ],
   ])('a trend that fires %s', (_, measures, waits) => {
     const trend = { ...measures, replacementMs: 60_000 };
     const { rounds } = play({ shareAt: () => 0.9, seconds: 10, facts: WITH_ROOM, trend });
