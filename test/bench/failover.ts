@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a partition costs clients that keep their connections. Twin stores run on one real node, one of each pair with the
 // generated policy in mode Auto, and all leaders are cut off at the same moment. Ends with status 1 unless the policy at
-// least halves the seconds in which a write fails or is lost, and loses no more writes.
+// least halves the seconds in which a write fails or is lost, and loses no more writes. With a liveness probe, only the latter counts.
 import { writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setupOf } from '../../src/cli/quorum-setup/objects.ts';
@@ -9,7 +9,7 @@ import type { KubeObject } from '../../src/kubernetes/client/resource.ts';
 import { systemOf } from '../../src/kubernetes/objects/stores/recognize.ts';
 import { NAMESPACE } from '../chart/helm.ts';
 import { repeat } from '../rig/lab/databases/clients.ts';
-import { servedEtcd } from '../rig/lab/databases/kept/etcd.ts';
+import { probedEtcd, servedEtcd } from '../rig/lab/databases/kept/etcd.ts';
 import {
   directSentinel,
   haproxyProgram,
@@ -22,7 +22,14 @@ import { canRunRealNode } from '../rig/real-node/requirements.ts';
 import { runCommand, runOrThrow } from '../rig/toolchain/run-command.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 
-const STORES = { etcd: servedEtcd, sentinel: directSentinel, haproxy: proxiedSentinel };
+const STORES = {
+  etcd: servedEtcd,
+  'etcd-liveness': probedEtcd,
+  sentinel: directSentinel,
+  haproxy: proxiedSentinel,
+};
+/** The kubelet ends its connections too, so the policy need not halve the seconds. */
+const FREED_ANYWAY = 'etcd-liveness';
 /** The clients write for so long before the cut, and after it. */
 const CALM_MS = { before: 5_000, after: 25_000 };
 /** From when the operator runs. */
@@ -31,9 +38,15 @@ const START_MS = 100_000;
 const flags = benchFlags({
   ...COMMON_FLAGS,
   quick: { ...COMMON_FLAGS.quick, about: 'only HAProxy, cut for one minute' },
+  only: { type: 'string', about: `some of ${Object.keys(STORES).join()}` },
 });
 const cutForMs = flags.quick ? 60_000 : 120_000;
-const names = (flags.quick ? ['haproxy'] : Object.keys(STORES)) as (keyof typeof STORES)[];
+const names = (flags.only?.split(',') ??
+  (flags.quick ? ['haproxy'] : Object.keys(STORES))) as (keyof typeof STORES)[];
+if (!names.every((name) => name in STORES)) {
+  console.error(`--only takes some of ${Object.keys(STORES).join()}`);
+  process.exit(2);
+}
 const can = await canRunRealNode();
 if (!can.ok) {
   console.error(`the lab cannot run here: ${can.reason}`);
@@ -44,7 +57,7 @@ const startMs = Date.now();
 const log = (who: string, what: string) =>
   console.error(`${((Date.now() - startMs) / 1000).toFixed(1)} ${who}: ${what}`);
 
-await haproxyProgram();
+if (names.includes('haproxy')) await haproxyProgram();
 const lab = await startDatabaseLab();
 const argsOf = (words: string) => [
   `--kubeconfig=${lab.address.kubeconfigPath}`,
@@ -182,7 +195,8 @@ const verdicts = [...Map.groupBy(rows, ({ name }) => name)].map(([name, twins]) 
   console.log(
     `| ${name} | ${[seconds, failed, lost].map((pair) => pair.join(' / ')).join(' | ')} |`,
   );
-  return seconds[1]! > 0 && 2 * seconds[0]! <= seconds[1]! && lost[0]! <= lost[1]!;
+  const isHalved = seconds[1]! > 0 && 2 * seconds[0]! <= seconds[1]!;
+  return (isHalved || name === FREED_ANYWAY) && lost[0]! <= lost[1]!;
 });
 // After a failure, clients are still trying to connect.
 process.exit(verdicts.length === names.length && verdicts.every(Boolean) ? 0 : 1);

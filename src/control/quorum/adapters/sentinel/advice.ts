@@ -10,7 +10,7 @@ import type { Answers } from './answers.ts';
 import { looksOriginal } from './at-stake.ts';
 import { coordinatorOf } from './coordinator.ts';
 import { instancesOf, type Members, membersOf, type View } from './members.ts';
-import { agreementOf, hasCandidate, isAlive } from './votes.ts';
+import { agreementOf, countsDeadPeers, hasCandidate } from './votes.ts';
 import { writeRefusalOf } from './write-refusals.ts';
 
 interface Context extends Members, Diagnosis {
@@ -163,10 +163,8 @@ const findPrimary = (context: Context): readonly ManualStep[] => {
 };
 
 const forgetDeadSentinels = (context: Context): readonly ManualStep[] => {
-  const { voters, names } = context;
-  const pods = voters
-    .filter(({ peers }) => peers.length >= names.length && !peers.every(isAlive))
-    .map(({ pod }) => pod);
+  const { voters } = context;
+  const pods = voters.filter((view) => countsDeadPeers(view, context)).map(({ pod }) => pod);
   if (pods.length === 0) return [];
   const pattern = voters[0].name.replace(/[*?[\\]/g, '\\$&');
   const reset = run(context, EACH, 'sentinel', 'SENTINEL', 'RESET', pattern);

@@ -17,6 +17,7 @@ import {
   isAlive,
   isPromoting,
   lastingTilt,
+  lostElectionRisk,
   MISSED_MS,
   primaryIn,
   runningFailover,
@@ -190,7 +191,8 @@ export const interpret = (
   const primary = server?.role === 'primary' ? server : undefined;
   const context: Context = { ...members, ...agreement, named, primary };
   const tilt = lastingTilt(answers, agreement);
-  const problem = commandProblem(answers, members);
+  const election = lostElectionRisk(members, agreement);
+  const problem = commandProblem(answers, members) ?? election?.message;
   const inProgress = runningFailover(members);
   const cannotFailOver = tilt ?? whyNoFailover(members, agreement);
   const isEarly =
@@ -226,6 +228,10 @@ export const interpret = (
       1 + (primary === undefined ? 0 : (replicasNeeded(primary) ?? 1)),
     ),
     handover: { safety: canCoordinate(members) ? 'lossless' : 'manual', successor: 'chosen' },
-    risks: [...risksOf([...members.servers.values()]), ...failoverRisksOf(answers)],
+    risks: [
+      ...risksOf([...members.servers.values()]),
+      ...failoverRisksOf(answers),
+      ...(election ? [election] : []),
+    ],
   };
 };

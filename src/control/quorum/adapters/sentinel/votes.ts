@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the Sentinels agree on, whether they are failing over, and whether they could.
 import { quorumOf } from '../../../../theory/quorum/classify.ts';
-import type { Authority } from '../../../../theory/replication/probe.ts';
+import type { Authority, DataRisk } from '../../../../theory/replication/probe.ts';
 import type { Answers } from './answers.ts';
 import type { Members, View } from './members.ts';
 import type { Instance } from './replies.ts';
@@ -75,20 +75,62 @@ export const hasCandidate = ({ replicas, replicaCount, downMs, downAfterMs }: Vi
     (each) => isAlive(each) && each.priority > 0 && each.linkDownMs <= downMs + 10 * downAfterMs,
   );
 
-/** Why this Sentinel could not lead a failover without the pod `lost`. */
-const obstacleFor = (view: View, { podOf }: Members, lost?: string): string | undefined => {
+/** Why this Sentinel could not win an election without the pod `lost`. */
+const lackOfVotes = (view: View, { podOf }: Members, lost?: string): string | undefined => {
   const left = view.peers.filter((peer) => isAlive(peer) && (!lost || podOf(peer) !== lost));
   const [votes, needed, known] = [left.length + 1, votesNeeded(view), view.peers.length + 1];
-  if (votes < needed) {
-    const count = `a failover needs ${needed} votes (quorum ${view.quorum}, ${known} known Sentinels)`;
-    return `${count}, and ${lost ? `without ${lost} ` : ''}only ${votes} can vote`;
-  }
-  return hasCandidate(view)
-    ? undefined
-    : 'the Sentinels know no replica that is reachable, recent enough and has a `replica-priority` above 0';
+  if (votes >= needed) return undefined;
+  const count = `a failover needs ${needed} votes (quorum ${view.quorum}, ${known} known Sentinels)`;
+  return `${count}, and ${lost ? `without ${lost} ` : ''}only ${votes} can vote`;
 };
 
-/** One Sentinel that can win the election and promote a replica is enough. */
+/** Why this Sentinel could not lead a failover without the pod `lost`. */
+const obstacleFor = (view: View, members: Members, lost?: string): string | undefined =>
+  lackOfVotes(view, members, lost) ??
+  (hasCandidate(view)
+    ? undefined
+    : 'the Sentinels know no replica that is reachable, recent enough and has a `replica-priority` above 0');
+
+/** Whether a Sentinel still counts others that no longer exist. */
+export const countsDeadPeers = ({ peers }: View, { names }: Pick<Members, 'names'>): boolean =>
+  peers.length >= names.length && !peers.every(isAlive);
+
+/**
+ * A Sentinel votes for the first that asks, and then postpones its own attempt by twice `failover-timeout`. So one that
+ * cannot win can keep the others from failing over. Nothing is reported while the primary is down, when a reset would
+ * make the Sentinels forget the replicas.
+ */
+export const lostElectionRisk = (
+  members: Members,
+  { authority, isDown }: Agreement,
+): DataRisk | undefined => {
+  if (authority.kind !== 'named' || isDown) return undefined;
+  const survivors = members.views.filter(({ pod }) => pod !== authority.name);
+  const losers = survivors.filter((view) => lackOfVotes(view, members, authority.name));
+  const loser = losers.find((view) => countsDeadPeers(view, members)) ?? losers[0];
+  if (loser === undefined) return undefined;
+  const risk = `The Sentinel of ${loser.pod} cannot win an election: ${lackOfVotes(loser, members, authority.name)}. If it asks first, the others vote for it and postpone their own attempts.`;
+  if (countsDeadPeers(loser, members)) {
+    const pods = members.views.filter((view) => countsDeadPeers(view, members));
+    return {
+      setting: 'known-sentinel',
+      message: `${risk} While the primary is up, run \`SENTINEL RESET ${loser.name}\` in ${pods.map(({ pod }) => pod).join(', ')}, 30 seconds apart, so that they forget the Sentinels that no longer exist.`,
+    };
+  }
+  // If none can win, that is the verdict.
+  if (losers.length === survivors.length) return undefined;
+  return loser.peers.every(isAlive)
+    ? {
+        setting: 'quorum',
+        message: `${risk} Give it the quorum of the others with \`SENTINEL SET\`, and check that it knows them all.`,
+      }
+    : {
+        setting: 'known-sentinel',
+        message: `${risk} Restore its connections to the other Sentinels.`,
+      };
+};
+
+/** No failover is possible only if no Sentinel can win the election and promote a replica. */
 export const whyNoFailover = (members: Members, agreement: Agreement): string | undefined => {
   const { authority, majority } = agreement;
   if (authority.kind === 'unknown') return undefined;

@@ -3,6 +3,10 @@
 import { Client, credentials } from '@grpc/grpc-js';
 // biome-ignore lint/correctness/noUnresolvedImports: it is a CommonJS module
 import protobuf from 'protobufjs';
+import { linkedLibraries } from '../../../../../tools/image/node-runtime.ts';
+import { packImage } from '../../../images/pack-image.ts';
+import { debianProgram } from '../../../toolchain/debian.ts';
+import { ensureBinaries } from '../../../toolchain/ensure-binaries.ts';
 import { askMember, ETCD_IMAGE, etcdImage, wholeGroup } from '../../etcd-pods.ts';
 import { CLIENT_TIMEOUT_MS, waitSlowly } from '../group.ts';
 import { type DatabaseLab, importImage } from '../lab.ts';
@@ -51,10 +55,12 @@ const spreadWriters = async (address: string): Promise<readonly Writer[]> => {
   return [...writers.values()];
 };
 
-/** With default timers and a readiness probe. It has no liveness probe, which would end connections too, and no start script, which would forbid an eviction. */
-export const servedEtcd = async (lab: DatabaseLab, namespace: string): Promise<Store> => {
+/** The etcd container's image and probes. */
+type Probed = { readonly image: string } & Record<string, unknown>;
+
+/** With default timers. It has no start script, which would forbid an eviction. */
+const createStore = async (lab: DatabaseLab, namespace: string, probed: Probed): Promise<Store> => {
   const pods = new Pods(lab, namespace, 'etcd');
-  await importImage(lab, await etcdImage());
   const url = (pod: string, port: number) =>
     `http://${pod}.etcd.${namespace}.svc.cluster.local:${port}`;
   const peers = MEMBERS.map((each) => pods.podName(each)).map((pod) => `${pod}=${url(pod, PEERS)}`);
@@ -79,7 +85,7 @@ export const servedEtcd = async (lab: DatabaseLab, namespace: string): Promise<S
       containers: [
         {
           name: 'etcd',
-          image: ETCD_IMAGE,
+          ...probed,
           imagePullPolicy: 'Never',
           command: ['/etcd'],
           args: flags.flatMap((line) => line.split(' ')),
@@ -87,11 +93,6 @@ export const servedEtcd = async (lab: DatabaseLab, namespace: string): Promise<S
           resources: { requests: { cpu: '8m' } },
           volumeMounts: [{ name: 'data', mountPath: '/data' }],
           ports: [{ containerPort: CLIENTS }, { containerPort: PEERS }],
-          readinessProbe: {
-            httpGet: { path: '/health', port: CLIENTS },
-            periodSeconds: 5,
-            timeoutSeconds: 3,
-          },
         },
       ],
     },
@@ -113,4 +114,48 @@ export const servedEtcd = async (lab: DatabaseLab, namespace: string): Promise<S
         return kvs.map(({ key }) => Number(atob(key).slice(1)));
       }),
   };
+};
+
+/** It has no liveness probe, which would end connections too. */
+export const servedEtcd = async (lab: DatabaseLab, namespace: string): Promise<Store> => {
+  await importImage(lab, await etcdImage());
+  const httpGet = { path: '/health', port: CLIENTS };
+  return createStore(lab, namespace, {
+    image: ETCD_IMAGE,
+    readinessProbe: { httpGet, periodSeconds: 5, timeoutSeconds: 3 },
+  });
+};
+
+let withEtcdctl: Promise<string> | undefined;
+
+const packWithEtcdctl = async (name: string): Promise<string> => {
+  const { etcd } = await ensureBinaries(['etcd']);
+  const etcdctl = await debianProgram('etcd-client', 'etcdctl');
+  const programs = Object.entries({ etcd, etcdctl }).map(([path, from]) => ({
+    path,
+    from,
+    mode: 0o755,
+  }));
+  const tree = [...programs, ...(await linkedLibraries(etcdctl))];
+  return packImage({ name, tree, entrypoint: ['/etcd'] });
+};
+
+/** With the three default probes of groundhog2k's chart, which fail while the member has no leader. */
+export const probedEtcd = async (lab: DatabaseLab, namespace: string): Promise<Store> => {
+  const image = 'etcd-with-etcdctl:lab';
+  withEtcdctl ??= packWithEtcdctl(image);
+  await importImage(lab, await withEtcdctl);
+  const probe = {
+    exec: { command: ['/etcdctl', 'endpoint', 'health'] },
+    initialDelaySeconds: 10,
+    periodSeconds: 10,
+    timeoutSeconds: 5,
+    failureThreshold: 3,
+  };
+  return createStore(lab, namespace, {
+    image,
+    startupProbe: { ...probe, failureThreshold: 30 },
+    livenessProbe: probe,
+    readinessProbe: probe,
+  });
 };

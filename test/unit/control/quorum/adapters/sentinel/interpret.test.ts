@@ -199,6 +199,43 @@ test.for<[string, Change]>([
   expect(copy.probe()).toMatchObject({ cannotFailOver: expect.any(String), inProgress: undefined });
 });
 
+/** Has each Sentinel remember so many others that are gone. */
+const remembering = (dead: readonly number[]) => {
+  const copy = copyOf(HEALTHY);
+  commands({})(copy);
+  for (const [at, { peers }] of copy.views.entries())
+    for (let each = 0; each < dead[at]!; each += 1)
+      peers.push({ ...peers[0]!, host: `192.0.2.${each}`, runId: `gone${each}`, silentMs: 1e6 });
+  return copy;
+};
+const electionRisk = ({ risks }: ReturnType<typeof interpret>) =>
+  risks.find(({ setting }) => ['known-sentinel', 'quorum'].includes(setting));
+
+test('a failover is in doubt if any surviving Sentinel cannot win, and impossible if none can', () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(3), { minLength: 3, maxLength: 3 }), (dead) => {
+      const probe = remembering(dead).probe();
+      // db-0 is the primary, and the two votes that are left are a majority only of three.
+      const losers = dead.slice(1).filter((each) => each > 0).length;
+      expect([
+        electionRisk(probe)?.message.includes('SENTINEL RESET'),
+        probe.failoverObstacle?.isCertain,
+        probe.cannotFailOver !== undefined,
+      ]).toEqual([...(losers > 0 ? [true, false] : [undefined, undefined]), losers === 2]);
+    }),
+    { seed: 1, examples: [[[0, 0, 0]], [[2, 0, 0]], [[1, 0, 2]]] },
+  );
+});
+
+test('no reset is advised while the primary is down, or for a quorum that is too high', () => {
+  const down = remembering([0, 0, 4]);
+  for (const { primary } of down.views) primary.flags.push('s_down');
+  expect(electionRisk(down.probe())).toBeUndefined();
+  const strict = remembering([0, 0, 0]);
+  Object.assign(strict.views[2]!, { quorum: 3 });
+  expect(electionRisk(strict.probe())?.setting).toBe('quorum');
+});
+
 test.for(['redis-s4', 'valkey-s4', 'redis-s5', 'valkey-s5'])(
   'the hopeless attempts of %s are no failover in progress',
   (name) => {
