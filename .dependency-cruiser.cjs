@@ -236,6 +236,7 @@ const MAY_IMPORT = {
     'control/incidents/concurrency-drawing.ts',
     'control/scaling/decide',
     'control/quorum/decide',
+    'control/quorum/option-obstacles.ts',
     'offline',
     'ingestion/declared',
     'ingestion/prometheus',

@@ -55,6 +55,12 @@ const OWN_ACTIONS = {
     { name: 'steer', steer: {} },
   ],
 } as const;
+
+export const actionsFor = (system: System) => [
+  ...OWN_ACTIONS[system],
+  { name: 'move', moveLeader: {} },
+];
+
 /** The second is the chart's hook, which removes fences at an uninstall. */
 const OPERATOR_PODS = ['homeostat', 'homeostat-finish'];
 
@@ -83,7 +89,7 @@ const policy = (context: Context): Part => {
       { name: 'loss', quorumLoss: {} },
       ...(system === 'etcd' ? [] : [{ name: 'replication', replicationFailure: {} }]),
     ],
-    actions: [...OWN_ACTIONS[system], { name: 'move', moveLeader: {} }],
+    actions: actionsFor(system),
   });
 };
 

@@ -9,7 +9,8 @@ import { KINDS } from '../kinds.ts';
 import { written } from '../manifests/texts.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Asked } from '../subcommand.ts';
-import { setupOf } from './objects.ts';
+import { actionsFor, setupOf } from './objects.ts';
+import { optionsOf, readObstacles } from './obstacles.ts';
 
 export const quorumText = async (asked: Asked): Promise<string> => {
   const { args, options, program } = asked;
@@ -61,7 +62,8 @@ export const quorumText = async (asked: Asked): Promise<string> => {
     list(KINDS.policies),
     quorumSets({ cluster, operator, program }, () => true, namespace),
   ]);
-  const watchedBy = watched.sets.find(({ ref }) => ref.name === name)?.policies[0]?.metadata.name;
+  const known = watched.sets.find(({ ref }) => ref.name === name);
+  const watchedBy = known?.policies[0]?.metadata.name;
   const { notes, objects } = setupOf({
     set,
     system,
@@ -72,5 +74,12 @@ export const quorumText = async (asked: Asked): Promise<string> => {
     networkPolicies,
     policies,
   });
-  return notes.map((note) => `# ${note}.\n`).join('') + written(objects);
+  const steps = known ? optionsOf(known) : [{ target: { system }, actions: actionsFor(system) }];
+  const obstacles = await readObstacles({ cluster, operator, program }, set, steps, objects);
+  const all = [
+    ...notes,
+    // The label that is still missing has a note of its own.
+    ...obstacles.filter(({ kind }) => kind !== 'label').map(({ message }) => message),
+  ];
+  return all.map((note) => `# ${note}.\n`).join('') + written(objects);
 };

@@ -64,14 +64,17 @@ export const readServices = (
 ): Promise<Fact<readonly unknown[]>> =>
   readList(ports, { group: '', version: 'v1', resource: 'services', namespace });
 
-/** Picks those that select by the label. */
-export const clientServices = (services: Fact<readonly unknown[]>): readonly ClientService[] =>
-  (services.kind === 'known' ? services.value : [])
+const selectingByLabel = (services: readonly unknown[]): readonly ClientService[] =>
+  services
     .map((raw) => ({
       name: textAt(raw, 'metadata', 'name'),
       selector: textsAt(raw, 'spec', 'selector'),
     }))
     .filter(({ selector }) => SERVING in selector);
+
+/** Picks those that select by the label. */
+export const clientServices = (services: Fact<readonly unknown[]>): readonly ClientService[] =>
+  selectingByLabel(services.kind === 'known' ? services.value : []);
 
 /**
  * Tells whether the members may find each other by this Service. Some operators put the primary's Service into
@@ -86,7 +89,40 @@ const namesPeers = (service: unknown, set: unknown): boolean => {
   return !selectsByRole || ['', 'None'].includes(textAt(service, 'spec', 'clusterIP'));
 };
 
-/** Says why changing the label would move no client, or do more than that; `null`: it does just that. */
+/** The objects of a namespace that may select by the label. */
+interface Selecting
+  extends Readonly<Record<'services' | 'policies' | 'budgets', readonly unknown[]>> {
+  readonly set: unknown;
+}
+
+/** Says why changing the label would move no client, or do more than that; `null`: it does just that. Pure. */
+export const misuseAmong = (
+  { set, services, policies, budgets }: Selecting,
+  pod: Pick<PodFacts, 'name' | 'labels'>,
+): string | null => {
+  const nameOf = (raw: unknown): string => textAt(raw, 'metadata', 'name');
+  const using = (kind: string, all: readonly unknown[], ...field: string[]): readonly string[] =>
+    all
+      .filter((raw) => namesLabel(at(raw, 'spec', ...field)))
+      .map((raw) => `${kind} ${nameOf(raw)}`);
+  const [other] = [
+    ...using('StatefulSet', [set], 'selector'),
+    // The member would lose the name that its peers find it by, and never come back.
+    ...using(
+      "the peers' Service",
+      services.filter((raw) => namesPeers(raw, set)),
+    ),
+    ...using('NetworkPolicy', policies),
+    ...using('PodDisruptionBudget', budgets),
+  ];
+  if (other !== undefined)
+    return `${other} selects by \`${SERVING}\`, but only Services for clients may use that label`;
+  return selectingByLabel(services).some((service) => selects(service, pod.labels))
+    ? null
+    : `no Service selects pod ${pod.name} by \`${SERVING}: "true"\`: add that to the selector of the client Service`;
+};
+
+/** Reads what {@link misuseAmong} needs. What cannot be read counts as a misuse. */
 export const misuseOfLabel = async (
   ports: ReadPorts,
   { namespace, name }: WorkloadRef,
@@ -104,24 +140,8 @@ export const misuseOfLabel = async (
   if (services.kind === 'unknown') return services.missing;
   if (policies.kind === 'unknown') return policies.missing;
   if (budgets.kind === 'unknown') return budgets.missing;
-  const nameOf = (raw: unknown): string => textAt(raw, 'metadata', 'name');
-  const using = (kind: string, all: readonly unknown[], ...field: string[]): readonly string[] =>
-    all
-      .filter((raw) => namesLabel(at(raw, 'spec', ...field)))
-      .map((raw) => `${kind} ${nameOf(raw)}`);
-  const [other] = [
-    ...using('StatefulSet', [set.value], 'selector'),
-    // The member would lose the name that its peers find it by, and never come back.
-    ...using(
-      "the peers' Service",
-      services.value.filter((raw) => namesPeers(raw, set.value)),
-    ),
-    ...using('NetworkPolicy', policies.value),
-    ...using('PodDisruptionBudget', budgets.value),
-  ];
-  if (other !== undefined)
-    return `${other} selects by \`${SERVING}\`, but only Services for clients may use that label`;
-  return clientServices(services).some((service) => selects(service, pod.labels))
-    ? null
-    : `no Service selects pod ${pod.name} by \`${SERVING}: "true"\`: add that to the selector of the client Service`;
+  return misuseAmong(
+    { set: set.value, services: services.value, policies: policies.value, budgets: budgets.value },
+    pod,
+  );
 };

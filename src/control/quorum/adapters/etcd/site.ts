@@ -52,7 +52,11 @@ export const storesOnClaims = (container: unknown, set: unknown): boolean => {
 };
 
 /** @param survivor the pod that a recovery forces, which may be of an older template; `undefined`: it is no recovery */
-const missingSetupOf = (set: unknown, joinMap: unknown, survivor: unknown): string | null => {
+export const missingSetupOf = (
+  set: unknown,
+  joinMap: unknown,
+  survivor: unknown,
+): string | null => {
   const name = textAt(set, 'metadata', 'name');
   const etcdOf = (pod: unknown) =>
     listAt(pod, 'spec', 'containers').find((each) => joins(each, name));

@@ -12,18 +12,20 @@ import { startObstacleOf } from './start.ts';
 const CORE = { group: '', version: 'v1' };
 const FORCED = /force.new.cluster(?![= ]+["']?(false|0|$))/im;
 
-/** Adds the variables of the ConfigMaps that the operator may read. Charts put the data directory there. */
-const withConfigMaps = async (ports: ReadPorts, namespace: string, container: unknown) => {
-  const sources = listAt(container, 'envFrom').map(async (source) => {
-    const name = textAt(source, 'configMapRef', 'name');
-    if (name === '') return [];
-    const read = await readIfPermitted(ports, { ...CORE, resource: 'configmaps', namespace, name });
-    return Object.entries(textsAt(read.kind === 'known' ? read.value : null, 'data')).map(
+/** Names the ConfigMaps from which the containers of a pod take their variables. */
+export const configMapsOf = (pod: unknown): readonly string[] =>
+  listAt(pod, 'spec', 'containers')
+    .flatMap((container) => listAt(container, 'envFrom'))
+    .flatMap((source) => textAt(source, 'configMapRef', 'name') || []);
+
+/** Adds the variables of the ConfigMaps that could be read. Charts put the data directory there. */
+const withConfigMaps = (container: unknown, configMaps: ReadonlyMap<string, unknown>) => {
+  const variables = listAt(container, 'envFrom').flatMap((source) =>
+    Object.entries(textsAt(configMaps.get(textAt(source, 'configMapRef', 'name')), 'data')).map(
       ([key, value]) => ({ name: textAt(source, 'prefix') + key, value }),
-    );
-  });
-  const env = [...(await Promise.all(sources)).flat(), ...listAt(container, 'env')];
-  return { ...(container as object), env };
+    ),
+  );
+  return { ...(container as object), env: [...variables, ...listAt(container, 'env')] };
 };
 
 const isForced = (container: unknown): boolean =>
@@ -44,12 +46,16 @@ const hasPodAddress = (pod: unknown, peerUrls: readonly string[]): boolean =>
     .flatMap((ip) => [`//${ip}:`, `//[${ip}]:`, `//${ip.replace(/[.:]/g, '-')}.`])
     .some((host) => peerUrls.some((url) => url.includes(host)));
 
-const obstacleOf = (
+/** Says why a member might not survive, in a clause. Pure. */
+export const survivalObstacleOf = (
   set: unknown,
   pod: unknown,
-  containers: readonly unknown[],
+  configMaps: ReadonlyMap<string, unknown>,
   peerUrls: readonly string[],
 ): string | undefined => {
+  const containers = listAt(pod, 'spec', 'containers').map((each) =>
+    withConfigMaps(each, configMaps),
+  );
   const owner = listAt(set, 'metadata', 'ownerReferences').find(
     (each) => at(each, 'controller') === true,
   );
@@ -83,10 +89,14 @@ export const readSurvival = async (
   ]);
   if (set.kind === 'unknown') return { reason: 'FactMissing', message: set.missing };
   if (pod.kind === 'unknown') return { reason: 'FactMissing', message: pod.missing };
-  const containers = await Promise.all(
-    listAt(pod.value, 'spec', 'containers').map((each) => withConfigMaps(ports, namespace, each)),
+  const configMaps = await Promise.all(
+    configMapsOf(pod.value).map(async (each) => {
+      const place = { ...CORE, resource: 'configmaps', namespace, name: each };
+      const read = await readIfPermitted(ports, place);
+      return [each, read.kind === 'known' ? read.value : null] as const;
+    }),
   );
-  const obstacle = obstacleOf(set.value, pod.value, containers, peerUrls);
+  const obstacle = survivalObstacleOf(set.value, pod.value, new Map(configMaps), peerUrls);
   return obstacle === undefined
     ? null
     : { reason: 'NotEvictable', message: `${member} is not evicted, because ${obstacle}` };

@@ -9,7 +9,7 @@ import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { DataRisk } from '../../../../theory/replication/probe.ts';
 import { isMeshContainer, isPassive, lastingProgramOf, nameOf } from '../containers.ts';
-import type { ReplicatedGroup } from '../replication.ts';
+import type { MemberPod } from '../replication.ts';
 
 /** The programs, and the images whose entrypoint runs them. */
 const SERVER_OR_SENTINEL = /^(redis|valkey)(-server|-sentinel)?$/;
@@ -28,7 +28,10 @@ const runsOnlyDatabase = (container: unknown): boolean => {
 export const helloObstacleOf = ({
   template,
   pods,
-}: Pick<ReplicatedGroup, 'template' | 'pods'>): string | undefined => {
+}: {
+  readonly template: unknown;
+  readonly pods: readonly Pick<MemberPod, 'containers'>[];
+}): string | undefined => {
   const initContainers = listAt(template, 'spec', 'initContainers');
   const containers = listAt(template, 'spec', 'containers');
   if (containers.length === 0) return 'The containers of the pods are not known';
