@@ -230,11 +230,11 @@ export const askOperator = async (
 export const askEachShard = (
   cluster: Cluster,
   place: string,
-  { path, leader }: { readonly path: string; readonly leader: string },
+  { path, leader }: { readonly path: string; readonly leader: string | readonly string[] },
 ): Promise<readonly PodReply[]> =>
   ask(cluster, place, { path, ways: [throughPortForward, throughProxy] }, (running) =>
     [
-      ...running.filter(({ metadata }) => metadata.name === leader),
+      ...running.filter(({ metadata }) => [leader].flat().includes(metadata.name)),
       ...running.filter(isReady),
       ...running,
     ].slice(0, 1),

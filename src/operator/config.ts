@@ -25,6 +25,7 @@ import {
   kubeconfigEndpoint,
 } from '../kubernetes/client/transport/kubeconfig.ts';
 import { GIT_SETTINGS } from './git-settings.ts';
+import { POLLING_SETTINGS } from './polling-settings.ts';
 import { QUORUM_SETTINGS } from './quorum-settings.ts';
 import {
   address,
@@ -188,11 +189,7 @@ export const SETTINGS = {
     default: 'false',
     help: 'whether the logs of failing workloads and their backends are read to find the cause; needs `get` on `pods/log`',
   },
-  prometheusInterval: {
-    schema: duration.refine((ms) => ms >= 1_000 && ms <= 60_000, 'must be from 1s to 1m'),
-    default: '15s',
-    help: 'interval between polls of Prometheus and Alertmanager',
-  },
+  ...POLLING_SETTINGS,
   declaredMetrics: {
     schema: declaredMetrics,
     default: '',

@@ -2,7 +2,7 @@
 /**
  * Our scaling beside the HorizontalPodAutoscaler's and Knative's, on demand that no constant was chosen on.
  * `node test/bench/autoscale.ts [--quick] [--tuning] [--parts] [--only NAME] [--trace FILE] [--folder DIR]
- * [--svg FILE] [--json FILE]`.
+ * [--proxy SEEDS] [--svg FILE] [--json FILE]`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { simulate } from '../../src/offline/simulate/autoscale.ts';
@@ -14,6 +14,7 @@ import { type Contender, hpa, kpa, own, SURGING, score, USUAL } from './autoscal
 import { type Demand, demandOfFile, demandsFor } from './autoscale/demands.ts';
 import { demandsInFolder } from './autoscale/folder.ts';
 import { FUZZ_STEPS, fuzzRun } from './autoscale/fuzz.ts';
+import { compareBehindProxy } from './autoscale/proxy.ts';
 import { spikyDemands } from './autoscale/spikes.ts';
 import { compareEachSurge, compareSurges } from './autoscale/surges.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
@@ -29,10 +30,19 @@ const flags = benchFlags({
   tuning: { type: 'boolean', default: false, about: 'the demand that constants are chosen on' },
   parts: { type: 'boolean', default: false, about: 'also: ours without each of its parts' },
   only: { type: 'string', about: 'the demand of this name' },
+  proxy: { type: 'string', about: 'only spikes behind a proxy, on these seeds (1,2), and ends' },
   svg: { type: 'string', about: 'draws the first demand into this file, and ends' },
   trace: { type: 'string', multiple: true, about: 'a CSV file instead, several times if you like' },
   folder: { type: 'string', about: 'also: each CSV file in it, in three stretches and two sizes' },
 });
+
+if (flags.proxy !== undefined) {
+  const found = compareBehindProxy(flags.proxy.split(',').map(Number));
+  for (const line of [...found.lines, '', ...verdictLines(found.rows)]) console.log(line);
+  if (flags.json !== undefined)
+    writeFileSync(flags.json, `${JSON.stringify(found.rows, null, 2)}\n`);
+  process.exit();
+}
 
 const FUZZED_RUNS = flags.quick ? 1_000 : 10_000;
 

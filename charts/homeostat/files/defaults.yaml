@@ -132,6 +132,7 @@ prometheus:
     - ingress-nginx
     - beyla
   interval: 15s
+  surgeInterval: ""
 declaredMetrics: {}
 alertmanager:
   url: ""

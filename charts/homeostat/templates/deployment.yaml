@@ -76,6 +76,9 @@ spec:
             - --prometheus-interval={{ .Values.prometheus.interval }}
             - --prometheus-tenant-header={{ .Values.prometheus.tenantHeader }}
             {{- end }}
+            {{- with .Values.prometheus.surgeInterval }}
+            - --prometheus-surge-interval={{ . }}
+            {{- end }}
             {{- /* The flag overrides the environment variable, so the operator's own default is left out. */}}
             {{- $trusted := join "," .Values.prometheus.trustedNamespaces }}
             {{- if or .Values.prometheus.url .Values.alertmanager.url (ne $trusted "kube-system,monitoring,observability,telemetry,ingress-nginx,beyla") }}

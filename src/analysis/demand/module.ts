@@ -22,6 +22,11 @@ export const demand: Module = {
       expire: (nowMs) => queues.expire(nowMs),
       queries: {
         demand: (query) => ({ kind: query.kind, figure: readDemand(use, query) }),
+        'wanted-backends': ({ kind }) => ({ kind, backends: queues.proxies.wanted }),
+        'backend-counts': ({ kind, counts, nowMs }) => {
+          queues.proxies.take(counts, nowMs);
+          return { kind };
+        },
       },
     };
   },

@@ -16,6 +16,7 @@ import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import { SPAN_KIND } from '../../base/domain/telemetry/telemetry.ts';
 import { isInTime } from '../../theory/control/queue-sample.ts';
+import { asOnlySample } from '../../theory/control/scraped-sample.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Span } from '../core/span.ts';
@@ -27,6 +28,7 @@ import type { PointOrigin } from '../requests/callers.ts';
 import { type Measured, outcomeOf } from '../requests/definition.ts';
 import { programOf, RequestLedger } from '../requests/ledger.ts';
 import { CallerReports } from './caller-reports.ts';
+import { ProxyCounts } from './proxy-counts.ts';
 import { callsRow, KEPT_MS, Reports, requestsRow, type Sample, sampleOf } from './reports.ts';
 
 const GAUGE_FRESH_MS = 12_000;
@@ -71,6 +73,7 @@ const sampleOfPods = (
 };
 
 export class QueueStore {
+  readonly proxies = new ProxyCounts();
   readonly #use: Use;
   readonly #pods = new OnDemand<string | null, Record<DemandFigure['source'], Programs>>(KEPT_MS);
   /** By the uid of the workload that is called. */
@@ -112,6 +115,8 @@ export class QueueStore {
       timeMs,
       distribution: { count, sum },
     } = point;
+    if (series.polledBackend)
+      this.proxies.confirm(series.polledBackend, workload, callers !== undefined, nowMs);
     if (callers === undefined || fromMs === null || sum === null) return;
     const outcome = outcomeOf(new Map(series.attributes));
     const row = requestsRow(count, sum, outcome === 'failure' || outcome === 'abandoned');
@@ -150,21 +155,44 @@ export class QueueStore {
     // A proxy also counts the requests that the application has not accepted yet.
     const proxied = this.#active('proxy.server.active_requests', podUids, nowMs);
     const active = proxied ?? this.#active('http.server.active_requests', podUids, nowMs);
-    const callers = this.#callersOf(podUids, nowMs)?.sample(seconds, nowMs) ?? null;
+    const workloadUid = this.#workloadOf(podUids);
+    const reports =
+      workloadUid && this.#callers.read(workloadUid, nowMs, () => new CallerReports());
+    const reported = reports ? reports.sample(seconds, nowMs) : null;
+    const fresh = workloadUid ? this.proxies.sample(workloadUid, seconds) : null;
+    if (fresh && !(spans && isInTime(spans)) && this.#areShares(podUids, nowMs))
+      return asOnlySample(fresh, this.#ready(podUids, nowMs));
+    const isFresher = fresh !== null && fresh.delaySeconds < (reported?.delaySeconds ?? Infinity);
+    const callers = isFresher ? fresh : reported;
     return found && { ...found, active, isProxied: proxied !== null, callers };
   }
 
   expire(nowMs: UnixMs): void {
     this.#pods.expire(nowMs);
     this.#callers.expire(nowMs, (callers) => callers.expire(nowMs));
+    this.proxies.expire(nowMs, (uid) => this.#callers.peek(uid) !== undefined);
   }
 
-  #callersOf(podUids: readonly string[], nowMs: UnixMs): CallerReports | undefined {
+  #workloadOf(podUids: readonly string[]): string | undefined {
     for (const uid of podUids) {
       const workload = this.#use(PodDirectory).containersOf(uid)[0]?.ref.workload;
-      if (workload) return this.#callers.read(workload.uid, nowMs, () => new CallerReports());
+      if (workload) return workload.uid;
     }
     return undefined;
+  }
+
+  /** Whether the pods report nothing themselves, so that their requests are equal shares of a proxy's. */
+  #areShares(podUids: readonly string[], nowMs: UnixMs): boolean {
+    const ledger = this.#use(RequestLedger);
+    const metrics = podUids.flatMap(
+      (uid) => ledger.find(uid)?.sources.get('requests')?.metric(nowMs) ?? [],
+    );
+    return metrics.length > 0 && metrics.every(({ isShare }) => isShare);
+  }
+
+  #ready(podUids: readonly string[], nowMs: UnixMs): number {
+    const pods = entitiesOfPods(this.#use(PodDirectory), podUids, nowMs);
+    return pods.filter(({ isReady }) => isReady).length;
   }
 
   #takeCall(span: Span): void {

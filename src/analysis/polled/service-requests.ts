@@ -83,10 +83,11 @@ export const sharesOfPods = (
     return ofService.flatMap((point) => {
       if (point.kind !== 'distribution' || isMixed(point, pods, use)) return [];
       const distribution = divided(point.distribution, pods.length);
+      const { polledBackend: _, ...series } = point.series;
       return pods.map(({ ref }) => ({
         ...point,
         distribution,
-        series: { ...point.series, isShare: true as const, claim: { podUid: ref.pod.uid, polled } },
+        series: { ...series, isShare: true as const, claim: { podUid: ref.pod.uid, polled } },
       }));
     });
   });

@@ -89,7 +89,7 @@ export class Attribution {
   }
 
   #points(
-    { via, sender, fromMs, toMs, counted }: Report,
+    { via, sender, fromMs, toMs, counted, polledBackend }: Report,
     subject: IdentityClaim,
   ): readonly MetricPoint[] {
     const claim = { ...subject, polled: via };
@@ -108,6 +108,7 @@ export class Attribution {
         attributes: Number.isNaN(status) ? [] : [[STATUS, String(status)]],
         isOfProxy: true,
         isAdvisory: this.#isAdvisory,
+        ...(subject.serviceName && polledBackend && { polledBackend }),
       },
     }));
   }

@@ -118,6 +118,14 @@ export class MetricReports {
         sender: `${sender} ${serviceKey(service)}`,
         reporterUid: this.#use(PodDirectory).podUid(claim),
         isPolled: this.#use(OtlpSenders).isBatchPolled,
+        ...(claim.polled === via &&
+          proxyExporter(via).counts === 'calls' && {
+            polledBackend: {
+              exporter: via,
+              namespace: proxy.namespace,
+              name: backendNameOf(first),
+            },
+          }),
       });
   }
 }

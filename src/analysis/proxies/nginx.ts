@@ -41,7 +41,12 @@ export const admitNginx = (
     }
     const { kept, isBackendStarting } = withoutExpected(scraped, backendOf(service, use));
     const claim = { ...series.claim, serviceName: service.name };
-    const named = kept.map((each) => ({ ...each, series: { ...each.series, claim } }));
+    const { polled: exporter = '', serviceName: name = '' } = series.claim;
+    const polledBackend = { exporter, namespace: service.namespace, name };
+    const named = kept.map((each) => ({
+      ...each,
+      series: { ...each.series, claim, polledBackend },
+    }));
     if (!isBackendStarting) return named;
     countForCallees(named, use, nowMs);
     return [];

@@ -3,6 +3,7 @@
 import type { ServiceName } from '../../base/domain/cluster/entity.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Distribution } from '../../base/domain/telemetry/metrics.ts';
+import type { ProxyBackend } from '../../base/domain/telemetry/proxy-counters.ts';
 import type { ReverseProxy } from './proxy.ts';
 
 export const STATUS = 'http.response.status_code';
@@ -26,6 +27,7 @@ export interface Report {
   readonly reporterUid?: string | null;
   /** It comes from Prometheus, and not over OTLP. */
   readonly isPolled?: boolean;
+  readonly polledBackend?: ProxyBackend;
   /** Reports with the same `via` and different senders are added up. */
   readonly via: string;
   readonly sender: string;

@@ -22,6 +22,7 @@ import { permissions } from './permissions.ts';
 import { podOwners } from './pod-owners.ts';
 import { prometheus } from './prometheus.ts';
 import { queries } from './queries.ts';
+import { quorumOptions } from './quorum-options.ts';
 import { quorumSetup } from './quorum-setup.ts';
 import { raisedLimits } from './raised-limits.ts';
 import { recommended } from './recommended.ts';
@@ -29,6 +30,7 @@ import { reverts } from './reverts.ts';
 import { runbooks } from './runbooks.ts';
 import { shards } from './shards.ts';
 import { stores } from './stores.ts';
+import { surge } from './surge.ts';
 import { targets } from './targets.ts';
 import { telemetry } from './telemetry.ts';
 import { traces } from './traces.ts';
@@ -53,6 +55,7 @@ export const checks: readonly Check[] = [
   raisedLimits,
   metricsServer,
   prometheus,
+  surge,
   ingress,
   unmatchedTraffic,
   telemetry,
@@ -64,6 +67,7 @@ export const checks: readonly Check[] = [
   etcdTokens,
   databases,
   quorumSetup,
+  quorumOptions,
   stores,
   recommended,
   leftoverScaling,

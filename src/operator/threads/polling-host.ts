@@ -33,6 +33,7 @@ const tenantHeader = ({ prometheusTenantHeader }: Config, tenant: string) =>
 
 const dataOf = (config: Config): PollingWorkerData => ({
   intervalMs: config.prometheusInterval,
+  surgeIntervalMs: config.prometheusSurgeInterval,
   prometheus:
     config.prometheusUrl === ''
       ? null
@@ -70,6 +71,7 @@ export class PollingHost {
   #deploysDueMs: number;
   #queuesDueMs: number;
   readonly #intervalMs: number;
+  readonly #pollsForSurge: boolean;
 
   constructor(config: Config, parts: PollingParts) {
     const workerData = dataOf(config);
@@ -78,6 +80,7 @@ export class PollingHost {
       workerData.prometheus && pollsAfterDeploys(workerData.intervalMs) ? -Infinity : Infinity;
     this.#queuesDueMs = workerData.prometheus ? -Infinity : Infinity;
     this.#intervalMs = workerData.intervalMs;
+    this.#pollsForSurge = workerData.surgeIntervalMs > 0;
     this.#unknown = {
       prometheus: workerData.prometheus && { isSurveyed: false, problem: null, sources: [] },
       alertmanager: workerData.alertmanager && { isRead: false, problem: null },
@@ -122,6 +125,7 @@ export class PollingHost {
     if (clock.monoMs() >= this.#queuesDueMs) {
       this.#queuesDueMs = clock.monoMs() + this.#intervalMs;
       void this.#requestQueues();
+      if (this.#pollsForSurge) void this.#requestBackends();
     }
     if (this.#status.prometheus !== null && !this.#isReadingHistory) void this.#requestHistory();
   }
@@ -158,6 +162,13 @@ export class PollingHost {
     const asked = this.#parts.analysis.query({ kind: 'wanted-queues' });
     const { queues } = await asked.catch(() => ({ queues: [] }));
     if (queues.length > 0) this.#thread?.post({ kind: 'queues', queues });
+  }
+
+  /** Only the leader scales, so a standby wants none. */
+  async #requestBackends(): Promise<void> {
+    const asked = this.#parts.analysis.query({ kind: 'wanted-backends' });
+    const { backends } = await asked.catch(() => ({ backends: [] }));
+    this.#thread?.post({ kind: 'backends', backends });
   }
 
   async #requestHistory(): Promise<void> {

@@ -7,6 +7,7 @@ import type {
   PollingStatus,
   WorkloadHistory,
 } from '../../base/domain/telemetry/polled.ts';
+import type { BackendCounts, ProxyBackend } from '../../base/domain/telemetry/proxy-counters.ts';
 import type { QueueReading, WatchedQueue } from '../../base/domain/telemetry/queue.ts';
 import type { ApiAddress } from '../../ingestion/prometheus/http-api.ts';
 import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
@@ -14,6 +15,8 @@ import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
 /** What a polling worker is started with. */
 export interface PollingWorkerData {
   readonly intervalMs: number;
+  /** 0: proxies are not polled for `surge`. */
+  readonly surgeIntervalMs: number;
   readonly prometheus: (ApiAddress & SeriesFilter) | null;
   readonly alertmanager: (ApiAddress & SeriesFilter) | null;
 }
@@ -26,6 +29,8 @@ export type PollingCommand =
   | { readonly kind: 'deployed'; readonly namespaces: readonly string[] }
   /** Answered with `queue-readings`. */
   | { readonly kind: 'queues'; readonly queues: readonly WatchedQueue[] }
+  /** Replaces the backends that are polled for `surge`. Their counts come as `backend-counts`. */
+  | { readonly kind: 'backends'; readonly backends: readonly ProxyBackend[] }
   /** Answered with `history` or `no-history`. */
   | { readonly kind: 'history'; readonly request: HistoryRequest }
   /** Replaces the port to the analysis worker; the port must be in the transfer list. */
@@ -35,6 +40,7 @@ export type PollingCommand =
 export type PollingReport =
   | { readonly kind: 'status'; readonly status: Partial<PollingStatus> }
   | { readonly kind: 'queue-readings'; readonly readings: readonly QueueReading[] }
+  | { readonly kind: 'backend-counts'; readonly counts: readonly BackendCounts[] }
   | { readonly kind: 'alerts'; readonly reading: AlertReading }
   | { readonly kind: 'history'; readonly workloadUid: string; readonly history: WorkloadHistory }
   | { readonly kind: 'no-history'; readonly workload: string; readonly error: string };

@@ -20,6 +20,7 @@ import { ApiFailure, HttpApi } from '../../ingestion/prometheus/http-api.ts';
 import { exportJobOf } from '../../ingestion/prometheus/otlp-form.ts';
 import { PrometheusPoller } from '../../ingestion/prometheus/poller.ts';
 import { readProposals } from '../../ingestion/prometheus/proposals.ts';
+import { SurgePoller } from '../../ingestion/prometheus/surge-poller.ts';
 import type { PollingCommand, PollingReport, PollingWorkerData } from './polling-messages.ts';
 
 const HISTORY_TIMEOUT_MS = 60_000;
@@ -28,7 +29,7 @@ const PROPOSAL_INTERVAL_MS = 900_000;
 
 const port = parentPort;
 if (port === null) throw new Error('must run as a worker thread');
-const { intervalMs, prometheus, alertmanager } = workerData as PollingWorkerData;
+const { intervalMs, surgeIntervalMs, prometheus, alertmanager } = workerData as PollingWorkerData;
 const report = (message: PollingReport): void => port.postMessage(message);
 const link = new AnalysisLink();
 let namespaces: readonly string[] = [];
@@ -39,6 +40,11 @@ const poller =
   new PrometheusPoller(new HttpApi(prometheus), prometheus, (request) =>
     link.forward(exportJobOf(request, systemClock.wallMs())),
   );
+
+const surge =
+  prometheus && surgeIntervalMs > 0
+    ? new SurgePoller(new HttpApi(prometheus), prometheus, surgeIntervalMs)
+    : null;
 
 // With connections of its own, so that the present never waits for the past.
 const archive = prometheus && new HttpApi(prometheus, HISTORY_TIMEOUT_MS);
@@ -67,10 +73,8 @@ const pollMetrics = async (from: PrometheusPoller): Promise<void> => {
   const [{ build }, status] = [store, from.status()];
   if (problemOf(status) === null) void refreshProposals();
   const proposed = proposals.found.length > 0 && { proposed: proposals.found };
-  report({
-    kind: 'status',
-    status: { prometheus: { ...status, ...proposed, ...(build && { build }) } },
-  });
+  const more = { ...proposed, ...(build && { build }), ...(surge && { surge: surge.status() }) };
+  report({ kind: 'status', status: { prometheus: { ...status, ...more } } });
 };
 
 const ofPending = prometheus && alertmanager && new HttpApi(prometheus);
@@ -113,6 +117,7 @@ port.on('message', (command: PollingCommand) => {
   else if (command.kind === 'namespaces') namespaces = command.namespaces;
   else if (command.kind === 'deployed')
     void poller?.pollRequests(command.namespaces, systemClock.wallMs());
+  else if (command.kind === 'backends') surge?.want(command.backends);
   else if (command.kind === 'queues')
     void poller
       ?.pollQueues(command.queues, systemClock.wallMs())
@@ -123,6 +128,12 @@ if (poller !== null) {
   void pollMetrics(poller);
   setInterval(() => void pollMetrics(poller), intervalMs);
 }
+if (surge !== null)
+  setInterval(
+    () =>
+      void surge.poll(systemClock.wallMs(), (counts) => report({ kind: 'backend-counts', counts })),
+    surgeIntervalMs,
+  );
 for (const api = alertmanager && new HttpApi(alertmanager); api !== null; ) {
   await Promise.all([pollAlerts(api), systemClock.sleep(intervalMs)]);
 }

@@ -16,7 +16,7 @@ import {
 import type { Demand } from './demands.ts';
 import { spikyDemand } from './spikes.ts';
 
-const FAMILIES = ['sudden spikes', 'rising spikes', 'spikes, few slow pods'] as const;
+export const FAMILIES = ['sudden spikes', 'rising spikes', 'spikes, few slow pods'] as const;
 const GOALS = [
   ['violatedSeconds', 1.2],
   ['podHours', 1.1],

@@ -32,6 +32,7 @@ prometheus:
   matchLabels: { cluster: prod, region: eu }
   trustedNamespaces: [metrics]
   interval: 30s
+  surgeInterval: 5s
 alertmanager:
   url: https://mimir.monitoring/alertmanager
   existingSecret: alertmanager-token

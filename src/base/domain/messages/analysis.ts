@@ -26,6 +26,7 @@ import type { SpanLimit, WatchedCoverage, WorkloadCoverage } from '../telemetry/
 import type { IgnoredCounters } from '../telemetry/ignored-counters.ts';
 import type { Figures, RequestMinute, ServedRequests } from '../telemetry/measured.ts';
 import type { AlertReading, HistoryRequest, WorkloadHistory } from '../telemetry/polled.ts';
+import type { BackendCounts, ProxyBackend } from '../telemetry/proxy-counters.ts';
 import type { QueueReading, WatchedQueue } from '../telemetry/queue.ts';
 import type {
   MetricRedRow,
@@ -282,6 +283,16 @@ export interface Queries {
   /** Delivers what `wanted-queues` requested. */
   readonly 'queue-readings': {
     readonly asks: { readonly readings: readonly QueueReading[] };
+    readonly answer: unknown;
+  };
+  /** The backends of the workloads with `surge` whose proxies are read from Prometheus. */
+  readonly 'wanted-backends': {
+    readonly asks: unknown;
+    readonly answer: { readonly backends: readonly ProxyBackend[] };
+  };
+  /** Delivers what `wanted-backends` requested. */
+  readonly 'backend-counts': {
+    readonly asks: { readonly counts: readonly BackendCounts[]; readonly nowMs: UnixMs };
     readonly answer: unknown;
   };
   /** The next workload whose history should be read from Prometheus. The same workload is returned again only much later. */

@@ -5,6 +5,7 @@
  */
 import type { UnixMs } from '../runtime/clock.ts';
 import type { IdentityClaim } from './identity-claim.ts';
+import type { ProxyBackend } from './proxy-counters.ts';
 
 /** The counts that are derived from logs. Each is grouped by one attribute, and counted in the listed signals. */
 export const LOG_COUNTS = {
@@ -94,6 +95,8 @@ export interface MetricSeries {
   readonly via?: string;
   /** The value was counted for a Service, and this series is one pod's equal share. */
   readonly isShare?: true;
+  /** For a Service whose requests a proxy counts: how to find them in Prometheus again. */
+  readonly polledBackend?: ProxyBackend;
   /** A proxy outside the pod counted the series. It is used only until the pod reports its own. */
   readonly isOfProxy?: true;
   /** The series may open Incidents and lead to approval requests. Scaling, gates and invariants ignore it. */

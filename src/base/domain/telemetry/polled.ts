@@ -5,6 +5,7 @@ import type { WorkloadRef } from '../cluster/entity.ts';
 import type { Unevaluated } from '../evidence/alert.ts';
 import type { UnixMs } from '../runtime/clock.ts';
 import type { ClusterLabels } from './cluster-labels.ts';
+import type { SurgePollingStatus } from './proxy-counters.ts';
 
 /** The result of the last poll of one source. */
 export interface SourceReading {
@@ -52,6 +53,8 @@ export interface PrometheusStatus {
   readonly sources: readonly SourceStatus[];
   /** What the polls of this replica have returned lately. Absent: not known yet. */
   readonly rowsPerHour?: number;
+  /** Absent without `prometheus.surgeInterval`. */
+  readonly surge?: SurgePollingStatus;
   /** Absent if the server does not report its build. */
   readonly build?: StoreBuild;
   /** Request metrics that Prometheus has, and that are not read. */

@@ -44,7 +44,7 @@ const STATUSES: Readonly<Record<QueueVerdict, SurgeStatus>> = {
   },
   'too late': {
     state: 'TelemetryTooLate',
-    message: `no surge is possible: requests are reported more than ${MAX_DELAY_SECONDS}s late, or the pods' clocks are behind. Export spans or metrics every 5s (OTEL_BSP_SCHEDULE_DELAY, OTEL_METRIC_EXPORT_INTERVAL), and send them before tail sampling`,
+    message: `no surge is possible: requests are reported more than ${MAX_DELAY_SECONDS}s late, or the pods' clocks are behind. Export spans or metrics every 5s (OTEL_BSP_SCHEDULE_DELAY, OTEL_METRIC_EXPORT_INTERVAL), and send them before tail sampling. If only a proxy counts them, scrape it every 5s and set the chart value prometheus.surgeInterval`,
   },
   'no queue': { state: 'NoQueue', message: 'requests do not queue' },
   'all busy': {

@@ -37,17 +37,17 @@ export const ownScaler = (
 ): Scaler => {
   const telemetry = new SimulatedTelemetry(pod, delivery);
   const [{ concurrency }, { goal }, { stepSeconds, horizonSeconds }] = [pod, rules, demand];
-  const delaySeconds = delivery.intervalSeconds + delivery.transitSeconds;
   let [model, state, queue] = [EMPTY_MODEL, NEW_SCALE, NEW_QUEUE];
   let held = Number.NaN;
   let missesGoal = false;
 
   const watchQueue = (now: number, ready: number): void => {
     const seconds = sampleSecondsFor(goal);
+    const sample = telemetry.sample(seconds);
     queue = observeQueue(queue, {
       now,
-      sample: telemetry.sample(seconds),
-      ready: Math.min(ready, telemetry.readyAt(now - seconds)),
+      sample,
+      ready: Math.min(ready, telemetry.readyAt(now - sample.seconds)),
       capacity: capacityOf(model, concurrency),
       horizonSeconds,
       budget: rules.surge?.isCostLimited ? surgeBudget(state.allowance) : UNLIMITED,
@@ -55,11 +55,12 @@ export const ownScaler = (
   };
 
   const learn = (at: number, ready: number): void => {
-    const { served, failed, seconds } = telemetry.ended(at - stepSeconds, at);
+    const { ended, seconds: length } = telemetry.step(at, stepSeconds);
+    const { served, failed, seconds } = ended;
     const count = served + failed;
     const step = {
       at,
-      perSecond: count / stepSeconds,
+      perSecond: count / length,
       meanSeconds: count > 0 ? seconds / count : null,
       errorShare: count > 0 ? failed / count : 0,
       servers: Math.min(ready, telemetry.readyAt(at - 1)) * concurrency,
@@ -97,7 +98,7 @@ export const ownScaler = (
     if (now % POLL_SECONDS !== 0) return held;
     const [{ ready }, surgePods] = [service, dueSurge(queue)?.pods];
     if (rules.surge !== undefined) watchQueue(now, ready);
-    const at = Math.floor((now + 1 - delaySeconds) / stepSeconds) * stepSeconds;
+    const at = Math.floor((now + 1 - telemetry.stepDelaySeconds) / stepSeconds) * stepSeconds;
     const isNew = at > Math.max(0, model.demand.at);
     if (isNew) learn(at, ready);
     if (isNew || dueSurge(queue)?.pods !== surgePods) decide(now, ready, replicas, isFloor);

@@ -7,6 +7,7 @@
 import { type PodCapacity, waitingShare } from '../../../theory/control/queue.ts';
 import type { QueueSample } from '../../../theory/control/queue-sample.ts';
 import { Random } from '../../../theory/series/random.ts';
+import { type ProxyDelivery, ScrapedProxy } from './scraped-proxy.ts';
 import type { SimulatedService } from './service.ts';
 
 export interface Delivery {
@@ -17,6 +18,8 @@ export interface Delivery {
   readonly hasGauge: boolean;
   /** The server is a pool of workers, and this reports from outside: spans, a gauge, or a scraped histogram. */
   readonly pool?: 'nothing' | 'caller' | 'proxy' | 'ingress';
+  /** The pods report nothing, and this is how the counters of their proxy arrive. */
+  readonly onlyProxy?: ProxyDelivery;
 }
 
 /** Spans alone, with the defaults of the SDKs. */
@@ -45,10 +48,14 @@ export class SimulatedTelemetry {
   #open = 0;
   /** Everything before this second has arrived. */
   #reportedUntil = 0;
+  readonly #proxy: ScrapedProxy | undefined;
 
   constructor(pod: PodCapacity, delivery: Delivery) {
     this.#pod = pod;
     this.#delivery = delivery;
+    this.#proxy =
+      delivery.onlyProxy &&
+      new ScrapedProxy(delivery.onlyProxy, (from, to) => this.ended(from, to));
   }
 
   /** Call it after each tick of the service. */
@@ -69,7 +76,8 @@ export class SimulatedTelemetry {
     this.#ready[here] = ready;
     this.#open += arrivals - lost - (this.#served[here] ?? 0);
     this.#active[here] = this.#open + (here === end ? busy : 0);
-    if ((now + 1 - transitSeconds) % intervalSeconds === 0)
+    if (this.#proxy) this.#reportedUntil = now + 1;
+    else if ((now + 1 - transitSeconds) % intervalSeconds === 0)
       this.#reportedUntil = Math.max(0, now + 1 - transitSeconds);
   }
 
@@ -86,8 +94,26 @@ export class SimulatedTelemetry {
     return sum;
   }
 
+  /** How far the forecast's steps are behind. A step from a metric has the present time, however old its requests are. */
+  get stepDelaySeconds(): number {
+    return this.#proxy ? 0 : this.#delivery.intervalSeconds + this.#delivery.transitSeconds;
+  }
+
+  /** The requests of the forecast's step that ends at a time, and the seconds that they cover. */
+  step(at: number, seconds: number) {
+    return (
+      this.#proxy?.step(this.#reportedUntil) ?? { ended: this.ended(at - seconds, at), seconds }
+    );
+  }
+
   /** The last export, as the analysis returns it. */
   sample(seconds: number): QueueSample {
+    if (this.#proxy)
+      return this.#proxy.sample(
+        this.#reportedUntil,
+        seconds,
+        this.readyAt(this.#reportedUntil - 1),
+      );
     const { intervalSeconds, transitSeconds, hasGauge, pool } = this.#delivery;
     const [to, delaySeconds] = [this.#reportedUntil, intervalSeconds + transitSeconds];
     const newest = this.ended(to - seconds, to);
