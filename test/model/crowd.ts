@@ -250,7 +250,14 @@ export class Crowd {
         const isHopeless = this.#byPod.get(podUid)?.isHopeless === true;
         const floorBytes = isHopeless ? LIMIT_BYTES : 40 * MIB;
         const quantity = 'container.memory.working_set';
-        const row = { quantity, count, newestMs, newestValue: floorBytes, floorBytes } as const;
+        const row = {
+          quantity,
+          count,
+          newestMs,
+          newestValue: floorBytes,
+          floorBytes,
+          floorMs: sinceMs,
+        } as const;
         return { kind, quantities: [row] };
       },
     }),

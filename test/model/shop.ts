@@ -205,7 +205,14 @@ export class Shop {
         const count = Math.floor((newestMs - sinceMs) / SAMPLE_MS) + 1;
         if (!this.isTelling || newestValue === null || count <= 0) return { kind, quantities: [] };
         const quantity = 'container.memory.working_set';
-        const row = { quantity, count, newestMs, newestValue, floorBytes: newestValue } as const;
+        const row = {
+          quantity,
+          count,
+          newestMs,
+          newestValue,
+          floorBytes: newestValue,
+          floorMs: newestMs,
+        } as const;
         return { kind, quantities: [row] };
       },
     }),

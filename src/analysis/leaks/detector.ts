@@ -12,6 +12,7 @@ import { type BoundDetector, defineDetector } from '../core/detector.ts';
 import type { DetectorView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { Ceilings } from './ceilings.ts';
+import { FullHeaps } from './full-heaps.ts';
 import { Ladder } from './ladder.ts';
 import { Level, type LevelSettings } from './level.ts';
 import {
@@ -80,7 +81,8 @@ const bound = defineDetector({
     if (resolution === undefined) {
       const horizonMs = horizon === undefined ? null : durationMs(horizon);
       const trend = new Ceilings(new Ladder(general, horizonMs));
-      return afterStartup(withRoom(horizonMs === null ? new Plateaus(new Siblings(trend)) : trend));
+      const tested = horizonMs === null ? new Plateaus(new Siblings(trend)) : trend;
+      return afterStartup(new FullHeaps(withRoom(tested)));
     }
     const setting = { ...general, resolutionMs: durationMs(resolution), leastPoints: LEAST_POINTS };
     const horizonMs = durationMs(horizon ?? DEFAULTS.horizon);

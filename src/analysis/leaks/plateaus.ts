@@ -22,6 +22,7 @@ import type { GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView, DetectorView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { isDue, measureOf } from './evaluation.ts';
+import type { FactsOfPlateau } from './full-heaps.ts';
 import {
   hasJumped,
   hasPeaks,
@@ -125,12 +126,12 @@ const waitingLeftMs = (
   (run && evidence.sampleIntervalMs <= MAX_INTERVAL_MS ? leftMsOf(run, container, nowMs) : null)
     ?.presentMs ?? measureOf(evidence, 'lower80TimeToOomMs') - measureOf(evidence, 'horizonMs');
 
-/** A kill, or growth beyond the plateau, overrules what was learned. */
-const refute = (template: Template, facts: ContainerFacts, bytes: number): void => {
+/** A kill, growth beyond the plateau, or a failure on it overrules what was learned. */
+const refute = (template: Template, facts: FactsOfPlateau, bytes: number): void => {
   const { limitBytes, plateauBytes = Infinity } = template;
   template.hasReachedLimit ||= facts.lastTermination?.reason === 'OOMKilled' || bytes >= limitBytes;
   const noiseBytes = Math.min(NOISE_SHARE * limitBytes, (limitBytes - plateauBytes) / 2);
-  if (template.hasReachedLimit || bytes > plateauBytes + noiseBytes)
+  if (template.hasReachedLimit || facts.failsOnPlateau || bytes > plateauBytes + noiseBytes)
     template.plateauBytes = undefined;
 };
 
@@ -145,17 +146,17 @@ const noteRestart = ({ template, podCreatedAtMs, topBytes }: Run, nowMs: UnixMs)
 const hasLeveledOff = (
   run: Run,
   near: Evidence,
-  facts: ContainerFacts,
+  facts: FactsOfPlateau,
   gauge: GaugeView,
 ): boolean => {
   const { limitBytes } = run.template;
   const { newestValue: bytes, newestSampleMs: atMs, sampleIntervalMs } = gauge;
   run.topBytes = Math.max(run.topBytes, bytes);
   // A pod that is not Ready gets no requests, so its leak rests.
-  if (bytes > run.high.bytes + FLAT.newHighShare * limitBytes || !facts.podReady)
+  const worksAsBefore = facts.podReady && !facts.worksDifferently;
+  if (bytes > run.high.bytes + FLAT.newHighShare * limitBytes || !worksAsBefore)
     run.high = { bytes: run.topBytes, atMs };
-  if (run.isSteady && facts.podReady && bytes < run.topBytes - FREED_SHARE * limitBytes)
-    return true;
+  if (run.isSteady && worksAsBefore && bytes < run.topBytes - FREED_SHARE * limitBytes) return true;
   const killMs = (1_000 * (limitBytes - run.high.bytes)) / measureOf(near, 'slopeBytesPerSecond');
   const neededMs = Math.max(
     run.isSteady ? FLAT.leastMs : FLAT.unevenMs,
@@ -179,6 +180,8 @@ const timeBesideSpare = (
 ) => {
   // Its samples do not show how close to the limit it really is.
   if (run.template.isUneven) return null;
+  // A higher limit is the better test, since no second pod runs.
+  if ((container.facts.memoryLimitBytes ?? 0) > run.template.limitBytes) return null;
   // An approval can begin the restart at any time.
   const course = run.near ? run : { near: run.newest, isSteady: !hasPeaks(run.newest) };
   const left = leftMsOf(course, container, nowMs);
@@ -356,7 +359,7 @@ export class Plateaus implements BoundDetector {
   }
 
   #report(evidence: Evidence, container: ContainerView, queue: Queue, nowMs: UnixMs): Evidence {
-    const { facts } = container;
+    const facts: FactsOfPlateau = container.facts;
     const run = this.#runs.get(keyOf(facts.ref));
     const template = this.#templateOf(facts);
     if (template === undefined) return evidence;
@@ -364,6 +367,7 @@ export class Plateaus implements BoundDetector {
     if (plateauBytes !== undefined && (facts.memoryLimitBytes ?? 0) >= limitBytes)
       return asBounded(evidence, plateauBytes, limitBytes);
     if (hasReachedLimit) return withMeasures(evidence, { reachedLimit: 1 });
+    if (facts.failsOnPlateau) return evidence;
     const { restartsInSeries = 0 } = template;
     const series = isSeriesTooLong(restartsInSeries, queue.replicas)
       ? { unprovenRestarts: restartsInSeries }

@@ -158,15 +158,20 @@ export class GaugeSeries {
     readonly newestMs: UnixMs;
     readonly newestValue: number;
     readonly floorBytes: number;
+    readonly floorMs: UnixMs;
   } | null {
-    const values: number[] = [];
-    this.#raw.forEachAfter(sinceMs, (_, value) => values.push(value));
+    const [timesMs, values]: [UnixMs[], number[]] = [[], []];
+    this.#raw.forEachAfter(sinceMs, (timeMs, value) => {
+      timesMs.push(timeMs);
+      values.push(value);
+    });
     if (values.length === 0) return null;
     return {
       count: values.length,
       newestMs: this.#raw.lastSeenMs,
       newestValue: this.#raw.newestValue,
       floorBytes: quantile(Float64Array.from(values), 0.3),
+      floorMs: quantile(Float64Array.from(timesMs), 0.3),
     };
   }
 

@@ -7,8 +7,6 @@ import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';
 
-/** Finer windows fill again within minutes. */
-export const MIN_SAVED_RESOLUTION_MS = 60_000;
 /** History alone is no evidence of what the container does now. */
 export const MIN_LIVE_SAMPLES = 3;
 const COLUMNS = ['count', 'min', 'p30', 'median', 'max'] as const;

@@ -10,13 +10,7 @@ import type { SavedLine, SavedState } from '../core/saved-state.ts';
 import type { ContainerWindow } from './container-window.ts';
 import { LiveContainer } from './live-view.ts';
 import { ReadingHistory, SAVED_READINGS } from './resource-metrics.ts';
-import {
-  MIN_LIVE_SAMPLES,
-  MIN_SAVED_RESOLUTION_MS,
-  REQUESTS,
-  RestoredBuckets,
-  saveBuckets,
-} from './restored-buckets.ts';
+import { MIN_LIVE_SAMPLES, REQUESTS, RestoredBuckets, saveBuckets } from './restored-buckets.ts';
 import type { WindowStore } from './window-store.ts';
 
 const buckets = z.object({
@@ -37,10 +31,14 @@ const schema = z.object({
 /** Of each namespace, so many containers that reach their limit within this time rank with the baselines. */
 const GROWING = { containers: 100, withinMs: 7 * 86_400_000 } as const;
 
+/** Finer windows fill again within minutes, so they are saved only for a container that may not last that long. */
+const FINE = { belowMs: 60_000, fullWithinMs: 3_600_000 } as const;
+
 const saveWindow = (facts: ContainerFacts, window: ContainerWindow, nowMs: UnixMs) => {
   if (nowMs > (window.restored?.untilMs ?? nowMs)) window.restored = null;
+  const isFullSoon = (window.fullAtMs ?? Infinity) - nowMs < FINE.fullWithinMs;
   const live = [...window.specs].flatMap(([resolutionMs, windowBuckets]) => {
-    if (resolutionMs < MIN_SAVED_RESOLUTION_MS) return [];
+    if (resolutionMs < FINE.belowMs && !isFullSoon) return [];
     const view = new LiveContainer({ facts, window }, { resolutionMs, windowBuckets });
     const gauges = [...window.gauges().keys()].map((each) => {
       const gauge = view.gauge(each);

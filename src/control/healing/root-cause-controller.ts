@@ -228,6 +228,9 @@ export class RootCauseController {
     return this.#diagnosis.isDeadlockVictim(workloadUid);
   }
 
+  readonly cluesOf: Investigator['cluesOf'] = (workload, onsetMs) =>
+    this.#investigator.cluesOf(workload, onsetMs);
+
   findingsOf(namespace: string, name: string): Findings | undefined {
     const incidents = this.#ports.state.incidents(namespace);
     const incident = incidents.find(({ metadata }) => metadata.name === name);

@@ -36,8 +36,13 @@ export interface LineageQuestion {
  */
 const MAX_CLOCK_SKEW_MS = 15_000;
 
+/** The memory of a pod leveled off beside its spare, so the pod stayed and nothing was replaced. */
+const isUndoneTest = ({ phase, reason }: ActionSummary): boolean =>
+  phase === 'Undone' && reason === 'SignalCleared';
+
 const isAncestor = (record: ActionSummary, question: LineageQuestion): boolean =>
   !isStopgap(record.action) &&
+  !isUndoneTest(record) &&
   record.workloadUid === question.workloadUid &&
   record.container === question.container &&
   record.cause === question.cause &&

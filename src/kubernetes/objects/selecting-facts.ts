@@ -2,6 +2,7 @@
 /** Objects that select pods by their labels, reduced to that. */
 import type { PodSurroundings } from '../../base/domain/actions/healing.ts';
 import type { Selector } from '../../base/domain/cluster/label-selector.ts';
+import { MONITORING_PORT, MONITORING_SERVICE } from '../../base/domain/cluster/workloads/worker.ts';
 import { at, countAt, listAt, textAt, textsAt } from './raw-json.ts';
 
 type Selecting = PodSurroundings['selecting'][number];
@@ -13,6 +14,12 @@ export const selectorAt = (raw: unknown, field: string): Selector => ({
   matchExpressions: listAt(raw, 'spec', field, 'matchExpressions') as readonly Requirement[],
 });
 
+const isForMonitoring = (service: unknown): boolean =>
+  MONITORING_SERVICE.test(textAt(service, 'metadata', 'name')) ||
+  listAt(service, 'spec', 'ports').every((port) =>
+    MONITORING_PORT.test(`${textAt(port, 'name')} ${textAt(port, 'targetPort')}`),
+  );
+
 /** Reads a Service; `null`: it selects nothing. */
 export const selectingService = (raw: unknown): Selecting | null => {
   const matchLabels = textsAt(raw, 'spec', 'selector');
@@ -23,6 +30,7 @@ export const selectingService = (raw: unknown): Selecting | null => {
         name: textAt(raw, 'metadata', 'name'),
         selector: { matchLabels },
         isMet: true,
+        ...(isForMonitoring(raw) && { isForMonitoring: true }),
       };
 };
 

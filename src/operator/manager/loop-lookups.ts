@@ -11,6 +11,7 @@ export const loopLookups = (loop: () => Loop) =>
     evidenceOf: (trigger) => loop().evidenceOf(trigger),
     causeOf: (ranking, plan) => loop().causeOf(ranking, plan),
     findingsOf: (namespace, incident) => loop().findingsOf(namespace, incident),
+    cluesOf: (workload, onsetMs) => loop().cluesOf(workload, onsetMs),
     diagnosesIn: (namespace) => loop().diagnosesIn(namespace),
     failingIn: (namespace, incident) => loop().failingIn(namespace, incident),
   }) satisfies Partial<ExecutionPorts>;

@@ -164,6 +164,9 @@ export class Loop {
   readonly findingsOf = (namespace: string, name: string) =>
     this.#causes.findingsOf(namespace, name);
 
+  readonly cluesOf: RootCauseController['cluesOf'] = (workload, onsetMs) =>
+    this.#causes.cluesOf(workload, onsetMs);
+
   readonly diagnosesIn = (namespace: string) =>
     this.#ports.state
       .incidents(namespace)

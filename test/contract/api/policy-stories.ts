@@ -155,6 +155,7 @@ export const verifyingFor = (policy: HealingPolicy, afterMs: number, samples: nu
     count: samples,
     newestMs: at.wallMs,
     newestValue: 0,
+    floorMs: at.wallMs,
     floorBytes: 100 * MIB,
   };
   const answer = {

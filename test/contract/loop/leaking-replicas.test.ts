@@ -53,6 +53,26 @@ it('asks once during a rollout that would reach the last pod after its kill', as
   expect(await until(490)).toMatchObject({ requests: 1, kills: 0 });
 });
 
+it.each([
+  { pace: 'slow', startS: 150, requests: 1 },
+  { pace: 'quick', startS: 10, requests: 0 },
+])('asks $requests times if a $pace rollout begins shortly before the kill', async (each) => {
+  const { stage, until } = await leakStage({ replicas: 1 });
+  await until(320);
+  const template = structuredClone(stage.cluster.templateOf('web'));
+  template.spec.containers[0].image = 'web:2';
+  stage.startS = ({ containers }: Json) => (containers[0].image === 'web:2' ? 2 * each.startS : 3);
+  stage.cluster.edit('web', { template }, 'kubectl-set');
+  expect(await until(490)).toMatchObject({ requests: each.requests, kills: 0 });
+});
+
+it('replaces a fast leak in time across a restart of the operator', async () => {
+  const { stage, until } = await leakStage({ replicas: 1 });
+  await until(330);
+  stage.kill({ savesCheckpoint: true });
+  expect(await until(490)).toEqual({ requests: 0, evictions: 1, kills: 0 });
+});
+
 it('asks to stop the only pod if its replacement does not become Ready beside it', async () => {
   const { stage, until } = await leakStage({ replicas: 1, strategy: rolling(1), settle: '30s' });
   stage.startS = () =>

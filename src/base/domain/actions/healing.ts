@@ -328,6 +328,8 @@ export interface PodSurroundings {
     readonly disruptionsAllowed?: number;
     /** For a PodDisruptionBudget: it is computed from the replicas of the pods' owners. */
     readonly isRelative?: true;
+    /** For a Service: by its name or its ports, it only exposes metrics or probes. */
+    readonly isForMonitoring?: true;
   }[];
   /** Access modes of each volume claim by name. */
   readonly claims: Readonly<Record<string, readonly string[]>>;

@@ -117,7 +117,7 @@ export interface Queries {
   /** Samples of a container newer than a time. */
   readonly samples: {
     readonly asks: ContainerId & { readonly sinceMs: UnixMs };
-    /** One row for each quantity that has a sample since then. `floorBytes` is the 30th percentile of the samples. */
+    /** One row for each quantity that has a sample since then. `floorBytes` is the 30th percentile of the samples, and `floorMs` that of their times. */
     readonly answer: {
       readonly quantities: readonly {
         readonly quantity: GaugeQuantity;
@@ -125,6 +125,7 @@ export interface Queries {
         readonly newestMs: UnixMs;
         readonly newestValue: number;
         readonly floorBytes: number;
+        readonly floorMs: UnixMs;
       }[];
     };
   };

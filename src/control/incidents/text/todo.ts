@@ -81,7 +81,10 @@ const decisionStep = (facts: IncidentFacts, reading: Reading, program: string): 
 const codeStep = (facts: IncidentFacts): Step | null => {
   const { needsCodeFixSince, occurrences, evidence } = facts.status;
   const isProven =
-    occurrences?.oomKills || occurrences?.crashes || evidence?.[0]?.measures['reachedLimit'];
+    occurrences?.oomKills ||
+    occurrences?.crashes ||
+    evidence?.[0]?.measures['reachedLimit'] ||
+    evidence?.[0]?.measures['fullHeapBytes'];
   if (isOnlyNearLimit(facts) && needsCodeFixSince === undefined)
     return facts.status.reason === 'RoomGiven'
       ? { text: 'nothing yet: it will show whether the memory levels off' }

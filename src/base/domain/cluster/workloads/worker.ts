@@ -10,7 +10,7 @@ export const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|teleme
 export const STORE_PORT =
   /^(?:1433|1521|2379|3306|4222|5432|5672|6033|6379|6432|6446|8123|9042|9092|9200|11211|22121|26257|26379|27017)$|postgres|pgbouncer|mysql|mariadb|redis|valkey|mongo|memcache|amqp|kafka/;
 /** The name of a Service that a chart adds for a scraper. */
-const MONITORING_SERVICE = /-(?:metrics|monitoring|exporter)$/;
+export const MONITORING_SERVICE = /-(?:metrics|monitoring|exporter)$/;
 
 export interface WorkerCandidate {
   readonly ref: WorkloadRef;

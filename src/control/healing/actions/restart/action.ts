@@ -28,6 +28,7 @@ import { predictReplacement, replacesPods } from '../../execute/shared/replaceme
 import { stateAtRisk } from '../../execute/shared/state-at-risk.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { evict } from '../../execute/shared/writes.ts';
+import { bufferAtRisk } from './buffer.ts';
 import { checkLeak } from './check.ts';
 import { checkDeadlock } from './check-deadlock.ts';
 import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';
@@ -40,8 +41,8 @@ import { argoNotAllowed } from './rollout.ts';
 import { asRule } from './rule.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
-import { whileMemoryMayLevelOff } from './spare.ts';
-import { unprovenLeak } from './unproven.ts';
+import { mayStayBesideSpare, whileMemoryMayLevelOff } from './spare.ts';
+import { unprovenLeak, unprovenThrashing } from './unproven.ts';
 import { checkReady, unreadyOnPurpose } from './unready.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
@@ -95,10 +96,12 @@ export const restart: Action<'restart', RestartParams> = {
     because('SingleSource', unconfirmedSymptom(facts)),
     because('SingleSource', unconfirmedLeak(facts)),
     because('EarlierFix', unprovenLeak(facts)),
+    because('NoContrast', unprovenThrashing(facts)),
     because('MayBeIntended', unreadyOnPurpose(facts)),
     because('ServiceGap', plannedGap(facts)),
     because('ServiceGap', exceptionReason(facts)),
     because('DataAtRisk', stateAtRisk(facts)),
+    because('DataAtRisk', bufferAtRisk(facts)),
     jobsAtRisk(facts),
     because('NodeAgent', nodeAtRisk(facts)),
     because('ArgoRollout', argoNotAllowed(facts)),
@@ -118,7 +121,7 @@ export const restart: Action<'restart', RestartParams> = {
   },
   intents: (facts) =>
     isReplacementFirst(facts)
-      ? [release(facts), evict(facts, 1)]
+      ? [release(facts, mayStayBesideSpare(facts)), evict(facts, 1)]
       : [facts.target, ...(facts.together ?? [])].map((target, seq) => evict({ target }, seq)),
   ownSpec: (facts) => {
     const exceptions = exceptionsOf(facts);

@@ -25,8 +25,8 @@ const samplesIn = (answer: VerifyResponse, { spec }: HealingAction): SampleFacts
   if (answer.kind !== 'samples') return null;
   const row = answer.quantities.find(({ quantity }) => quantity === spec.cause.quantity);
   if (row === undefined || row.count === 0) return null;
-  const { count, newestMs, floorBytes } = row;
-  return { count, newestMs, floorBytes };
+  const { count, newestMs, floorBytes, floorMs } = row;
+  return { count, newestMs, floorBytes, floorMs };
 };
 
 /** Lets verify.ts judge the collected data, and adds to a final result the measurements that the status shows. */

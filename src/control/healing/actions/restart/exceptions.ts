@@ -46,18 +46,40 @@ const isRolloutTooSlow = ({ evidence, workload, target, peers, nowMs }: Facts): 
   return oldPods.length * msPerPod > timeToOomMs;
 };
 
+/** Most rollouts are over after this time, and nobody needs to be asked about them. */
+const QUICK_MS = 60_000;
+
+/** True if the restart is due, and the rollout has not ended quickly or leaves no time to see whether it does. */
+const isKillNear = ({ evidence, peers, nowMs }: Facts): boolean => {
+  const {
+    lower80TimeToOomMs = Infinity,
+    horizonMs = 0,
+    replacementMs = 0,
+  } = evidence?.measures ?? {};
+  const byTemplate = Map.groupBy(
+    peers.filter((pod) => isLiving(pod) && pod.templateHash),
+    ({ templateHash }) => templateHash,
+  );
+  // With one template, it is a scale-down or the end of a rollout.
+  if (byTemplate.size < 2 || lower80TimeToOomMs >= horizonMs) return false;
+  const beganMs = Math.max(
+    ...[...byTemplate.values()].map((pods) => Math.min(...pods.map((pod) => pod.createdAtMs))),
+  );
+  return nowMs - beganMs >= QUICK_MS || lower80TimeToOomMs < replacementMs;
+};
+
 /** True if the target leaks, and a rollout that is stuck or too slow blocks its restart. */
 export const leaksInStuckRollout = (facts: Facts): boolean => {
   const { evidence, rule, workload } = facts;
   // Evidence with a `symptom` is about the whole workload, and not about one leaking container.
   const isLeak = evidence?.detector === 'MemoryLeak' && evidence.symptom === undefined;
   if (!isLeak || rule !== undefined) return false;
-  // Only the old ReplicaSet of a Deployment is sure to replace a pod from that pod's own template.
+  // Only a ReplicaSet of a Deployment is sure to replace a pod from that pod's own template.
   const isRollingDeployment =
     workload.rollout?.strategy === 'RollingUpdate' && workload.argo === undefined;
   const isStatusCurrent = workload.observedGeneration >= workload.generation;
   if (!isRollingDeployment || !isStatusCurrent || blockingRollout(facts) === null) return false;
-  return isRolloutStuck(facts) || isRolloutTooSlow(facts);
+  return isRolloutStuck(facts) || isRolloutTooSlow(facts) || isKillNear(facts);
 };
 
 /**
@@ -99,7 +121,8 @@ export const exceptionsOf = (facts: Facts): RestartException[] => {
 const EXCEPTION_TEXTS: Readonly<Record<RestartException, string>> = {
   Cooldown:
     'its pods have to stop before they are replaced, and the default cooldown or budget would last beyond the OOM kill',
-  Rollout: 'its rollout is stuck or too slow, so the replacement gets the previous template',
+  Rollout:
+    'its rollout is stuck or too slow, so the replacement gets the template of the pod that it replaces',
 };
 
 export const exceptionReason = (facts: Facts): string | null => {

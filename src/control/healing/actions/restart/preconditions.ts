@@ -40,7 +40,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
   {
     // An eviction now would interfere with a change in progress.
     title:
-      'Is the workload free of a rollout in progress, unless an old pod leaks and the rollout is stuck or would end after the OOM kill?',
+      'Is the workload free of a rollout in progress, unless a pod leaks and the rollout is stuck or may end after the OOM kill?',
     reason: 'TargetBusy',
     objection: rolloutObjection,
   },

@@ -5,12 +5,26 @@
  */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
+import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
-import type { SettleInput, SettleQuery, SettleResult } from '../../execute/action.ts';
+import type { ActionFacts, SettleInput, SettleQuery, SettleResult } from '../../execute/action.ts';
 import { triggerOf } from '../../execute/protocol/plan-of-record.ts';
 import { releaseAnnotationOf } from '../../execute/shared/replacement/release.ts';
 
 const CHECK_EVERY_MS = 3_000;
+
+/**
+ * Returns whether a pod may be kept for the test. Pods behind a Service share its requests, whereas two schedulers or
+ * consumers may each do all the work.
+ */
+export const mayStayBesideSpare = ({ evidence, surroundings, target }: ActionFacts): boolean =>
+  // The analysis sets `untested` until it knows whether the memory of this template levels off.
+  evidence?.measures['untested'] !== undefined &&
+  surroundings.kind === 'known' &&
+  surroundings.value.selecting.some(
+    ({ kind, selector, isForMonitoring }) =>
+      kind === 'Service' && !isForMonitoring && selectorMatches(selector, target.labels),
+  );
 
 /**
  * Decides on a released pod that could be evicted now. It queries the pod's evidence, and is called again with the
@@ -22,17 +36,16 @@ export const whileMemoryMayLevelOff = (input: SettleInput): SettleResult | Settl
   const { spec, status } = record;
   const { uid: podUid, container } = spec.target;
   const isEvictionPending = done < spec.intents.length;
-  // The analysis sets `untested` until it knows whether the memory of this template levels off.
-  const mayBeCache = spec.cause.measures['untested'] !== undefined;
-  if (!isEvictionPending || !mayBeCache) return null;
+  if (!isEvictionPending) return null;
   const pod = pods.find(({ facts }) => facts.uid === podUid && serves(facts))?.facts;
+  const annotation = pod && releaseAnnotationOf(pod);
   // Only the current ReplicaSet would keep the pod. If it cannot stay in the end, watching it is pointless.
-  const canBeGivenBack = pod !== undefined && releaseAnnotationOf(pod)?.hash === templateHash;
-  if (!canBeGivenBack) return null;
+  if (annotation?.hash !== templateHash) return null;
 
   // An earlier call has found that the memory levels off, so the pod must not be evicted any more.
   if (status?.reason === 'SignalCleared')
     return { kind: 'waiting', what: 'it is being given back' };
+  if (!annotation.mayStay) return null;
   if (answer === undefined)
     return {
       kind: 'query',

@@ -9,3 +9,9 @@ export const unprovenLeak = ({ evidence, target }: Pick<ActionFacts, 'evidence' 
   if (restarts === undefined) return null;
   return `${restarts} pods like ${target.name} were restarted in quick succession, and none has reached its memory limit. If it is a cache, reject this and give its full size in the pod annotation ${EXPECTED_MEMORY}. If it leaks, it is killed without the restart`;
 };
+
+/** Asks for approval if a pod works worse since its memory leveled off, but nothing rules out another reason for that. */
+export const unprovenThrashing = ({ evidence, target }: ActionFacts): string | null =>
+  evidence?.measures['unprovenThrashing'] === undefined
+    ? null
+    : `pod ${target.name} works worse since its memory leveled off, as with a full heap, but a job or a slow backend can look the same. If its memory is a cache, the restart empties it`;

@@ -18,11 +18,6 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 const FRESH_MS = 60_000;
 /** Fraction of the previous headroom that the replacement needs, since no two starts are alike. */
 const MIN_HEADROOM = 0.8;
-/**
- * The floor is the 30th percentile of the samples. With a steady leak, that is the usage after 30% of the sampled time,
- * so the floor already includes what has leaked until then.
- */
-const BASELINE_REACHED = 0.3;
 /** The replacement is watched for at most this fraction of its expected time to OOM. */
 const WATCHED_RUN_FRACTION = 0.25;
 
@@ -32,6 +27,8 @@ export interface SampleFacts {
   readonly newestMs: UnixMs;
   /** 30th percentile in bytes. */
   readonly floorBytes: number;
+  /** When a steady leak reaches that floor: the same percentile of the samples' times, which may have gaps. */
+  readonly floorMs: UnixMs;
 }
 
 /** What one check of the verification has found. */
@@ -107,12 +104,12 @@ const headroomOf = (facts: ReplacementFacts): Headroom | null => {
   );
   const limitNow = container(facts)?.memoryLimitBytes ?? limit;
   const sinceMs = Math.max(facts.actedAtMs, container(facts)?.startedAtMs ?? 0);
-  const sampledMs = Math.max(0, (samples?.newestMs ?? Number.NaN) - sinceMs);
+  const untilFloorMs = Math.max(0, (samples?.floorMs ?? Number.NaN) - sinceMs);
   const result = {
     // The old pod may have been resized, which the replacement does not inherit. So the lower limit counts.
     before: Math.min(limit, limitNow) - initialFloor - peak,
     now: limitNow - (samples?.floorBytes ?? Number.NaN) - peak,
-    leakedAgain: Math.max(0, bytesPerMs) * BASELINE_REACHED * sampledMs,
+    leakedAgain: Math.max(0, bytesPerMs) * untilFloorMs,
     bytesPerMs,
   };
   return Object.values(result).some(Number.isNaN) ? null : result;

@@ -113,7 +113,8 @@ const killOfFiringRun = (
   // The estimate wavers, so an alert that has begun lasts until twice the warning time is left.
   const isPaged = leak.status.expectedKill !== undefined;
   const isImminent = leftMs < (isPaged ? 2 : 1) * warningMs(measures);
-  if (!isImminent) return undefined;
+  // A pod that thrashes is slow, but nothing shows when it dies.
+  if (!isImminent || 'thrashingMs' in measures) return undefined;
   const delay = delayOf(run, leak, refusalOf);
   // Whoever has rejected the restart knows of the kill.
   if (delay === null || delay.reason === 'Rejected') return undefined;

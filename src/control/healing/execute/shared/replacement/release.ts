@@ -34,6 +34,8 @@ export interface ReleaseAnnotation {
   readonly owner: Controller;
   /** The pod may be evicted only once its replacement has done better. */
   readonly isTrial?: true;
+  /** The pod may run on beside its Ready replacement, to show whether its memory levels off. */
+  readonly mayStay?: true;
 }
 
 /** Parses the annotation; `null` if the pod is not released or the annotation is corrupt. */
@@ -69,12 +71,15 @@ const intent = (
 });
 
 /** The write that takes the target out of its ReplicaSet. */
-export const release = ({
-  target,
-  workload,
-  record,
-  trial,
-}: Pick<ActionFacts, 'target' | 'workload' | 'record' | 'trial'>): Intent => {
+export const release = (
+  {
+    target,
+    workload,
+    record,
+    trial,
+  }: Pick<ActionFacts, 'target' | 'workload' | 'record' | 'trial'>,
+  mayStay = false,
+): Intent => {
   const hash = target.labels[HASH] ?? target.templateHash;
   const owner = target.controller as Controller;
   const until = new Date(record.untilMs).toISOString();
@@ -84,6 +89,7 @@ export const release = ({
     hash,
     owner,
     ...(trial && { isTrial: true }),
+    ...(mayStay && { mayStay }),
   } satisfies ReleaseAnnotation);
   const hasAnnotations = Object.keys(target.annotations).length > 0;
   const removeLabel = [

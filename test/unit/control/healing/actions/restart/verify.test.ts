@@ -21,7 +21,7 @@ const WELL: ReplacementFacts = {
   spec: SPEC,
   replacement: { uid: 'pod-9', readyAtMs: Date.parse(READY) },
   pod: replacement(),
-  samples: { count: 5, newestMs: ACTED + 27_000, floorBytes: 200 },
+  samples: { count: 5, newestMs: ACTED + 27_000, floorBytes: 200, floorMs: ACTED + 0.3 * 27_000 },
   elapsedMs: 25_000,
   watchedMs: 25_000,
   actedAtMs: ACTED,
@@ -157,6 +157,15 @@ describe('evaluateReplacement', () => {
     );
     expect(judge({ spec, ...samples({ floorBytes: 450 + 0.3 * 27 * 20 }) })).toBe(
       'Failed(Ineffective)',
+    );
+  });
+
+  it('allows for what has leaked during a gap in the samples', () => {
+    const spec = withMeasures({ slopeBytesPerSecond: '20', trendAgeMs: '15000' });
+    const floorBytes = 300 + 22 * 20;
+    expect(judge({ spec, ...samples({ floorBytes }) })).toBe('Failed(Ineffective)');
+    expect(judge({ spec, ...samples({ floorBytes, floorMs: ACTED + 22_000 }) })).toBe(
+      'Succeeded(Effective)',
     );
   });
 

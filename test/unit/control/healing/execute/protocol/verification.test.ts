@@ -81,7 +81,7 @@ const well: ProtocolReply = {
 };
 
 const samplesAnswer = (count: number, floorBytes: number): ProtocolReply => {
-  const row = { count, newestMs: T0 + 20_000, newestValue: 1, floorBytes };
+  const row = { count, newestMs: T0 + 20_000, newestValue: 1, floorBytes, floorMs: T0 + 6_000 };
   const quantities = [
     { quantity: 'container.memory.rss', ...row, count: 99 },
     { quantity: 'container.memory.working_set', ...row },
