@@ -7,7 +7,6 @@ import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { humanDuration } from '../../base/domain/text/duration.ts';
 import { wholeMib } from '../../base/domain/text/format.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import { measureOf } from './evaluation.ts';
 import { AT_LEVEL, bytesPerMsOf, demandBytesAt, type Growth, isLevel } from './growth.ts';
 import { evidenceOfPace } from './pace.ts';
 import { strainOf, usualWork, type Work } from './work.ts';
@@ -42,9 +41,9 @@ const evidenceOf = (
   found: { readonly summary: string; readonly leftMs: number; readonly fullHeapBytes: number },
   more?: Evidence['measures'],
 ): Evidence => {
-  const facts = ['limitBytes', 'restartCount', 'ageMs', 'resolutionMs'];
+  const facts = ['limitBytes', 'restartCount', 'ageMs', 'resolutionMs', 'originalLimitBytes'];
   const measures = {
-    ...Object.fromEntries(facts.map((name) => [name, measureOf(trend, name)])),
+    ...Object.fromEntries(Object.entries(trend.measures).filter(([name]) => facts.includes(name))),
     ...more,
     // The wording of a confirmed trend would claim that the limit is about to be reached.
     confirmations: 0,

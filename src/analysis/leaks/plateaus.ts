@@ -290,7 +290,8 @@ export class Plateaus implements BoundDetector {
   }
 
   #begin(facts: ContainerFacts, newest: Evidence): Run | undefined {
-    const { memoryLimitBytes: limitBytes, restartCount } = facts;
+    const { memoryLimitBytes, originalLimitBytes, restartCount } = facts;
+    const limitBytes = originalLimitBytes ?? memoryLimitBytes;
     // A declared ceiling already says where healthy growth ends.
     if (!limitBytes || facts.heapCeiling || facts.podLeaving || isDetached(facts)) return undefined;
     const template = this.#templates.get(templateKey(facts)) ?? {

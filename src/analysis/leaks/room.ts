@@ -24,6 +24,7 @@ import type { ContainerView } from '../core/view.ts';
 import { chooseMemorySource, isFresh, MEMORY_PREFERENCE } from '../windows/memory-source.ts';
 import { LEAK_CLASSES } from './assess.ts';
 import { measureOf } from './evaluation.ts';
+import type { FactsOfPlateau } from './full-heaps.ts';
 import { isContested } from './level.ts';
 import {
   LEAST_SHARE,
@@ -66,7 +67,7 @@ interface Run {
 
 interface Step {
   readonly run: Run;
-  readonly facts: ContainerFacts;
+  readonly facts: FactsOfPlateau;
   readonly memory: RunMemory;
   /** The trend, or evidence without a verdict. */
   readonly known: Evidence;
@@ -206,7 +207,11 @@ const withRoom = (step: Step, originalLimitBytes: number): Evidence => {
     const waits = resident !== null && hasTime && !isInsideHeap(known);
     return waits ? withMeasures(evidence, { awaitsProof: 1 }) : evidence;
   }
-  const mayLeak = (LEAK_CLASSES as ReadonlySet<string>).has(known.classification);
+  const { worksDifferently, failsOnPlateau } = step.facts;
+  const mayLeak =
+    worksDifferently ||
+    failsOnPlateau ||
+    (LEAK_CLASSES as ReadonlySet<string>).has(known.classification);
   return !mayLeak && memory.gauge.newestSampleMs - run.highAtMs >= FLAT_MS
     ? withMeasures(evidence, { leveledBytes: (resident ?? memory.gauge).newestValue })
     : evidence;

@@ -110,7 +110,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly cpu?: readonly CpuReading[];
   /** The recent OOM kills of the affected container, in any pod of the workload. */
   readonly oomKills?: readonly OomKill[];
-  /** For the restart of a leaking pod: the names of the backends that its workload cannot reach. */
+  /** For the restart or the resize of a growing pod: the names of the backends that its workload cannot reach. */
   readonly unreachableBackends?: readonly string[];
   /** Name of the affected container. */
   readonly container: string;

@@ -5,10 +5,12 @@
  * calls propose.ts; the executor calls the rest of this action.
  */
 
+import { because } from '../../../../base/domain/actions/approval-case.ts';
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
+import { growingBuffer } from '../../execute/shared/buffer.ts';
 import { boundReads } from './bounds.ts';
 import { guards } from './guards.ts';
 import { settleResize, verifyResize } from './outcome.ts';
@@ -43,6 +45,7 @@ export const resize: Action<'resize', ResizeParams> = {
   requires: { resource: 'pods/resize', kubernetes: '1.33' },
   guards,
   preconditions,
+  whyAsk: (facts) => [because('OtherCause', growingBuffer(facts))],
   predict: (facts) => {
     const { peers, target, workload } = facts;
     const after = peers.map((pod) => (pod.uid === target.uid ? withRaisedLimit(pod, facts) : pod));

@@ -17,6 +17,7 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../execute/action.ts';
 import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
+import { bufferAtRisk } from '../../execute/shared/buffer.ts';
 import { jobReads, jobsAtRisk } from '../../execute/shared/data-jobs.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import {
@@ -28,7 +29,6 @@ import { predictReplacement, replacesPods } from '../../execute/shared/replaceme
 import { stateAtRisk } from '../../execute/shared/state-at-risk.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { evict } from '../../execute/shared/writes.ts';
-import { bufferAtRisk } from './buffer.ts';
 import { checkLeak } from './check.ts';
 import { checkDeadlock } from './check-deadlock.ts';
 import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the backends that a leaking workload cannot reach, from its settings, its logs and their pods. */
 
-import { isReplacement } from '../../../../base/domain/actions/action-traits.ts';
+import { isReplacement, isStopgap } from '../../../../base/domain/actions/action-traits.ts';
 import { isLeakPlan, type Plan } from '../../../../base/domain/actions/healing.ts';
 import type { Clue, DependencyClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 
-/** The kill may be near, so a node that does not return its logs delays the restart only this long. */
+/** The kill may be near, so a node that does not return its logs delays the action only this long. */
 const WAIT = { stepMs: 100, steps: 30 } as const;
 const MAX_NAMES = 3;
 
@@ -43,7 +43,9 @@ export const gatherUnreachableBackends = async (
   { cluesOf, clock }: Pick<ExecutionPorts, 'cluesOf' | 'clock'>,
   plan: Plan,
 ): Promise<readonly string[]> => {
-  if (cluesOf === undefined || !isLeakPlan(plan) || !isReplacement(plan.step.action)) return [];
+  const { action } = plan.step;
+  const treatsMemory = isLeakPlan(plan) && (isReplacement(action) || isStopgap(action));
+  if (cluesOf === undefined || !treatsMemory) return [];
   const { workload } = plan.target;
   const onsetMs = beganAtMs(plan.diagnosis.evidence);
   for (let step = 0; step < WAIT.steps && cluesOf(workload, onsetMs).isPending; step += 1)

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Memory that grows while a backend is down may be data that waits to be sent. Each check says why an action asks. */
+import type { ActionFacts } from '../action.ts';
+
+const asBuffer = ({ unreachableBackends = [], target }: ActionFacts, risk: string) =>
+  unreachableBackends.length === 0
+    ? null
+    : `the memory of pod ${target.name} grows while it cannot reach ${unreachableBackends.join(' and ')}, so it may be a buffer of unsent data. ${risk}`;
+
+export const bufferAtRisk = (facts: ActionFacts): string | null =>
+  asBuffer(
+    facts,
+    'A restart loses that data, as an OOM kill would, and a higher limit keeps it: restore the backend first if you can',
+  );
+
+/** All clients of a backend grow at once and without end, which is not known to be safe for their nodes. */
+export const growingBuffer = (facts: ActionFacts): string | null =>
+  asBuffer(
+    facts,
+    'A higher limit keeps that data, which a restart or an OOM kill loses, but other clients may need the memory of the node too',
+  );
