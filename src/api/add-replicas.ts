@@ -21,7 +21,7 @@ export const addReplicas = {
         .describe('Time between two increases. Defaults to 2m.'),
     })
     .describe(
-      'Adds replicas while one of the `triggers` of the step fires, and removes them when all have ended. With an HPA or ScaledObject, it raises the minimum of that.',
+      'Adds replicas while one of the `triggers` of the step fires, and removes them when all have ended. With an HPA or ScaledObject, it raises the minimum of that. To keep replicas, scale with a `runbook` instead.',
     ),
 } as const;
 

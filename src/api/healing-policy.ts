@@ -297,7 +297,7 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
     {
       cel: `self.triggers.size() == 0 || self.targets.all(t, ${WATCHABLE.cel('t')})`,
       holds: ({ triggers, targets }) => triggers.length === 0 || targets.every(WATCHABLE.holds),
-      message: `must have one of ${WATCHABLE.text} in all \`targets\` to heal: other kinds are only scaled, by a policy without \`triggers\``,
+      message: `must have one of ${WATCHABLE.text} in all \`targets\` to heal: other kinds are only scaled, by a policy without \`triggers\`; ${WATCHABLE.insteadOfNode}`,
     },
     {
       cel: `!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == '${APPS}' ? t.kind != 'DaemonSet' : has(t.resourceName) || t.kind == 'Rollout')`,

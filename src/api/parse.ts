@@ -95,6 +95,13 @@ const structureOf = (schema: z.ZodType): StructuralSchema => {
   return structure;
 };
 
+/** What to write instead, where an unknown field usually asks for something that the object cannot do. */
+const INSTEAD: Readonly<Record<string, string>> = {
+  newLogPattern: 'to match a text, write the trigger `logText: { contains: TEXT }`',
+  addReplicas:
+    'added replicas are always removed when the triggers end, so to keep them, scale with a `runbook`',
+};
+
 /** Finds fields that the schema does not have: the API server would drop them without a word. */
 const unknownFields = (
   value: unknown,
@@ -107,7 +114,8 @@ const unknownFields = (
   }
   const { properties } = schema;
   if (!isRecord(value) || properties === undefined) return [];
-  const names = Object.keys(properties).join(', ');
+  const instead = INSTEAD[path.split('.').at(-1) ?? ''];
+  const names = Object.keys(properties).join(', ') + (instead ? `; ${instead}` : '');
   return Object.entries(value).flatMap(([name, each]) =>
     Object.hasOwn(properties, name)
       ? unknownFields(each, properties[name], `${path}.${name}`)

@@ -20,12 +20,19 @@ export const SYSTEM_KINDS = { etcd: 'consensus', patroni: 'lease', sentinel: 'as
 
 const port = z.int32().min(1).max(65_535).optional();
 
+const WITHOUT_SYSTEM = 'leave `quorum` out, and write a rule with a `runbook` on its alerts';
+
 /** Schema of `targets[].quorum`. */
 export const quorumTargetSchema = z.object({
   system: z
-    .enum(namesOf(SYSTEM_KINDS))
+    .enum(namesOf(SYSTEM_KINDS), {
+      error: ({ input }) =>
+        input === undefined
+          ? undefined
+          : `must be one of ${namesOf(SYSTEM_KINDS).join(', ')}; for another database, ${WITHOUT_SYSTEM}`,
+    })
     .describe(
-      'The database system: `etcd`, `patroni` for PostgreSQL, or `sentinel` for Redis and Valkey with a Sentinel in each pod. Members of etcd and Patroni must have the names of their pods.',
+      `The database system: \`etcd\`, \`patroni\` for PostgreSQL, or \`sentinel\` for Redis and Valkey with a Sentinel in each pod. Members of etcd and Patroni must have the names of their pods. For another database, ${WITHOUT_SYSTEM}.`,
     ),
   managedBy: z
     .string()

@@ -22,6 +22,7 @@ export const WATCHABLE = {
   holds: (target: Record<'apiVersion' | 'kind', string>) =>
     TYPES.includes(`${target.apiVersion} ${target.kind}`),
   text: TYPES.join(', '),
+  insteadOfNode: 'instead of a Node, target a DaemonSet that runs on it',
 };
 
 /** Schema of one of `HealingPolicy.spec.targets`. */
@@ -76,7 +77,7 @@ export const targetSchema = ruled(
     cel: `${WATCHABLE.cel('self')} || self.apiVersion != '${APPS}' && has(self.resourceName)`,
     holds: (target) =>
       WATCHABLE.holds(target) || (target.apiVersion !== APPS && target.resourceName !== undefined),
-    message: `\`apiVersion\` and \`kind\` must be one of ${WATCHABLE.text}; for \`autoscale\`, name one of any kind by its \`apiVersion\` and \`resourceName\``,
+    message: `\`apiVersion\` and \`kind\` must be one of ${WATCHABLE.text}; for \`autoscale\`, name one of any kind by its \`apiVersion\` and \`resourceName\`; ${WATCHABLE.insteadOfNode}`,
   },
   {
     cel: '!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)',

@@ -31,6 +31,10 @@ export const isCrashing = ({ detector, outage }: Evidence): boolean =>
 const isBackingOff = (record: HealingAction, evidence: Evidence): boolean =>
   isCrashing(evidence) && (keepsPods(record) || subjectKey(evidence) !== record.spec.workload.uid);
 
+/** A run that has failed or was missed stays so until the next one, however good the fix was. */
+const awaitsNextRun = ({ outage }: Evidence): boolean =>
+  outage?.reason === 'JobFailed' || outage?.reason === 'ScheduleMissed';
+
 /** Returns whether a fix is being verified, and a symptom has outlasted the time that the fix needs to end it. */
 export const hasNotHelped = (
   record: HealingAction,
@@ -53,6 +57,7 @@ export const hasNotHelped = (
       [evidence, ...own].some((each) => isBackingOff(record, each)) ? BACK_OFF_MS - settlingMs : 0,
     );
   return symptoms
+    .filter((each) => !awaitsNextRun(each))
     .filter(
       ({ detector }) => FAILURE_DETECTORS.includes(detector) || DELAY_DETECTORS.includes(detector),
     )

@@ -5,7 +5,7 @@ import { detectorOf, type HealingPolicy, type PolicyActionStep } from '../../api
 import { invariantTrigger, isRule } from '../../api/remediation-rule.ts';
 import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
 import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
-import { at, countAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { whyNoRunbook } from '../healing/actions/runbook/cron-job.ts';
 import { healthyFloor } from '../safety/healthy-floor.ts';
 import { type Finding, objectText } from './finding.ts';
@@ -32,11 +32,15 @@ const withoutRuns = ({ spec, step }: Subject) =>
   !spec.triggers.some((each) => step.triggers?.includes(each.name) && 'unavailable' in each) &&
   'only the trigger `unavailable` watches a Job or CronJob: use that, which fires when a run fails';
 
-const withoutCronJob = ({ step, find, hasCronJobs }: Subject) => {
+const withoutCronJob = ({ step, find, hasCronJobs, inventory }: Subject) => {
   const name = textAt(step, 'runbook', 'cronJob');
   if (name === '' || !hasCronJobs) return false;
   const cronJob = find('CronJob', name);
-  const why = cronJob ? whyNoRunbook(cronJob.raw) : 'is not among the objects of its namespace';
+  const { id, raw } = inventory.workload;
+  const target = { ...id, apiVersion: textAt(raw, 'apiVersion') };
+  const why = cronJob
+    ? whyNoRunbook(cronJob.raw, target)
+    : 'is not among the objects of its namespace';
   return why !== null && `CronJob ${name} ${why}`;
 };
 
@@ -80,7 +84,28 @@ const withoutSpareReplica = ({
   );
 };
 
-const CHECKS = [withoutTarget, withoutRuns, withoutCronJob, withoutInvariant, withoutSpareReplica];
+/** The alert of the Kubernetes mixin for an HPA that is at its maximum. */
+const HPA_MAXED_OUT = 'KubeHpaMaxedOut';
+
+const withoutRoomToScale = ({ step, spec }: Subject) => {
+  if (!('addReplicas' in step)) return false;
+  const isAtMaximum = spec.triggers
+    .filter(({ name }) => step.triggers?.includes(name))
+    .every((each) => listAt(each, 'alert', 'names').join() === HPA_MAXED_OUT);
+  return (
+    isAtMaximum &&
+    `${HPA_MAXED_OUT} fires at the HPA's \`maxReplicas\`, which \`addReplicas\` never exceeds: raise that maximum, or have a \`runbook\` raise it`
+  );
+};
+
+const CHECKS = [
+  withoutTarget,
+  withoutRuns,
+  withoutCronJob,
+  withoutInvariant,
+  withoutSpareReplica,
+  withoutRoomToScale,
+];
 
 /** A step is reported only if it can run on none of its workloads. Policies alone get notes: the rest may be elsewhere. */
 export const ruleFindings = (

@@ -113,6 +113,19 @@ it("backlog asks once for each occurrence of an untrusted alert, and raises an H
   expect(await after(40)).toEqual([2, 'AwaitingApproval']);
 });
 
+it('backlog names the HPA whose maximum keeps it from adding replicas', async () => {
+  const rules = await staged('backlog');
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
+  rules.stage.server.put(
+    { group: 'autoscaling', resource: 'horizontalpodautoscalers' },
+    { metadata: WEB, spec: { scaleTargetRef, minReplicas: 1, maxReplicas: 2 } },
+  );
+  expect((await rules.fire(BACKLOG).run(60)).incident).toMatchObject({
+    reason: 'Scaling',
+    message: expect.stringContaining('HorizontalPodAutoscaler web allows at most 2 replicas'),
+  });
+});
+
 it('cpu-throttling resizes every pod, no further than the ceiling', async () => {
   const adjust = ({ spec }: Json) => {
     spec.template.spec.containers[0].resources = {

@@ -3,7 +3,7 @@
 import type { Alert } from '../../../src/base/domain/telemetry/polled.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { cronJob } from '../../fixtures/runbook.ts';
-import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';
+import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts';
 import { RevertStage, WEB } from './revert-stage.ts';
 
 export const JOBS = { group: 'batch', resource: 'jobs' };
@@ -135,7 +135,14 @@ export class RuleStage {
       });
     server.update(JOBS, { namespace, name }, (job) => {
       job.status = {
-        conditions: [{ type: reason ? 'Failed' : 'Complete', status: 'True', reason }],
+        conditions: [
+          {
+            type: reason ? 'Failed' : 'Complete',
+            status: 'True',
+            reason,
+            lastTransitionTime: timestamp(this.stage.clock.wallMs()),
+          },
+        ],
       };
     });
     const { env } = spec.template.spec.containers[0];

@@ -46,6 +46,23 @@ describe('parseHealingPolicy', () => {
     ]);
   });
 
+  it.each([
+    ['`logText', { triggers: [{ name: 'a', newLogPattern: { match: 'broken pipe' } }] }],
+    ['`runbook`', { actions: [{ name: 'a', addReplicas: { maxReplicas: 4, keep: true } }] }],
+    ['a DaemonSet that', { targets: [{ name: 'a', kind: 'Node', selector: {} }] }],
+    [
+      'a DaemonSet that',
+      { targets: [{ name: 'a', apiVersion: 'v1', kind: 'Node', resourceName: 'a' }] },
+    ],
+    [
+      '`runbook`',
+      { targets: [{ name: 'a', kind: 'StatefulSet', selector: {}, quorum: { system: 'kafka' } }] },
+    ],
+  ])('names %s as the alternative to %j', (alternative, spec) => {
+    const [first] = objections({ ...smallPolicy, spec: { ...smallPolicy.spec, ...spec } });
+    expect(first).toContain(alternative);
+  });
+
   it('leaves empty what only the API server knows', () => {
     const parsed = read(smallPolicy);
     expect(parsed).toMatchObject({

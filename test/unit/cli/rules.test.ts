@@ -15,6 +15,7 @@ import * as past from '../offline/backtest/past.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const JOB = { runbook: { cronJob: 'fix' } };
+const MORE = { addReplicas: { maxReplicas: 4 } };
 const LEAK = { memoryLeak: {} };
 const FULL = { invariantViolated: { name: 'cache-has-space' } };
 
@@ -50,6 +51,12 @@ it.each([
   ['a rollback on a leak', [web, policy({ rollback: {} }, LEAK)], 0],
   ['a restart on a leak', [web, policy({ restartWorkload: {} }, LEAK)], 0],
   ['a leak and no replica to spare', [single, policy({ restartWorkload: {} }, LEAK)], 1],
+  ['more replicas on an alert', [web, policy(MORE, { alert: { names: ['Backlog'] } })], 0],
+  [
+    'more replicas than an HPA allows',
+    [web, policy(MORE, { alert: { names: ['KubeHpaMaxedOut'] } })],
+    1,
+  ],
   ['no CronJob', [web, policy(JOB)], 1],
   ['a CronJob that has not opted in', [web, policy(JOB), cronJob('')], 1],
   ['no InvariantSpec', [web, policy(JOB, FULL), cronJob()], 1],

@@ -1571,7 +1571,7 @@ spec:
                           minLength: 1
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                          description: "A suspended CronJob in the workload's namespace, with the annotation `homeostat.dev/runbook: Approve`, or `Auto` to allow a run without approval."
+                          description: "A CronJob in the workload's namespace, with the annotation `homeostat.dev/runbook: Approve`, or `Auto` to allow a run without approval. It must be suspended, unless it is the target, which is then run again."
                         anyOwner:
                           type: boolean
                           description: Lets mode Auto run it for a Job, a CronJob or the pods of another operator too. By default, that needs approval.

@@ -218,7 +218,7 @@ spec:
                               - etcd
                               - patroni
                               - sentinel
-                            description: "The database system: `etcd`, `patroni` for PostgreSQL, or `sentinel` for Redis and Valkey with a Sentinel in each pod. Members of etcd and Patroni must have the names of their pods."
+                            description: "The database system: `etcd`, `patroni` for PostgreSQL, or `sentinel` for Redis and Valkey with a Sentinel in each pod. Members of etcd and Patroni must have the names of their pods. For another database, leave `quorum` out, and write a rule with a `runbook` on its alerts."
                           managedBy:
                             type: string
                             minLength: 1
@@ -272,7 +272,7 @@ spec:
                       - rule: "!has(self.quorum) || !has(self.quorum.clusterName) || self.quorum.system in ['patroni', 'sentinel']"
                         message: "must have `quorum.system` patroni or sentinel for `quorum.clusterName`: remove the field, which no other database has"
                       - rule: (self.apiVersion + ' ' + self.kind) in ['apps/v1 Deployment', 'apps/v1 StatefulSet', 'argoproj.io/v1alpha1 Rollout', 'apps/v1 DaemonSet', 'batch/v1 CronJob', 'batch/v1 Job', 'v1 Pod'] || self.apiVersion != 'apps/v1' && has(self.resourceName)
-                        message: "`apiVersion` and `kind` must be one of apps/v1 Deployment, apps/v1 StatefulSet, argoproj.io/v1alpha1 Rollout, apps/v1 DaemonSet, batch/v1 CronJob, batch/v1 Job, v1 Pod; for `autoscale`, name one of any kind by its `apiVersion` and `resourceName`"
+                        message: "`apiVersion` and `kind` must be one of apps/v1 Deployment, apps/v1 StatefulSet, argoproj.io/v1alpha1 Rollout, apps/v1 DaemonSet, batch/v1 CronJob, batch/v1 Job, v1 Pod; for `autoscale`, name one of any kind by its `apiVersion` and `resourceName`; instead of a Node, target a DaemonSet that runs on it"
                       - rule: "!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)"
                         message: "must not exclude the workload that `resourceName` names: remove one of the two"
                   maxItems: 32
@@ -463,7 +463,7 @@ spec:
                           warnings:
                             type: boolean
                             description: Whether new warnings count too. By default, only errors count.
-                        description: Watches for log lines with a new pattern.
+                        description: Watches for log lines with a new pattern. For a known text, use `logText`.
                       race:
                         type: object
                         description: Watches for lost updates and check-then-act races. No action follows.
@@ -907,7 +907,7 @@ spec:
                             minLength: 1
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                            description: "A suspended CronJob in the workload's namespace, with the annotation `homeostat.dev/runbook: Approve`, or `Auto` to allow a run without approval."
+                            description: "A CronJob in the workload's namespace, with the annotation `homeostat.dev/runbook: Approve`, or `Auto` to allow a run without approval. It must be suspended, unless it is the target, which is then run again."
                           anyOwner:
                             type: boolean
                             description: Lets mode Auto run it for a Job, a CronJob or the pods of another operator too. By default, that needs approval.
@@ -939,7 +939,7 @@ spec:
                             description: Time between two increases. Defaults to 2m.
                         required:
                           - maxReplicas
-                        description: Adds replicas while one of the `triggers` of the step fires, and removes them when all have ended. With an HPA or ScaledObject, it raises the minimum of that.
+                        description: Adds replicas while one of the `triggers` of the step fires, and removes them when all have ended. With an HPA or ScaledObject, it raises the minimum of that. To keep replicas, scale with a `runbook` instead.
                       autoscale:
                         type: object
                         properties:
@@ -1642,7 +1642,7 @@ spec:
                 - rule: "!self.triggers.exists(t, has(t.quorumLoss) || has(t.networkPartition) || has(t.replicationFailure)) || self.targets.exists(target, has(target.quorum))"
                   message: "must have a target with `quorum` for `networkPartition` and the other quorum triggers: add `quorum: { system: etcd }`"
                 - rule: self.triggers.size() == 0 || self.targets.all(t, (t.apiVersion + ' ' + t.kind) in ['apps/v1 Deployment', 'apps/v1 StatefulSet', 'argoproj.io/v1alpha1 Rollout', 'apps/v1 DaemonSet', 'batch/v1 CronJob', 'batch/v1 Job', 'v1 Pod'])
-                  message: "must have one of apps/v1 Deployment, apps/v1 StatefulSet, argoproj.io/v1alpha1 Rollout, apps/v1 DaemonSet, batch/v1 CronJob, batch/v1 Job, v1 Pod in all `targets` to heal: other kinds are only scaled, by a policy without `triggers`"
+                  message: "must have one of apps/v1 Deployment, apps/v1 StatefulSet, argoproj.io/v1alpha1 Rollout, apps/v1 DaemonSet, batch/v1 CronJob, batch/v1 Job, v1 Pod in all `targets` to heal: other kinds are only scaled, by a policy without `triggers`; instead of a Node, target a DaemonSet that runs on it"
                 - rule: "!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == 'apps/v1' ? t.kind != 'DaemonSet' : has(t.resourceName) || t.kind == 'Rollout')"
                   message: "must not have `autoscale` for a DaemonSet, or for Jobs and Pods: move that target to another policy"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"

@@ -441,7 +441,7 @@ spec:
                               - etcd
                               - patroni
                               - sentinel
-                            description: "The database system: `etcd`, `patroni` for PostgreSQL, or `sentinel` for Redis and Valkey with a Sentinel in each pod. Members of etcd and Patroni must have the names of their pods."
+                            description: "The database system: `etcd`, `patroni` for PostgreSQL, or `sentinel` for Redis and Valkey with a Sentinel in each pod. Members of etcd and Patroni must have the names of their pods. For another database, leave `quorum` out, and write a rule with a `runbook` on its alerts."
                           managedBy:
                             type: string
                             minLength: 1

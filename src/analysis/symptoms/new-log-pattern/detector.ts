@@ -150,7 +150,7 @@ export const newLogPattern = defineSymptom({
         .optional()
         .describe('Whether new warnings count too. By default, only errors count.'),
     })
-    .describe('Watches for log lines with a new pattern.'),
+    .describe('Watches for log lines with a new pattern. For a known text, use `logText`.'),
   reference: 'He et al., "Drain: An Online Log Parsing Approach with Fixed Depth Tree", ICWS 2017',
   watch: ({ minLines = LINES, warnings }) =>
     new PatternWatch(minLines, warnings ? ['error', 'warning'] : ['error']),

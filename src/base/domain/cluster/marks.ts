@@ -37,6 +37,8 @@ export const WAIVERS_CONFIRMED = 'homeostat.dev/waivers-confirmed';
 export const CHART_POLICY = 'homeostat.dev/chart-policy';
 /** Annotation of a suspended CronJob: with exactly `Approve` or `Auto`, the highest mode in which a rule may run it. */
 export const RUNBOOK = 'homeostat.dev/runbook';
+/** Annotation of a runbook: the name of the CronJob whose work it does, so that its Job counts as a run of that. */
+export const RERUN_OF = 'homeostat.dev/rerun-of';
 /** Annotation that we set on a pod template to restart its pods. Its value names the HealingAction. */
 export const RESTARTED_BY = 'homeostat.dev/restarted-by';
 /** Namespace annotation: the most powerful mode that policies of this namespace may have. */

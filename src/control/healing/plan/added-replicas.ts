@@ -35,7 +35,7 @@ export const replicaRuleState = (
   );
   if (!hold?.status) return undefined;
 
-  const { held, changes, phase, mode = null, message } = hold.status;
+  const { held, changes, phase, mode = null, reason, message } = hold.status;
   const progress =
     held && held.value > held.before
       ? `the rule ${step.name} has raised the replicas from ${held.before} to ${held.value}`
@@ -49,6 +49,7 @@ export const replicaRuleState = (
   if (mayScale && waitedMs > durationMs(every) + durationMs(policy.spec.verify.window))
     return { reason: 'Ineffective', message: `${progress}, but the problem goes on: ${message}` };
 
-  const needsNoDetail = phase === 'Holding' || phase === 'Watching';
+  // A rule that has seen its trigger and still only watches is at a maximum, which the message names.
+  const needsNoDetail = phase === 'Holding' || (phase === 'Watching' && reason !== 'Triggered');
   return { reason: 'Scaling', message: needsNoDetail ? progress : `${progress}: ${message}` };
 };

@@ -155,11 +155,11 @@ const wanted = (
     (nowMs - changedAtMs(status) < durationMs(rule.every ?? '2m') || areStarting(facts));
   const more = Math.min(max, present + (rule.by ?? present));
   const to = isEarly || more <= present ? Math.max(usual, Math.min(from, max)) : more;
-  return {
-    to,
-    reason: 'Triggered',
-    message: `the ${firing.cause} fires, and the maximum is ${max} replicas`,
-  };
+  const limit =
+    max < rule.maxReplicas
+      ? `${owner.text} allows at most ${max} replicas: to get ${rule.maxReplicas}, raise its maximum`
+      : `the maximum is ${max} replicas (\`addReplicas.maxReplicas\`)`;
+  return { to, reason: 'Triggered', message: `the ${firing.cause} fires, and ${limit}` };
 };
 
 export const proposeForRule = (

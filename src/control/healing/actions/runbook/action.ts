@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The action `runbook` runs a Job that the user has written, as the template of a suspended CronJob. Only a rule
+ * The action `runbook` runs a Job that the user has written, as the template of a CronJob. Only a rule
  * starts it, which is a step of a policy that names its triggers. The executor creates the Job, outcome.ts follows it
  * to its end, and the action has helped if the trigger then stops firing.
  */
@@ -20,15 +20,15 @@ import {
   type Precondition,
 } from '../../execute/action.ts';
 import { RULE_GUARDS } from '../../execute/rule/guards.ts';
-import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { confirmedObject } from '../../execute/rule/subject.ts';
-import { allowedMode, digestOf, jobFrom, programText, whyNoRunbook } from './cron-job.ts';
+import { allowedMode, digestOf, isRerun, jobFrom, programText, whyNoRunbook } from './cron-job.ts';
 import { findByName, follows, listOfOne, settle } from './outcome.ts';
+import { rerunReads, verifyRunbook, whyRunsOverlap } from './rerun.ts';
 
 const params = z
   .object({
     cronJob: objectNameSchema.describe(
-      `A suspended CronJob in the workload's namespace, with the annotation \`${RUNBOOK}: Approve\`, or \`Auto\` to allow a run without approval.`,
+      `A CronJob in the workload's namespace, with the annotation \`${RUNBOOK}: Approve\`, or \`Auto\` to allow a run without approval. It must be suspended, unless it is the target, which is then run again.`,
     ),
     anyOwner: z
       .boolean()
@@ -95,15 +95,22 @@ const preconditions: readonly Precondition<Params>[] = [
   },
   {
     title:
-      'Does the CronJob exist, has it opted in, is it suspended, and does it keep the summary out of its commands?',
+      'Does the CronJob exist, has it opted in, is it suspended or the target, and does it keep the summary out of its commands?',
     reason: 'Protected',
     objection: (facts) =>
       aboutCronJob(
         facts,
         cronJobOf(facts)
-          ? whyNoRunbook(cronJobOf(facts))
+          ? whyNoRunbook(cronJobOf(facts), facts.workload.ref)
           : 'does not exist: create it, or correct `runbook.cronJob`',
       ),
+  },
+  {
+    title:
+      'If the Job does the work of a CronJob, is no other run of that active or due meanwhile?',
+    reason: 'TargetBusy',
+    objection: (facts) =>
+      isRerun(cronJobOf(facts), facts.workload.ref) ? whyRunsOverlap(facts) : null,
   },
   {
     title: 'Does the step still name the CronJob, and is its template the one that was planned?',
@@ -124,7 +131,7 @@ const preconditions: readonly Precondition<Params>[] = [
  */
 export const runbook: Action<'runbook', Params> = {
   id: 'runbook',
-  title: 'Runs a Job of your own, made from a suspended CronJob.',
+  title: 'Runs a Job of your own, made from a CronJob.',
   fits: 'Nothing by itself: only a rule runs it, when a trigger that it names fires.',
   treats: 'Pod',
   propose: () => [],
@@ -136,15 +143,20 @@ export const runbook: Action<'runbook', Params> = {
   ],
   grantedBy: 'the value `runbooks.namespaces`',
   reads: () => ({}),
-  dependencies: ({ workload, params: { cronJob } }) => ({
-    cronJobs: listOfOne(CRON_JOBS, workload.ref.namespace, cronJob),
-  }),
+  dependencies: (facts) => {
+    const { ref } = facts.workload;
+    return {
+      cronJobs: listOfOne(CRON_JOBS, ref.namespace, facts.params.cronJob),
+      ...(isRerun(cronJobOf(facts), ref) && rerunReads(ref)),
+    };
+  },
   guards: { ...RULE_GUARDS, othersWishes: { exempt: 'because Homeostat evicts no pod for it' } },
   preconditions,
   asRule: {
     effect: (facts) =>
       `starts a Job, which cannot be predicted or undone, from CronJob ${facts.params.cronJob} (${programText(cronJobOf(facts))}), whose command \`kubectl describe cronjob/${facts.params.cronJob} -n ${facts.workload.ref.namespace}\` shows`,
     risks,
+    verify: verifyRunbook,
   },
   predict: ({ peers: pods, workload: { desiredReplicas } }) => [
     { pods, desiredReplicas },
@@ -180,6 +192,6 @@ export const runbook: Action<'runbook', Params> = {
     at(job, 'metadata', 'labels', STARTED_BY) === jobNameOf(intent) ? 'done' : 'notDone',
   follows,
   settle,
-  verify: verifyTrigger,
+  verify: verifyRunbook,
   undo: { reason: 'What a Job does cannot be predicted or undone.' },
 };

@@ -2,12 +2,13 @@
 /** What makes a CronJob a runbook, and the Job that is made from it. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { RUNBOOK, STARTED_BY } from '../../../../base/domain/cluster/marks.ts';
-import { CRON_JOBS, JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import { RERUN_OF, RUNBOOK, STARTED_BY } from '../../../../base/domain/cluster/marks.ts';
+import { CRON_JOBS, isBatch, JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
 import type { AlertObject } from '../../../../base/domain/evidence/alert.ts';
 import { digestWith } from '../../../../base/domain/runtime/hash-name.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
-import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, countAt, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
 /** The only environment variable of the Job that contains free text. */
@@ -25,12 +26,33 @@ const containersOf = (cronJob: unknown): readonly unknown[] =>
 export const allowedMode = (cronJob: unknown): string =>
   textAt(cronJob, 'metadata', 'annotations', RUNBOOK);
 
-/** Says why the CronJob cannot be a runbook, as a clause about it; `null` if it can. */
-export const whyNoRunbook = (cronJob: unknown): string | null => {
+type Target = Pick<WorkloadRef, 'apiVersion' | 'kind' | 'name'>;
+
+export const isCronJob = (target: Target): boolean =>
+  isBatch(target) && target.kind === CRON_JOBS.kind;
+
+const isTarget = (cronJob: unknown, target: Target): boolean =>
+  isCronJob(target) && target.name === at(cronJob, 'metadata', 'name');
+
+/**
+ * Returns whether the runbook does the work of its target: it is that CronJob, or its annotation names it. The exit
+ * code of any other runbook says nothing about that work.
+ */
+export const isRerun = (cronJob: unknown, target: Target): boolean =>
+  isTarget(cronJob, target) ||
+  (isCronJob(target) && target.name === at(cronJob, 'metadata', 'annotations', RERUN_OF));
+
+/** Says why the CronJob cannot be a runbook for a target, as a clause about it; `null` if it can. */
+export const whyNoRunbook = (cronJob: unknown, target: Target): string | null => {
   if (!['Approve', 'Auto'].includes(allowedMode(cronJob)))
     return `has not opted in: annotate it with \`${RUNBOOK}: Approve\``;
-  if (at(cronJob, 'spec', 'suspend') !== true)
-    return 'runs on its own schedule: set its `spec.suspend` to true';
+  if (at(cronJob, 'spec', 'suspend') !== true && !isTarget(cronJob, target))
+    return 'runs on its own schedule, and is not the target: set its `spec.suspend` to true';
+  const pods = ['completions', 'parallelism'].map((field) =>
+    countAt(templateOf(cronJob), 1, 'spec', field),
+  );
+  if (isRerun(cronJob, target) && Math.max(...pods) > 1)
+    return `needs several pods for a run, but a runbook gets one: write a runbook that does the work in one pod, and annotate it with \`${RERUN_OF}: ${target.name}\``;
   return JSON.stringify(containersOf(cronJob)).includes(`$(${SUMMARY})`)
     ? `has \`$(${SUMMARY})\`, which lets Kubernetes paste text from telemetry into a command: read the variable in the program instead`
     : null;
@@ -73,13 +95,33 @@ const variablesOf = (
     value: value.replace(/\p{C}/gu, ' ').replaceAll('$', () => '$$'),
   }));
 
+export const timeoutMsOf = ({ record, nowMs }: Pick<ActionFacts, 'record' | 'nowMs'>): number =>
+  record.spec ? durationMs(record.spec.limits.timeout) : record.untilMs - nowMs;
+
+/**
+ * The Job needs an owner, or Argo CD would prune it. A runbook is not made its controller, because it would then delete
+ * the Job by its history limits. The target of a rerun is, as with `kubectl create job --from`: Kubernetes then records
+ * the success in the target's status, where it outlasts the Job.
+ */
+const ownersOf = (cronJob: unknown, target: WorkloadRef) => {
+  const type = { apiVersion: 'batch/v1', kind: CRON_JOBS.kind };
+  const runbook = {
+    ...type,
+    name: textAt(cronJob, 'metadata', 'name'),
+    uid: textAt(cronJob, 'metadata', 'uid'),
+  };
+  if (!isRerun(cronJob, target)) return [runbook];
+  const controller = { ...type, name: target.name, uid: target.uid, controller: true };
+  return isTarget(cronJob, target) ? [controller] : [controller, runbook];
+};
+
 /**
  * Builds the Job. It gets one pod and one attempt whatever the template says, because only the guards may allow a
  * second run.
  */
 export const jobFrom = (
   cronJob: unknown,
-  { record, nowMs }: Pick<ActionFacts, 'record' | 'nowMs'>,
+  { record, nowMs, workload }: Pick<ActionFacts, 'record' | 'nowMs' | 'workload'>,
   object?: AlertObject,
 ) => {
   const template = templateOf(cronJob);
@@ -98,7 +140,6 @@ export const jobFrom = (
         ...variables,
       ],
     }));
-  const timeoutMs = record.spec ? durationMs(record.spec.limits.timeout) : record.untilMs - nowMs;
   return {
     apiVersion: 'batch/v1',
     kind: JOBS.kind,
@@ -106,21 +147,12 @@ export const jobFrom = (
       name: record.name,
       labels: { ...textsAt(template, 'metadata', 'labels'), [STARTED_BY]: record.name },
       annotations: textsAt(template, 'metadata', 'annotations'),
-      // The Job needs an owner, or Argo CD would prune it. The CronJob is not made its controller, because it would
-      // then delete the Job by its history limits.
-      ownerReferences: [
-        {
-          apiVersion: 'batch/v1',
-          kind: CRON_JOBS.kind,
-          name: textAt(cronJob, 'metadata', 'name'),
-          uid: textAt(cronJob, 'metadata', 'uid'),
-        },
-      ],
+      ownerReferences: ownersOf(cronJob, workload.ref),
     },
     spec: {
       backoffLimit: 0,
       activeDeadlineSeconds: Math.min(
-        Math.ceil(timeoutMs / 1_000),
+        Math.ceil(timeoutMsOf({ record, nowMs }) / 1_000),
         Number(at(template, 'spec', 'activeDeadlineSeconds') ?? Infinity),
       ),
       ttlSecondsAfterFinished: KEPT_SECONDS,

@@ -14,6 +14,8 @@ import { cronJob } from '../../../../../fixtures/runbook.ts';
 import type { Json } from '../../../../../soak/cluster/objects.ts';
 import { askedText } from '../why-ask.ts';
 
+const workload: Json = { ref: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'fix' } };
+
 const jobFor = (summary: string) => {
   const named = { name: 'a', namespace: 'a', kind: 'a' };
   const spec: Json = {
@@ -23,7 +25,7 @@ const jobFor = (summary: string) => {
     cause: { trigger: 'a', summary },
     limits: { timeout: '2m' },
   };
-  return jobFrom(cronJob(), { record: { name: 'a', untilMs: 0, spec }, nowMs: 0 }).spec;
+  return jobFrom(cronJob(), { record: { name: 'a', untilMs: 0, spec }, nowMs: 0, workload }).spec;
 };
 
 it('runs one pod once, with a deadline, whatever the template says', () => {
@@ -58,9 +60,9 @@ it.each<[string, (each: Json) => unknown]>([
   ],
 ])('refuses a CronJob that %s', (_, edit) => {
   const each = cronJob();
-  expect(whyNoRunbook(each)).toBeNull();
+  expect(whyNoRunbook(each, workload.ref)).toBeNull();
   edit(each);
-  expect(whyNoRunbook(each)).not.toBeNull();
+  expect(whyNoRunbook(each, workload.ref)).not.toBeNull();
 });
 
 it.each([
@@ -80,10 +82,11 @@ it.each([
 it('gives the Job an owner, since Argo CD prunes what has only the labels of its application', () => {
   const each = cronJob();
   each.metadata.uid = 'u';
-  expect(jobFrom(each, { record: { name: 'a', untilMs: 0 }, nowMs: 0 }).metadata).toHaveProperty(
-    'ownerReferences',
-    [{ apiVersion: 'batch/v1', kind: 'CronJob', name: 'fix', uid: 'u' }],
-  );
+  expect(
+    jobFrom(each, { record: { name: 'a', untilMs: 0 }, nowMs: 0, workload }).metadata,
+  ).toHaveProperty('ownerReferences', [
+    { apiVersion: 'batch/v1', kind: 'CronJob', name: 'fix', uid: 'u' },
+  ]);
 });
 
 const RUNS = { running: {} };
