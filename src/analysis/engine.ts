@@ -31,7 +31,7 @@ import { ExceededShares } from './core/exceeded-shares.ts';
 import type { Hooks } from './core/module.ts';
 import { PodDirectory } from './core/pod-directory.ts';
 import { Stores } from './core/stores.ts';
-import { GraphStore, type TraceLimits } from './graph/graph-store.ts';
+import { GraphStore, type SpanHooks, type TraceLimits } from './graph/graph-store.ts';
 import { type MetricLimits, MetricStore } from './metrics/metric-store.ts';
 import type { SourceOptions } from './proxies/module.ts';
 import { QueueStore } from './queues/queue-store.ts';
@@ -67,7 +67,7 @@ export class AnalysisEngine {
   readonly #stores = new Stores();
   readonly use = this.#stores.use;
   readonly #modules: readonly Hooks[];
-  readonly #spanHooks: Pick<Hooks, 'senders' | 'span'>;
+  readonly #spanHooks: SpanHooks;
   readonly #answers: Answers;
   readonly #triggers: Triggers;
   /** Items that were stored, at least in part, in a window or a series. */
@@ -84,11 +84,11 @@ export class AnalysisEngine {
     const readers = this.#modules.filter(({ senders, span }) => senders ?? span);
     let spanHooks: NonNullable<Hooks['span']>[] = [];
     this.#spanHooks = {
-      senders: (senders, nowMs) => {
+      senders: (senders, nowMs, batch) => {
         spanHooks = [];
         for (const each of readers) {
           each.senders?.(senders, nowMs);
-          if (each.span && each.wantsSpans?.() !== false) spanHooks.push(each.span);
+          if (each.span && each.wantsSpans?.(batch) !== false) spanHooks.push(each.span);
         }
       },
       span: (span) => {

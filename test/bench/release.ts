@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Compares this checkout with an earlier release in one run: the CPU time of ingestion with all triggers, and the
- * memory of ten thousand pods. Exits with 1 if either has grown by more than two runs of the same code differ.
+ * memory of ten thousand pods. Exits with 1 if the CPU time has grown at all, or the memory by more than two runs of
+ * the same code differ.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpus, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startWatchdog } from '../rig/control-plane/watchdog.ts';
 import { ensureBinaries } from '../rig/toolchain/ensure-binaries.ts';
@@ -20,7 +21,7 @@ import { acceptOldSamples } from './scale/memory-figures.ts';
 const ROOT = join(import.meta.dirname, '../..');
 /** Fixed, so that small increases cannot add up from one release to the next. */
 const BASELINE = 'e83616e';
-const ALLOWED = { cpu: 1.1, memory: 1.05 } as const;
+const ALLOWED = { cpu: 1, memory: 1.05 } as const;
 const PARTS = Object.keys(ALLOWED);
 
 const flags = benchFlags({
@@ -74,6 +75,9 @@ const memoryMib = async (program: string): Promise<number> => {
 const tools = await ensureBinaries(['otlp-bench', 'kube-apiserver'], {
   onProgress: printProgress(process.stderr),
 });
+console.log(
+  `conditions: ${cpus().length} x ${cpus()[0]?.model.trim()}, Node ${process.versions.node}, load average ${loadavg()[0]?.toFixed(1)}`,
+);
 const watchdog = startWatchdog(mkdtempSync(join(tmpdir(), 'homeostat-release-')));
 try {
   const released = await buildRelease(flags.release, join(watchdog.folder, 'release'));

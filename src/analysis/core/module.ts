@@ -14,7 +14,7 @@ import type { Detector } from './detector.ts';
 import type { DropCounts } from './drop-reason.ts';
 import type { PodChange } from './pod-directory.ts';
 import type { SavedState } from './saved-state.ts';
-import type { Sender, Span } from './span.ts';
+import type { Sender, Span, SpanBatchTraits } from './span.ts';
 import type { Use } from './stores.ts';
 
 export interface Module<Options = { readonly seed?: number }> {
@@ -35,7 +35,7 @@ export interface Hooks {
   /** Called before the spans of a batch, so that a module can cache lookups by `span.sender.index`. */
   senders?(senders: readonly Sender[], nowMs: UnixMs): void;
   /** Called after `senders`. False: `span` would ignore all of this batch, and is not called. */
-  wantsSpans?(): boolean;
+  wantsSpans?(batch: SpanBatchTraits): boolean;
   /** Called once for each span, however often the span is sent. Must not throw. */
   span?(span: Span): void;
   /** Called about once a second, also when no telemetry arrives. */

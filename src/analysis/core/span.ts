@@ -13,6 +13,7 @@ import {
   type LogLine,
   PEER_KIND,
   type Relayed,
+  SPAN_KIND,
   SPAN_STATUS,
   SPAN_TRAIT,
   type SpanRows,
@@ -316,6 +317,19 @@ export class Span implements SpanIds {
     return symbol === 0 ? '' : this.#rows.name(symbol);
   }
 }
+
+/** What lets a module skip a whole batch. One pass over the columns costs far less than a call for each span. */
+export interface SpanBatchTraits {
+  /** Some span sends or receives a message. */
+  readonly hasMessages: boolean;
+}
+
+export const traitsOf = ({ rows, kind, peerKind }: SpanRows): SpanBatchTraits => {
+  for (let row = 0; row < rows; row += 1)
+    if (kind[row]! >= SPAN_KIND.producer || peerKind[row] === PEER_KIND.source)
+      return { hasMessages: true };
+  return { hasMessages: false };
+};
 
 export const idsOfLine = ({ ids, row }: LogLine): SpanIds | null =>
   ids && { id: idAt(ids.spanId, row), traceWord: (at) => ids.traceId[4 * row + at]! };

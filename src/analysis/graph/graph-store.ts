@@ -19,7 +19,7 @@ import {
 import type { Hooks } from '../core/module.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { withReserve } from '../core/quota.ts';
-import { type Sender, Span } from '../core/span.ts';
+import { type Sender, Span, type SpanBatchTraits, traitsOf } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import { Calls } from './calls.ts';
@@ -88,6 +88,10 @@ export interface TraceOptions {
   readonly pods: Pick<PodDirectory, 'podUid' | 'containersOf' | 'tenantOf'>;
   /** Counts the requests of pods; if missing, they are not counted. */
   readonly requests?: RequestLedger;
+}
+
+export interface SpanHooks extends Pick<Hooks, 'span'> {
+  senders?(senders: readonly Sender[], nowMs: UnixMs, batch: SpanBatchTraits): void;
 }
 
 export class GraphStore {
@@ -199,12 +203,7 @@ export class GraphStore {
   }
 
   /** Counts the spans of a batch and passes the new ones to the hooks. Never throws. @returns how many were new */
-  apply(
-    spans: SpanRows,
-    nowMs: UnixMs,
-    hooks: Pick<Hooks, 'senders' | 'span'> = {},
-    relayed?: Batch['relayed'],
-  ): number {
+  apply(spans: SpanRows, nowMs: UnixMs, hooks: SpanHooks = {}, relayed?: Batch['relayed']): number {
     this.#begin(nowMs);
     const before = this.#spans;
     this.#ring.load(spans);
@@ -212,7 +211,7 @@ export class GraphStore {
     this.#peers.begin(spans);
     const span = this.#span;
     const senders = this.#readSenders(spans);
-    hooks.senders?.(senders, nowMs);
+    hooks.senders?.(senders, nowMs, traitsOf(spans));
     span.begin(spans, senders, relayed);
     this.#requests.begin(spans, span, senders, nowMs);
     for (let row = 0; row < spans.rows; row += 1) {

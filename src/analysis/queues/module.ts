@@ -16,6 +16,7 @@ export const queues: Module = {
       stores: [store, polled],
       batch: (batch, nowMs) => store.ingest(batch, nowMs),
       senders: (senders, nowMs) => store.takeSenders(senders, nowMs),
+      wantsSpans: ({ hasMessages }) => hasMessages,
       span: (span) => store.takeSpan(span),
       expire: (nowMs) => store.expire(nowMs),
       queries: {

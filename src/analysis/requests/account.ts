@@ -104,6 +104,8 @@ export class Account implements ServingPod {
   #nowMs: UnixMs = 0;
   #traffic: Traffic | null = null;
   #load: BatchLoad | null = null;
+  #requests: RequestSources | undefined;
+  #responses: Responses | undefined;
   /** Requests to probe paths beyond what the probes explain, as of `atMs`. */
   #surplus = { requests: 0, atMs: 0 };
 
@@ -168,7 +170,8 @@ export class Account implements ServingPod {
     if (nowMs - timeMs > MAX_DELAY_MS) this.lateMs = nowMs;
     else this.clock.noteDelay(nowMs - timeMs, nowMs);
     if (nowMs - timeMs >= KEPT_MS) return;
-    const sources = this.sourcesOf(familyOf(span.kind), nowMs);
+    const isServer = span.kind === SPAN_KIND.server;
+    const sources = isServer ? this.#requestSources() : this.sourcesOf('messages', nowMs);
     const store = sources.spans;
     const counts = isRequest(span.requestKind);
     const weight = counts ? span.weight : 0;
@@ -176,7 +179,7 @@ export class Account implements ServingPod {
     store.hasStatus = true;
     if (counts) {
       store.addRequest(timeMs, weight, span.isFailed, isStream);
-      if (span.kind === SPAN_KIND.server) this.#addResponse(span.responseCode, timeMs);
+      if (isServer) this.#addResponse(span.responseCode, timeMs);
       const durations = store.durationsAt(timeMs, this.group.durationsMs(nowMs));
       (isStream ? durations.streams : durations.work).addDuration(span.durationNs, weight);
     } else store.add(timeMs, timeMs, REPORT);
@@ -190,6 +193,8 @@ export class Account implements ServingPod {
   end(): void {
     this.#load?.flush();
     this.#load = null;
+    this.#requests = undefined;
+    this.#responses = undefined;
   }
 
   /** Corrects the counts when another span adds information about a request. */
@@ -203,12 +208,16 @@ export class Account implements ServingPod {
     if (isUsableAsLoad(sources)) this.#load?.add(stampMs, by.requests ?? 0);
   }
 
+  #requestSources(): RequestSources {
+    this.#requests ??= this.sourcesOf('requests', this.#nowMs);
+    return this.#requests;
+  }
+
   /** Sampling weights are ignored, since the number of spans decides what may be chance. */
   #addResponse(status: number, atMs: UnixMs): void {
-    if (status >= 100)
-      this.group
-        .responsesOf('spans', this.#nowMs)
-        ?.add({ status, count: 1, fromMs: atMs, toMs: atMs });
+    if (status < 100) return;
+    this.#responses ??= this.group.responsesOf('spans', this.#nowMs);
+    this.#responses?.add({ status, count: 1, fromMs: atMs, toMs: atMs });
   }
 
   readonly #passOn = (exported: CountedExport, uncounted: number | null, nowMs: UnixMs): void => {

@@ -39,6 +39,9 @@ import { KEPT_MS } from './request-counts.ts';
 import { Route } from './routes.ts';
 import type { RequestSources } from './sources.ts';
 
+/** A power of two. */
+const RECENT_IDS = 1_024;
+
 const NO_REQUESTS: MeasuredRequests = {
   kind: 'none',
   outcome: 'unknown',
@@ -60,6 +63,8 @@ export class RequestLedger {
   readonly #readers: RequestConsumers;
   readonly #accounts = new Map<string, Account>();
   readonly #byId = new Map<number, Account>();
+  /** A cache of `#byId` by the lowest bits of the id: it is read several times for each call between pods. */
+  readonly #recent = Array.from<Account | undefined>({ length: RECENT_IDS });
   readonly #groups = new Map<string, AccountGroup>();
   /** Pods that have not yet been seen Ready. */
   readonly #starting = new Set<string>();
@@ -130,7 +135,12 @@ export class RequestLedger {
   }
 
   withId(id: number): Account | undefined {
-    return this.#byId.get(id);
+    const slot = id & (RECENT_IDS - 1);
+    const recent = this.#recent[slot];
+    if (recent?.id === id) return recent;
+    const account = this.#byId.get(id);
+    if (account !== undefined) this.#recent[slot] = account;
+    return account;
   }
 
   /** Finds or opens the account of a pod; `null`: the API server has no such pod. */
@@ -248,6 +258,7 @@ export class RequestLedger {
       if (Math.abs(nowMs - (account.goneMs ?? 0)) < KEPT_MS / 2) break;
       this.#gone.delete(account);
       this.#byId.delete(account.id);
+      this.#recent[account.id & (RECENT_IDS - 1)] = undefined;
       this.#leave(account);
     }
   }

@@ -28,6 +28,7 @@ export const requests: Module = {
         traffic.take(metrics, nowMs);
       },
       senders: (senders, nowMs) => traffic.takeSenders(senders, nowMs),
+      wantsSpans: () => traffic.readsStatements,
       span: (span) => traffic.takeSpan(span),
       expire: (nowMs) => {
         ledger.expire(nowMs);

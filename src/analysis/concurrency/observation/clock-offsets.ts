@@ -15,25 +15,33 @@ const PERIOD_MS = 150_000;
 /** With fewer calls, all of them may have been delayed. */
 const MIN_CALLS = 20;
 
-interface Period {
+export interface Period {
   readonly sinceMs: UnixMs;
   leastMs: number;
   calls: number;
 }
 
+export const addCall = (period: Period, gapMs: number): void => {
+  period.leastMs = Math.min(period.leastMs, gapMs);
+  period.calls += 1;
+};
+
 export class ClockOffsets {
   readonly #periods = new Map<string, Period[]>();
 
-  /** @param gapMs how long after the caller's span the pod's span started */
-  note(podUid: string, gapMs: number, nowMs: UnixMs): void {
+  /**
+   * @param gapMs how long after the caller's span the pod's span started
+   * @returns the period, for {@link addCall} with further calls of the same time
+   */
+  note(podUid: string, gapMs: number, nowMs: UnixMs): Period {
     const newest = this.#periods.get(podUid)?.[0];
     if (newest !== undefined && Math.abs(nowMs - newest.sinceMs) < PERIOD_MS) {
-      newest.leastMs = Math.min(newest.leastMs, gapMs);
-      newest.calls += 1;
-    } else {
-      const period = { sinceMs: nowMs, leastMs: gapMs, calls: 1 };
-      this.#periods.set(podUid, newest === undefined ? [period] : [period, newest]);
+      addCall(newest, gapMs);
+      return newest;
     }
+    const period = { sinceMs: nowMs, leastMs: gapMs, calls: 1 };
+    this.#periods.set(podUid, newest === undefined ? [period] : [period, newest]);
+    return period;
   }
 
   /** Upper bound on how far a pod's clock is ahead of its callers'; negative if behind, `null` if unknown. */

@@ -15,7 +15,7 @@ import { SPAN_KIND, SPAN_TRAIT } from '../../../base/domain/telemetry/telemetry.
 import { OnDemand } from '../../core/on-demand.ts';
 import type { Sender, Span } from '../../core/span.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';
-import { ClockOffsets } from './clock-offsets.ts';
+import { addCall, ClockOffsets, type Period } from './clock-offsets.ts';
 import { MemoryQuota } from './memory-quota.ts';
 import type { DatabaseStep, ObservedRequest } from './observed.ts';
 import { type CalleeOf, SpanReader } from './span-reader.ts';
@@ -61,6 +61,8 @@ export class ObservationStore {
   readonly #workloads = new OnDemand<string, WorkloadRequests>(UNREAD_MS);
   /** The senders of the current batch; `null` for one that is not observed. */
   #senders: readonly (ObservedPod | null)[] = [];
+  /** The periods of the pods that the current batch has called. Looking them up by uid compares texts. */
+  #called = new Map<ContainerRef, Period>();
   #nowMs: UnixMs = 0;
 
   constructor(options: ConcurrencyOptions, calleeOf: CalleeOf) {
@@ -96,13 +98,18 @@ export class ObservationStore {
   }
 
   /** Records how long after the caller's span the callee's started. Calls across namespaces are ignored. */
-  noteCall(caller: ContainerRef, { pod, workload }: ContainerRef, gapMs: number): void {
+  noteCall(caller: ContainerRef, callee: ContainerRef, gapMs: number): void {
+    const { pod, workload } = callee;
     if (caller.pod.namespace !== pod.namespace || caller.pod.uid === pod.uid) return;
-    if (this.#workloads.peek(workload?.uid ?? '')) this.clocks.note(pod.uid, gapMs, this.#nowMs);
+    const period = this.#called.get(callee);
+    if (period !== undefined) addCall(period, gapMs);
+    else if (this.#workloads.peek(workload?.uid ?? ''))
+      this.#called.set(callee, this.clocks.note(pod.uid, gapMs, this.#nowMs));
   }
 
   takeSenders(senders: readonly Sender[], nowMs: UnixMs): void {
     this.#nowMs = nowMs;
+    this.#called = new Map();
     this.#senders = senders.map(({ claim, language, pod: facts }) => {
       const workload = this.#workloads.peek(facts?.ref.workload?.uid ?? '');
       if (facts === undefined || workload === undefined) return null;

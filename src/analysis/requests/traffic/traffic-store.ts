@@ -64,6 +64,11 @@ export class TrafficStore {
     this.#targets = senders.map(({ podUid }) => this.#statementsOf(podUid ?? ''));
   }
 
+  /** Whether any sender of the current batch has its statements read. */
+  get readsStatements(): boolean {
+    return this.#targets.some((target) => target !== null);
+  }
+
   /** Counts a span that reports a statement. */
   takeSpan(span: Span): void {
     const target = span.isDatabaseCall && this.#targets[span.sender.index];

@@ -34,8 +34,10 @@ export class WantedKeys {
   readonly #slots: number[];
   readonly #mask: number;
   readonly #multiplier: number;
-  /** For each key: its id, its length, its last four bytes, and the others. Plain arrays need fewer checks than typed ones. */
+  /** For each key: its id, its length, its last and first four bytes, and its place in `#middles`. Plain arrays need fewer checks than typed ones. */
   readonly #words = [0];
+  /** The bytes in between, eight to a double. A name has neither the bits of a NaN nor eight NULs, so `===` compares bytes. */
+  readonly #middles: number[] = [];
 
   constructor(names: readonly string[], texts: readonly string[]) {
     const symbolic = new Set(names);
@@ -59,7 +61,9 @@ export class WantedKeys {
       while (this.#slots[slot] !== 0) slot = (slot + 1) & this.#mask;
       this.#slots[slot] = this.#words.length;
       this.#words.push(index + 1, length, tailWord(view, 0, length), headWord(view, 0, length));
-      for (let pos = 4; pos < length - 4; pos += 4) this.#words.push(view.getInt32(pos, true));
+      this.#words.push(this.#middles.length);
+      for (let pos = 4; pos < length - 4; pos += 8)
+        this.#middles.push(view.getFloat64(Math.min(pos, length - 8), true));
     }
   }
 
@@ -78,12 +82,15 @@ export class WantedKeys {
       if (start === 0) return 0;
       if (words[start + 1] !== length || words[start + 2] !== tail || words[start + 3] !== head)
         continue;
-      const last = offset + length - 4;
-      let pos = offset + 4;
-      for (let at = start + 4; pos < last && words[at] === view.getInt32(pos, true); at += 1)
-        pos += 4;
-      if (pos >= last) return words[start]!;
+      if (this.#hasMiddle(view, offset, offset + length, words[start + 4]!)) return words[start]!;
     }
+  }
+
+  #hasMiddle(view: DataView, offset: number, end: number, first: number): boolean {
+    const middles = this.#middles;
+    for (let pos = offset + 4, at = first; pos < end - 4; pos += 8, at += 1)
+      if (middles[at] !== view.getFloat64(Math.min(pos, end - 8), true)) return false;
+    return true;
   }
 }
 

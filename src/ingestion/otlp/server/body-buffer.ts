@@ -12,6 +12,9 @@ const FIRST_STEP_BYTES = 65_536;
  */
 const SECOND_STEP_BYTES = 2 ** 20;
 
+/** Filling it with zeros would write each body twice. `take` hands over only the bytes that were written. */
+const unfilled = (bytes: number): Uint8Array<ArrayBuffer> => Buffer.allocUnsafeSlow(bytes);
+
 /**
  * A body while it arrives. Memory and budget are taken in steps, as the bytes come: a length that is
  * only declared must not keep others out.
@@ -28,7 +31,7 @@ export class BodyBuffer {
     this.reservation = reservation;
     this.#context = context;
     this.#most = most;
-    this.#body = new Uint8Array(Math.min(FIRST_STEP_BYTES, most));
+    this.#body = unfilled(Math.min(FIRST_STEP_BYTES, most));
   }
 
   /** Makes a buffer for a body of the declared length, or of any within the limit; or says why not. */
@@ -59,9 +62,11 @@ export class BodyBuffer {
       const step = Math.max(SECOND_STEP_BYTES, this.#body.length * 2, needed);
       const size = Math.min(this.#most, step);
       if (!this.reservation.grow(size - this.#body.length)) return this.#context.overBudget();
-      // Moved rather than copied by hand: what it grows out of is given back at once, not by a
-      // collection, and many of those would be major ones.
-      this.#body = new Uint8Array(this.#body.buffer.transfer(size));
+      const grown = unfilled(size);
+      grown.set(this.#body.subarray(0, this.#used));
+      // Given back at once, not by a collection: many of those would be major ones.
+      freeChunk(this.#body);
+      this.#body = grown;
     }
     this.#body.set(chunk, this.#used);
     this.#used = needed;
