@@ -122,7 +122,7 @@ it('backlog names the HPA whose maximum keeps it from adding replicas', async ()
   );
   expect((await rules.fire(BACKLOG).run(60)).incident).toMatchObject({
     reason: 'Scaling',
-    message: expect.stringContaining('HorizontalPodAutoscaler web allows at most 2 replicas'),
+    message: expect.stringContaining('HPA web allows at most 2 replicas'),
   });
 });
 
