@@ -15,7 +15,7 @@ import { blockingAnnotation } from '../safety/guards/others-wishes.ts';
 import { repositoryOf } from './adapters/containers.ts';
 import { missingSetupOf } from './adapters/etcd/site.ts';
 import { configMapsOf, survivalObstacleOf } from './adapters/etcd/survival.ts';
-import { helloObstacleOf, withoutHelloRisk } from './adapters/sentinel/sidecars.ts';
+import { helloObstacleOf } from './adapters/sentinel/sidecars.ts';
 import { misuseAmong } from './serving-label.ts';
 
 /** What one policy says of a database. */
@@ -180,7 +180,6 @@ const sentinelObstacles = ({ set, members }: DatabaseObjects, { actions }: Optio
   const hello =
     stepOf(fence, actions)?.params.disconnectClients && helloObstacleOf({ template, pods });
   const option = 'fence.disconnectClients';
-  const partly = hello && withoutHelloRisk(hello).message.replace(/\.$/, '');
   return [
     ...obstacle(
       moveLeader.id,
@@ -188,12 +187,12 @@ const sentinelObstacles = ({ set, members }: DatabaseObjects, { actions }: Optio
         stepOf(moveLeader, actions) !== null &&
         'a failover of Redis loses writes: hand over yourself after stopping the writes, or run Valkey 9',
     ),
-    ...(partly
+    ...(hello
       ? [
           {
             option,
             kind: 'risk',
-            message: `\`${option}\` has only a part of its effect. ${partly}`,
+            message: `\`${option}\` has only a part of its effect. ${hello}, so a cut-off Sentinel is not told of the new primary: connect clients through a proxy that follows the majority of the Sentinels`,
           } as const,
         ]
       : []),

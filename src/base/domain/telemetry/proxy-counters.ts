@@ -2,7 +2,7 @@
 /** The counters of proxies that are polled more often than other series, for the workloads with `surge`. */
 import type { UnixMs } from '../runtime/clock.ts';
 
-/** With this scrape interval, a surge comes about as soon as with spans. */
+/** The SDKs export spans as often. */
 export const NEEDED_SCRAPE_SECONDS = 5;
 /** Counters that are scraped less often would be too late for a surge, so they are not polled. */
 export const SLOWEST_SCRAPE_SECONDS = 15;
