@@ -81,6 +81,7 @@ soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm o
 	  rm -rf dist/soak; \
 	  npm run -s soak -- --saved || status=$$?; \
 	  for suite in $${RECORDED-leaks caches backends}; do soak "dist/soak/recorded-$$suite" "--$$suite" --recorded --no-shrink; done; \
+	  for suite in $${RECORDED-leaks caches}; do [[ $$suite == backends ]] || soak "dist/soak/recorded-$$suite-no-resize" "--$$suite" --no-resize --recorded --no-shrink; done; \
 	  soak dist/soak --episodes "$${EPISODES:-200}"; \
 	  soak dist/soak/gitops --gitops --episodes "$${GITOPS:-30}"; \
 	  soak dist/soak/changes --changes --episodes "$${CHANGES:-100}"; \
@@ -98,8 +99,10 @@ soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm o
 	  soak dist/soak/rules --rules --episodes "$${RULES:-100}"; \
 	  soak dist/soak/days --days --episodes "$${DAYS:-12}" --no-shrink; \
 	  soak dist/soak/slow-leaks --slow-leaks --episodes "$${SLOW_LEAKS:-20}" --no-shrink; \
-	  soak dist/soak/leaks --leaks --episodes "$${LEAKS:-100}" --no-shrink; \
-	  soak dist/soak/caches --caches --episodes "$${CACHES:-20}" --no-shrink; \
+	  soak dist/soak/leaks --leaks --episodes "$${LEAKS:-70}" --no-shrink; \
+	  soak dist/soak/leaks-no-resize --leaks --no-resize --episodes "$${LEAKS_NO_RESIZE:-30}" --no-shrink; \
+	  soak dist/soak/caches --caches --episodes "$${CACHES:-14}" --no-shrink; \
+	  soak dist/soak/caches-no-resize --caches --no-resize --episodes "$${CACHES_NO_RESIZE:-6}" --no-shrink; \
 	  node tools/node24.cjs test/soak/summary.ts dist/soak; \
 	  if [[ $$status == 0 ]]; then echo 'The soak has passed.'; else echo 'The soak has FAILED: see the lines above.'; fi; \
 	  exit $$status

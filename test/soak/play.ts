@@ -178,7 +178,7 @@ const calmOf = ({ isAboutTrial, seed }: Episode): number =>
 const isFarFromLimit = (world: World): boolean =>
   world.strideS() === 60 &&
   [...world.cluster.pods.values()].every(
-    (pod) => world.memoryShare(pod, world.clock.wallMs()) < 0.9,
+    (pod) => world.memoryShare(pod, world.clock.wallMs()) < 0.9 * world.memoryFactor(pod),
   );
 
 const isOperatorDue = (world: World): boolean => {

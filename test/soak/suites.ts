@@ -26,7 +26,8 @@ export const SUITES = {
   'half-hours': pulling(drawEpisode),
   gitops: drawGitOps,
   days: drawDay,
-  'slow-leaks': drawSlowLeak,
+  'slow-leaks': (seed: number) =>
+    seed % 2 === 0 ? withFiniteNodes(drawSlowLeak(seed)) : drawSlowLeak(seed),
   leaks: (seed: number) => withFiniteNodes(varyLeak(drawLeak(seed))),
   caches: (seed: number) => withFiniteNodes(varyCache(drawCache(seed))),
   changes: pulling(drawChanges),
