@@ -87,6 +87,7 @@ const OF_LEAKS: Readonly<Record<string, Variation>> = {
   buffer: instead(bufferFills, SOME_RPS),
   'page-cache': (episode, dice) => withEvent(episode, dice, filesFill, () => true),
   'one-node': onOneNode,
+  tmpfs: (episode) => withService(episode, { fillsTmpfs: true }),
 };
 
 const OF_CACHES: Readonly<Record<string, Variation>> = {

@@ -118,6 +118,8 @@ export interface Service {
   readonly limitMillicores?: number;
   /** With `limitMillicores`: it requests as much, so its QoS class is Guaranteed. */
   readonly isGuaranteed?: boolean;
+  /** What grows are files in an emptyDir in memory, which are neither resident nor reclaimable. */
+  readonly fillsTmpfs?: boolean;
   /** No Service selects its pods. */
   readonly lacksService?: boolean;
   /** The share of the limit that it uses on a good day. */

@@ -104,7 +104,7 @@ describe('a resize', () => {
   it('is filled by page cache, which is not resident and kills nothing', async () => {
     const { world, pod } = await resized({ ...episodeOf([FILES]), seconds: 1_200 }, ['limits']);
     expect(world.memoryShare(pod, world.clock.wallMs())).toBeGreaterThan(1.9);
-    expect(world.residentShare(pod, world.clock.wallMs())).toBeLessThan(0.31);
+    expect(world.heldShare(pod, world.clock.wallMs())).toBeLessThan(0.31);
     expect(world.kills).toEqual([]);
   });
 
@@ -125,7 +125,7 @@ it('never draws a node that is short without a resize', async () => {
     for (; world.nowS < episode.seconds; await world.clock.advance(1_000)) world.step();
     expect(world.shortages).toEqual([]);
   }
-  expect(new Set(episodes.flatMap(({ variation }) => variation ?? [])).size).toBe(9);
+  expect(new Set(episodes.flatMap(({ variation }) => variation ?? [])).size).toBe(10);
 });
 
 const resultOf = (run: Examined, name: string) =>

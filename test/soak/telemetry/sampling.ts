@@ -39,8 +39,12 @@ export const workingSet = (
 
 /** The resident memory of the same measurement. */
 export const residentBytes = (world: World, pod: Pod): number => {
-  const share = world.residentShare(pod, workingSet(world, pod).atMs);
-  return 4_096 * Math.round(share * world.serviceOf(pod).spec.limitMiB * 256) - MAPPED_BYTES;
+  const { fillsTmpfs, usualMemory, limitMiB } = world.serviceOf(pod).spec;
+  const held = world.heldShare(pod, workingSet(world, pod).atMs);
+  return (
+    4_096 * Math.round((fillsTmpfs ? Math.min(usualMemory, held) : held) * limitMiB * 256) -
+    MAPPED_BYTES
+  );
 };
 
 /** The CPU time of a running process, which stops when it freezes. */

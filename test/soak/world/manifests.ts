@@ -126,10 +126,15 @@ const portOf = ({ role, portName = 'postgres' }: Service) => ({
 const startupProbeOf = ({ store, awaitsBackend }: Service) =>
   probe(5, store ? 180 : awaitsBackend ? 60 : 24);
 
+const scratchOf = ({ hasScratch, fillsTmpfs }: Service) =>
+  hasScratch || fillsTmpfs
+    ? [{ name: 'work', emptyDir: fillsTmpfs ? { medium: 'Memory' } : {} }]
+    : [];
+
 /** The pod template of a version of a service. */
 export const templateOf = (service: Service, version: number): Json => {
   const { name, probes, limitMiB, ceiling, store, sidecar, controller } = service;
-  const scratch = service.hasScratch ? [{ name: 'work', emptyDir: {} }] : [];
+  const scratch = scratchOf(service);
   const { env = [], ...commandLine } = ceiling
     ? CEILINGS[ceiling.by](Math.round(ceiling.share * limitMiB), ceiling.share)
     : {};

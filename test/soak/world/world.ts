@@ -305,7 +305,7 @@ export class World {
   /** The working set of a pod's container at a recent time, as a share of the limit in its template. */
   memoryShare(pod: Pod, atMs: number): number {
     if (pod.process === null) return 0;
-    const resident = this.residentShare(pod, atMs);
+    const resident = this.heldShare(pod, atMs);
     const files = this.#memoryOf(pod, pod.process).growths.find(({ growth }) => growth.isFiles);
     if (files === undefined) return resident;
     const readIn = (fromMs: number, toMs: number): number =>
@@ -319,8 +319,8 @@ export class World {
     return Math.max(resident, after);
   }
 
-  /** The same without what files add to it. */
-  residentShare(pod: Pod, atMs: number): number {
+  /** The same without page cache: what the kernel cannot reclaim. */
+  heldShare(pod: Pod, atMs: number): number {
     if (pod.process === null) return 0;
     const { phase, growths } = this.#memoryOf(pod, pod.process);
     const ageS = Math.max(0, atMs - pod.process.startedMs) / 1_000;
@@ -353,7 +353,7 @@ export class World {
       (pod) =>
         this.isUp(pod) &&
         this.growthsOf(pod).some(({ upTo }) => upTo === Infinity) &&
-        this.residentShare(pod, this.clock.wallMs()) >= 1,
+        this.heldShare(pod, this.clock.wallMs()) >= 1,
     );
   }
 
