@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
-import type { SpanLimit } from '../../base/domain/telemetry/coverage.ts';
+import type { SpanLimit, WorkloadCoverage } from '../../base/domain/telemetry/coverage.ts';
 import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import { ExceededShares } from '../core/exceeded-shares.ts';
 import type { Module } from '../core/module.ts';
@@ -10,6 +10,7 @@ import { GraphStore } from '../graph/graph-store.ts';
 import { CounterFaults } from '../metrics/counter-faults.ts';
 import { SignalStore } from '../signals/signal-store.ts';
 import { Triggers } from '../triggers/triggers.ts';
+import { WindowStore } from '../windows/window-store.ts';
 import { CoverageStore } from './coverage-store.ts';
 import { withTriggers } from './watched-coverage.ts';
 
@@ -46,6 +47,16 @@ export const coverage: Module = {
     const store = new CoverageStore();
     const spanLimits = new SpanLimits();
     const workloads = (nowMs: UnixMs) => store.workloads(nowMs, graph.backends());
+    const lacksRss = ({ workload }: WorkloadCoverage): boolean => {
+      const gauges = pods
+        .podsOf(workload)
+        .flatMap((uid) => pods.containersOf(uid))
+        .map(({ ref }) => use(WindowStore).gauges(ref.pod.uid, ref.container));
+      return (
+        gauges.some(({ size }) => size > 0) &&
+        !gauges.some((each) => each.has('container.memory.rss'))
+      );
+    };
     return {
       stores: [store],
       objects: (changes) => store.apply(changes),
@@ -75,7 +86,9 @@ export const coverage: Module = {
         },
         'watched-coverage': ({ kind, nowMs }) => ({
           kind,
-          workloads: withTriggers(workloads(nowMs), use(Triggers).all()),
+          workloads: withTriggers(workloads(nowMs), use(Triggers).all()).map((row) =>
+            lacksRss(row) ? { ...row, lacksRss: true as const } : row,
+          ),
         }),
         'service-workloads': ({ kind, nowMs }) => ({
           kind,

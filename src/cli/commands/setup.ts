@@ -22,6 +22,8 @@ or grants a permission. Without a terminal the answer is no, unless a flag says 
     ['--read-logs', 'let the operator read the logs of pods, to find causes'],
     ['--no-read-logs', 'do not grant that, and do not ask'],
     ['--pod-owners', 'on OpenShift, grant what starting a replacement first needs'],
+    ['--node-pods', "with one namespace, let it list all pods, to count a node's memory"],
+    ['--no-node-pods', 'do not grant that, and do not ask'],
     ['--no-input', 'ask nothing'],
     ['--operator <namespace>', 'namespace to install in (default: homeostat-system)'],
     ['--file <path>', 'the values file to create (default: homeostat-values.yaml)'],

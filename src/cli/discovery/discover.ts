@@ -16,6 +16,12 @@ const ARGO_CD = 'argocd-application-controller';
 /** Tenants can create any number of Services, and each would be a request. */
 const MAX_INSPECTED = 20;
 
+/** OpenShift puts these behind kube-rbac-proxy, so a plain HTTP address cannot work. */
+const CLOSED_NAMESPACES = ['openshift-monitoring', 'openshift-user-workload-monitoring'];
+
+export const CLOSED_MONITORING =
+  "Not used: OpenShift's own Prometheus and Alertmanager, which need TLS and a token. An installed operator reads metrics with the chart values prometheus.url and prometheus.existingSecret; see docs/howto/use-prometheus.md.";
+
 /** Pods that are labeled as a program. */
 export interface Installed {
   readonly program: string;
@@ -30,6 +36,8 @@ export interface Discovery {
   readonly argoCd: readonly Installed[];
   readonly hasFlux: boolean;
   readonly isOpenShift: boolean;
+  /** Stores or Alertmanagers were left out; see {@link CLOSED_MONITORING}. */
+  readonly hasClosedMonitoring: boolean;
   readonly hasMetricsServer: boolean;
   /** The user may not list all namespaces, so only some were searched. */
   readonly isPartial: boolean;
@@ -74,7 +82,8 @@ export const discover = async (
     cluster.request({ method: 'GET', path: '/apis' }),
   ]);
   const groups = listAt(apis, 'groups').map((each) => textAt(each, 'name'));
-  const recognized = apiServicesIn(services.items);
+  const all = apiServicesIn(services.items);
+  const recognized = all.filter(({ namespace }) => !CLOSED_NAMESPACES.includes(namespace));
   const isForeign = ({ namespace }: ApiService) => Number(!trusted.includes(namespace));
   const inspected = recognized
     .toSorted((a, b) => isForeign(a) - isForeign(b))
@@ -89,6 +98,7 @@ export const discover = async (
     argoCd: installedIn(pods.items, [ARGO_CD]),
     hasFlux: groups.some((each) => each.endsWith('.toolkit.fluxcd.io')),
     isOpenShift: groups.includes('security.openshift.io'),
+    hasClosedMonitoring: recognized.length < all.length,
     hasMetricsServer: groups.includes('metrics.k8s.io'),
     isPartial: services.isPartial || pods.isPartial,
   };

@@ -10,6 +10,7 @@ import { clocks } from './clocks.ts';
 import { collector } from './collector.ts';
 import { concurrency } from './concurrency.ts';
 import { databases } from './databases.ts';
+import { earlyResize } from './early-resize.ts';
 import { etcdTokens } from './etcd-tokens.ts';
 import { gitops, unlistedRepositories } from './gitops.ts';
 import { ingress } from './ingress.ts';
@@ -59,6 +60,7 @@ export const checks: readonly Check[] = [
   ingress,
   unmatchedTraffic,
   telemetry,
+  earlyResize,
   traces,
   workers,
   clocks,

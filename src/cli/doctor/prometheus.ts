@@ -149,10 +149,13 @@ const queryCostFindings = ({ rowsPerHour }: PrometheusStatus): readonly Finding[
   return [{ state: 'fine', says }];
 };
 
+const IS_ADMITTED =
+  "and whether a NetworkPolicy in its namespace admits the operator's pods; those of kube-prometheus do not";
+
 const prometheusFindings = (status: PrometheusStatus): readonly Finding[] => {
   const problem = problemOf(status);
   if (problem !== null) {
-    const says = `the operator cannot read from Prometheus (${problem}): check the chart values prometheus.url, prometheus.tenant and prometheus.existingSecret`;
+    const says = `the operator cannot read from Prometheus (${problem}): check the chart values prometheus.url, prometheus.tenant and prometheus.existingSecret, ${IS_ADMITTED}`;
     return [{ state: 'problem', says }];
   }
   if (!status.isSurveyed) return [{ state: 'unknown', says: 'Prometheus has not responded yet' }];
@@ -174,7 +177,7 @@ const alertmanagerFinding = ({
 }: NonNullable<PollingStatus['alertmanager']>): Finding => {
   if (isRead) return { state: 'fine', says: 'Alertmanager is read, which allows alert triggers' };
   if (problem === null) return { state: 'unknown', says: 'Alertmanager has not responded yet' };
-  const says = `the operator cannot read from Alertmanager (${problem}): check the chart values alertmanager.url and alertmanager.existingSecret`;
+  const says = `the operator cannot read from Alertmanager (${problem}): check the chart values alertmanager.url and alertmanager.existingSecret, ${IS_ADMITTED}`;
   return { state: 'problem', says };
 };
 

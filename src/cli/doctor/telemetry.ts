@@ -36,7 +36,7 @@ const ipv6Flag = async ({ cluster, operator: namespace }: CheckContext): Promise
 };
 
 /** The command that makes a Collector send the memory of all containers. */
-const collectorCommand = async (context: CheckContext): Promise<string> =>
+export const collectorCommand = async (context: CheckContext): Promise<string> =>
   `${context.program} manifests collector${await insecureFlag(context.cluster)}${await ipv6Flag(context)} | kubectl apply -f -`;
 
 const tooEarly = (kind: string): Finding => ({

@@ -66,7 +66,7 @@ const findingsOf = (rows: readonly Row[], operator: string): readonly Finding[] 
   if (onlyMetrics)
     findings.push({
       state: 'warning',
-      says: `${onlyMetrics}: request metrics are received, but no traces, so errors and latency are not followed to their root cause`,
+      says: `${onlyMetrics}: request metrics are received, but no traces. Causes are named from changes, metrics and logs; traces would add the calls between workloads`,
     });
   if (silent)
     findings.push({

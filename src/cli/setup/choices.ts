@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns what was found into what is installed. Nothing is trusted or granted without a flag or a yes. */
 import type { Cluster } from '../cluster.ts';
-import type { Discovery } from '../discovery/discover.ts';
+import { CLOSED_MONITORING, type Discovery } from '../discovery/discover.ts';
 import { chooseStore } from '../discovery/proxied-api.ts';
 import { type ApiService, serviceText, urlOf } from '../discovery/services.ts';
 
@@ -13,6 +13,8 @@ export interface Wishes {
   readonly trustsPrometheus: boolean | undefined;
   readonly readsLogs: boolean | undefined;
   readonly ownsPods: boolean | undefined;
+  /** False also where all namespaces are watched, which includes this permission. */
+  readonly listsNodePods: boolean | undefined;
 }
 
 export interface Choices {
@@ -24,6 +26,7 @@ export interface Choices {
   readonly hasFlux: boolean;
   readonly readsLogs: boolean;
   readonly ownsPods: boolean;
+  readonly listsNodePods: boolean;
   /** What was chosen, and what was left out, with the flag that adds it. */
   readonly notes: readonly string[];
 }
@@ -142,6 +145,12 @@ export const choose = async (
         'On OpenShift, starting a replacement first needs `delete` on pods. Grant it? An admission policy denies real deletions.',
         'On OpenShift a restart evicts the pod before its replacement starts. To change that, add --pod-owners.',
       )));
+  const listsNodePods = await interview.grants(
+    wishes.listsNodePods,
+    "May the operator list the pods of all namespaces, which shows their environment variables? It must count a node's memory before it gives room to a container near its limit.",
+    'A container near its memory limit gets no room, so a fast leak may end in an OOM kill. To allow it, add --node-pods.',
+  );
+  if (found.hasClosedMonitoring && wishes.prometheus === undefined) notes.push(CLOSED_MONITORING);
   if (!found.hasMetricsServer)
     notes.push('metrics-server is missing. Install it, or a leak counts only after an OOM kill.');
   if (found.isPartial)
@@ -157,6 +166,7 @@ export const choose = async (
     hasFlux: found.hasFlux,
     readsLogs,
     ownsPods,
+    listsNodePods,
     notes,
   };
 };

@@ -21,6 +21,7 @@ interface Options {
   readonly trustPrometheus?: boolean;
   readonly readLogs?: boolean;
   readonly podOwners?: true;
+  readonly nodePods?: boolean;
   readonly input?: boolean;
   readonly operator?: string;
   readonly file?: string;
@@ -38,8 +39,10 @@ const imageOf = (text: string): Readonly<Record<string, string>> => {
   return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined));
 };
 
+const onlyNamespace = (asked: Asked) => (!asked.allNamespaces && asked.namespace) || undefined;
+
 const wishesOf = (asked: Asked): Wishes => {
-  const { prometheus, trustPrometheus, readLogs, podOwners }: Options = asked.options;
+  const { prometheus, trustPrometheus, readLogs, podOwners, nodePods }: Options = asked.options;
   const url = typeof prometheus === 'string' ? apiUrl.safeParse(prometheus) : undefined;
   if (url?.error) throw wrong(`--prometheus ${url.error.issues[0]?.message}`);
   return {
@@ -48,6 +51,7 @@ const wishesOf = (asked: Asked): Wishes => {
     trustsPrometheus: trustPrometheus,
     readsLogs: readLogs,
     ownsPods: podOwners,
+    listsNodePods: onlyNamespace(asked) ? nodePods : false,
   };
 };
 
@@ -94,7 +98,7 @@ export const runSetup = async (asked: Asked): Promise<Answer> => {
   const wishes = wishesOf(asked);
   await expectNewFile(file);
   const cluster = await asked.cluster();
-  const namespace = (!asked.allNamespaces && asked.namespace) || undefined;
+  const namespace = onlyNamespace(asked);
   if (namespace) await expectNamespace(cluster);
   let isUnasked = false;
   const refuse = async () => {
@@ -108,14 +112,18 @@ export const runSetup = async (asked: Asked): Promise<Answer> => {
   await writeFile(file, text, { flag: 'wx' }).catch((error) => {
     throw writeFailure(file, error);
   });
+  const chart = await chartPath();
   const notes = choices.notes.concat(
+    existsSync(chart)
+      ? []
+      : `The chart is not here. Download ${chart} from the release, or name charts/homeostat of a checkout in its place.`,
     image ? [] : 'Without --image, the image `homeostat` must be on the nodes.',
     isUnasked
       ? 'There is no terminal, so questions that no flag answered were answered with no.'
       : [],
   );
   const command = withClusterFlags(
-    `helm install homeostat ${pathText(await chartPath())} -n ${operator} --create-namespace --wait -f ${pathText(file)}`,
+    `helm install homeostat ${pathText(chart)} -n ${operator} --create-namespace --wait -f ${pathText(file)}`,
     asked.clusterFlags,
   );
   return {

@@ -76,6 +76,11 @@ const rowsOf = (chosen: Installation): readonly Row[] => {
     ...ofMonitoring(chosen),
     ['gitops.argocd.namespace', argoCdNamespace],
     ['rbac.podOwners', ownsPods || undefined, 'Lets a replacement start first on OpenShift.'],
+    [
+      'rbac.nodePods',
+      chosen.listsNodePods || undefined,
+      "Lets it count a node's memory before a resize.",
+    ],
   ];
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Prints what the console shows of an Incident, each time that it says something new. */
+/** Prints what the console shows of an Incident, and later only the parts that are new. */
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { FixView, IncidentDetail, IncidentView } from '../../console/model/incident.ts';
 import { runnable } from '../../console/reader.ts';
@@ -47,37 +47,61 @@ const waitOf = ({ reason, message }: IncidentDetail, { settings }: Source): Wait
   return { text, commands: command === undefined ? [] : runnable(command, settings) };
 };
 
-const printLines = (page: Page, lines: Record<string, string | null | undefined>): void => {
-  for (const [strong, text] of Object.entries(lines))
-    if (text) page.beside(MARGIN, [{ strong }], text);
-};
+const isOver = ({ state, closedMs }: IncidentDetail): boolean =>
+  state.text === 'Resolved' && closedMs !== null;
 
-const printWait = (page: Page, { text, commands }: Wait): void => {
-  page.beside(MARGIN, [{ strong: 'Fix' }], text);
-  for (const command of commands) page.command(MARGIN, [], command);
-};
+/** A part of an Incident's text. It is printed again only when its `key` changes. */
+interface Part {
+  readonly key: string;
+  readonly print: (page: Page) => void;
+}
 
-const printIncident = (
-  page: Page,
-  incident: IncidentDetail,
+/** A sentence that differs only in a duration or a count is the same sentence. */
+const wordsOf = (text: string): string => text.replaceAll(/\b\d[\d.:]* ?(?:m?s|min|[mh])?\b/g, '');
+
+const lines = (strong: string, ...texts: readonly (string | null | undefined)[]): Part => ({
+  key: `${strong} ${wordsOf(texts.join())}`,
+  print: (page) => {
+    for (const [index, text] of texts.entries())
+      if (text) page.beside(MARGIN, index === 0 ? [{ strong }] : [], text);
+  },
+});
+
+const withCommands = ({ key, print }: Part, commands: readonly string[]): Part => ({
+  key: [key, ...commands].join(),
+  print: (page) => {
+    print(page);
+    for (const command of commands) page.command(MARGIN, [], command);
+  },
+});
+
+const partsOf = (
+  { impact, cause, error, advice, source }: IncidentDetail,
   extras: IncidentView['extras'],
   wait: Wait | undefined,
-) => {
-  const { title, namespace, state, impact, cause, error, advice, source, closedMs } = incident;
-  const isOver = state.text === 'Resolved' && closedMs !== null;
+): readonly Part[] => {
+  const { fix, log, investigation } = extras ?? {};
+  const found = Object.entries({ Impact: impact, Cause: cause, Error: error, Log: log });
+  const parts = found.flatMap(([strong, text]) => (text ? lines(strong, text) : []));
+  const path = (investigation?.path ?? []).map(({ text }) => text);
+  if (path.length > 0) parts.push(lines('Path', ...path));
+  if (fix)
+    parts.push({
+      key: JSON.stringify([fix.fields, fix.steps]),
+      print: (page) => printFix(page, fix),
+    });
+  if (wait) parts.push(withCommands(lines('Fix', wait.text), wait.commands));
+  if ((wait?.commands ?? fix?.steps)?.length) return parts;
+  const commands = [...advice.commands, source?.command ?? []].flat();
+  return [...parts, withCommands(lines('To do', advice.text), commands)];
+};
+
+const printIncident = (page: Page, incident: IncidentDetail, parts: readonly Part[]): void => {
+  const { title, namespace, state } = incident;
   const head = `${new Date().toTimeString().slice(0, 8)} ${title}, namespace ${namespace}: `;
   page.line();
-  page.line({ strong: head }, isOver ? { good: state.text } : { bad: state.text });
-  if (isOver) return;
-  printLines(page, { Impact: impact, Cause: cause, Error: error, Log: extras?.log });
-  for (const [index, { text }] of (extras?.investigation?.path ?? []).entries())
-    page.beside(MARGIN, index === 0 ? [{ strong: 'Path' }] : [], text);
-  if (extras?.fix) printFix(page, extras.fix);
-  if (wait) printWait(page, wait);
-  if ((wait?.commands ?? extras?.fix?.steps)?.length) return;
-  page.beside(MARGIN, [{ strong: 'To do' }], advice.text);
-  for (const command of [...advice.commands, source?.command ?? []].flat())
-    page.command(MARGIN, [], command);
+  page.line({ strong: head }, isOver(incident) ? { good: state.text } : { bad: state.text });
+  for (const { print } of parts) print(page);
 };
 
 /** Durations and counts change all the time, and are no news. */
@@ -97,13 +121,25 @@ const gistOf = ({ status }: AnyIncident): string => {
 
 type Source = Parameters<typeof readView>[2];
 
-const answerOn = async ({ metadata: { namespace, name } }: AnyIncident, source: Source) => {
+/** @param printed the state and the keys of the parts of each Incident, as last seen; it is updated */
+const answerOn = async (
+  { metadata: { namespace, name, uid } }: AnyIncident,
+  source: Source,
+  printed: Map<string, ReadonlySet<string>>,
+) => {
   const utcOffset = String(-new Date().getTimezoneOffset());
   const { incident, extras } = await readView('incident', { namespace, name, utcOffset }, source);
   if (incident.value === undefined) return [];
   const { plots, postMortem, approvals, outcomes, ...detail } = incident.value;
   const wait = extras?.fix ? undefined : waitOf(incident.value, source);
-  const print = (page: Page) => printIncident(page, incident.value, extras, wait);
+  const parts = isOver(incident.value) ? [] : partsOf(incident.value, extras, wait);
+  const before = printed.get(uid);
+  printed.set(uid, new Set([detail.state.text, ...parts.map(({ key }) => key)]));
+  const fresh = parts.filter(({ key }) => !before?.has(key));
+  const print = (page: Page): void => {
+    if (fresh.length > 0 || !before?.has(detail.state.text))
+      printIncident(page, incident.value, fresh);
+  };
   return [{ data: { ...detail, ...extras }, print }];
 };
 
@@ -122,6 +158,7 @@ export async function* newsOf(
   signal: AbortSignal,
 ): AsyncGenerator<Answer> {
   let [gists, problems] = [new Map<string, string>(), new Set<string>()];
+  const printed = new Map<string, ReadonlySet<string>>();
   for (; !signal.aborted; await systemClock.sleep(1_000, signal)) {
     const source = { reader: backend.reader({}), settings: backend.settings };
     problems = await sayProblems(source, problems, say);
@@ -130,6 +167,7 @@ export async function* newsOf(
     const incidents = value.filter((each) => each.status !== undefined && isFailure(each));
     const changed = incidents.filter((each) => gists.get(each.metadata.uid) !== gistOf(each));
     gists = new Map(incidents.map((each) => [each.metadata.uid, gistOf(each)]));
-    for (const each of changed) yield* await answerOn(each, source);
+    for (const uid of printed.keys()) if (!gists.has(uid)) printed.delete(uid);
+    for (const each of changed) yield* await answerOn(each, source, printed);
   }
 }

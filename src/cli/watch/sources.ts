@@ -2,7 +2,7 @@
 /** Chooses the telemetry of `watch`, and says what was chosen and what cannot be seen. */
 import type { Sources } from '../../offline/watch/telemetry.ts';
 import type { Cluster } from '../cluster.ts';
-import { type Discovery, discover, trustedBy } from '../discovery/discover.ts';
+import { CLOSED_MONITORING, type Discovery, discover, trustedBy } from '../discovery/discover.ts';
 import { chooseStore, problemOfStore, proxiedApi } from '../discovery/proxied-api.ts';
 import { serviceText } from '../discovery/services.ts';
 import { EXIT, Failure } from '../exit.ts';
@@ -88,6 +88,7 @@ export const chooseSources = async (cluster: Cluster, asked: Asked, wantsAlerts:
       ...store.notes,
       ...(store.api ? proxyNotes(found, trustedNamespaces) : []),
       ...(wantsAlerts ? [alertNote] : []),
+      ...(found.hasClosedMonitoring && !store.api ? [CLOSED_MONITORING] : []),
       ...(found.hasMetricsServer ? [] : ['Without metrics-server, no leak is confirmed.']),
     ],
     close: async () => store.close?.(),

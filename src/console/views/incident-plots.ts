@@ -149,8 +149,9 @@ const requestPlots = (incident: Incident, series: Series, annotations: Annotatio
   const errors = knownValues(
     shown.lines.find(({ quantity }) => quantity === 'errors')?.values ?? [],
   );
+  const wasDown = isUnreachable(status?.outage) || status?.harm?.pods?.downSince !== undefined;
   const quantities: readonly RequestQuantity[] =
-    isUnreachable(status?.outage) && errors.every((share) => share < VISIBLE_SHARE)
+    wasDown && errors.every((share) => share < VISIBLE_SHARE)
       ? ['rate', 'latency']
       : [first, 'errors', 'latency', 'rate'];
   return [...new Set(quantities)].flatMap((quantity) => {

@@ -256,6 +256,28 @@ it('searches the usual namespaces for a user who may not list all', async () => 
 });
 
 it.each([
+  [['-n', 'shop'], true, true],
+  [['-n', 'shop'], false, undefined],
+  [['-n', 'shop', '--node-pods'], false, true],
+  [['-n', 'shop', '--no-node-pods'], true, undefined],
+  [[], true, undefined],
+])('with %j and the answer %s sets rbac.nodePods to %s', async (flags, answer, expected) => {
+  const shop = { in: 'namespaces', object: { metadata: { name: 'shop' } } };
+  expect((await setup([shop], flags, { answer })).values.rbac?.nodePods).toBe(expected);
+});
+
+it("writes no address of OpenShift's monitoring, and says why", async () => {
+  const inNamespace = { namespace: 'openshift-monitoring' };
+  const all = services(
+    service('prometheus', {}, [['web', 9091]], inNamespace),
+    service('alertmanager', {}, [['web', 9094]], inNamespace),
+  );
+  const { values, out } = await setup(all, ['--trust', inNamespace.namespace]);
+  expect([values.prometheus?.url, values.alertmanager]).toEqual([undefined, undefined]);
+  expect(out).toContain('prometheus.existingSecret');
+});
+
+it.each([
   ['--prometheus', 'http://admin:swordfish@prometheus:9090'],
   ['--image', 'admin:swordfish@registry.example/homeostat'],
   ['--mode', 'Auto'],

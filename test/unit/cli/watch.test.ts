@@ -83,7 +83,16 @@ const start = async (namespace: string | undefined, before?: (shop: ShopCluster)
   const sleep = (ms: number) => {
     sleptMs += ms;
   };
-  return { shop, watcher, backend, incident, sleep, pass: (ms: number) => virtual.advance(ms) };
+  const { memory } = transport;
+  return {
+    shop,
+    watcher,
+    backend,
+    memory,
+    incident,
+    sleep,
+    pass: (ms: number) => virtual.advance(ms),
+  };
 };
 
 it('shows the values of a bad deploy, and the command that undoes it', async () => {
@@ -109,6 +118,26 @@ it('shows the values of a bad deploy, and the command that undoes it', async () 
   expect(await backend.writers?.pause({ target: { scope: 'everything' } })).toMatchObject({
     outcome: 'refused',
   });
+});
+
+it('prints a part of an Incident only once', async () => {
+  const { shop, backend, memory, pass } = await start('shop');
+  await pass(20_000);
+  shop.deployBadly();
+  await pass(90_000);
+  const news = newsOf(backend, () => undefined, new AbortController().signal);
+  const nextText = async () => {
+    const page = new Page({ width: 400, isColoured: false });
+    (await news.next()).value.print(page, false);
+    return String(page);
+  };
+  expect(await nextText()).toMatch(/Cause.*Fix/s);
+  memory.update(KINDS.incidents, memory.peek(KINDS.incidents)[0]!.metadata, ({ status }) => {
+    status.state = 'Flapping';
+  });
+  const update = await nextText();
+  expect(update).toContain('Flapping');
+  expect(update).not.toMatch(/Cause|Fix/);
 });
 
 it('shows a fault that is already there within a minute, to a user of one namespace', async () => {

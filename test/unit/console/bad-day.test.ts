@@ -272,12 +272,16 @@ it.each([
   [{ reason: 'ResponsesStopped' }, 0.002, ['perSecond']],
   [{ service: 'web' }, 0.5, ['ratio', 'perSecond']],
   [undefined, 0, ['ratio', 'perSecond']],
+  [{ reason: 'Crashing' }, 0, ['perSecond']],
+  [{ reason: 'Crashing' }, 0.5, ['ratio', 'perSecond']],
 ])('plots the outage %j, with a share of %d failing, as %j', (outage, share, units) => {
   const incident = Object(
     BAD_DAY.find(
       ({ kind, metadata }) => kind === 'Incident' && Object(metadata).namespace === 'pending',
     ),
   );
+  const pods = { workload: 'web', ready: 0, desired: 1, downSince: incident.spec.since };
+  const harm = Object(outage).reason === 'Crashing' ? { pods } : undefined;
   const fromMs = Date.parse(incident.spec.since);
   const lines = [
     { quantity: 'errors', values: [0, share, null] },
@@ -285,7 +289,7 @@ it.each([
   ] as const;
   const series = { fromMs, stepMs: 10_000, points: 3, lines };
   const plots = incidentPlots(
-    { ...incident, status: { ...incident.status, outage } },
+    { ...incident, status: { ...incident.status, outage, harm } },
     [],
     series,
     fromMs,

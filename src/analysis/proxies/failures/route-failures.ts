@@ -163,8 +163,10 @@ export class RouteFailures {
       .flatMap(([, { to, via, ring, totals }]) => {
         const sum = (column: number) => Math.round(ring.sum(nowMs - WINDOW_MS.long, nowMs, column));
         // The calls of a weighted router are counted again for each of its Services.
-        const reason =
-          proxyExporter(via).counts === 'calls' && sum(REQUESTS) > 0 && this.#whyUnmatched(to);
+        const isCounted = proxyExporter(via).counts === 'calls' && sum(REQUESTS) > 0;
+        // The last requests of a route that was deleted match no workload either, and need no remedy.
+        const isInUse = ring.sum(totals.untilMs - WINDOW_MS.short, totals.untilMs, REQUESTS) > 0;
+        const reason = isCounted && isInUse && this.#whyUnmatched(to);
         if (!reason) return [];
         return {
           proxyNamespace: totals.namespace,

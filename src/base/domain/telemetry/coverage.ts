@@ -88,6 +88,8 @@ export interface TriggerCoverage {
 /** A row of `/telemetry/coverage`. An earlier operator does not report the triggers. */
 export interface WatchedCoverage extends WorkloadCoverage {
   readonly triggers?: TriggerCoverage;
+  /** The memory of its containers is evaluated, but none reports its resident set. */
+  readonly lacksRss?: true;
 }
 
 /**

@@ -25,7 +25,8 @@ import { sentences } from './words.ts';
 const OUTCOMES: Readonly<Record<IncidentOutcome, string>> = {
   Healed: 'Healed by Homeostat',
   FixedBySomeone: 'Fixed by someone else',
-  GoneByItself: 'Gone by itself',
+  // A fix outside of Kubernetes objects, as in a database, cannot be seen.
+  GoneByItself: 'Ended without a visible fix',
   NoLongerObserved: 'No longer observed',
   Merged: 'Merged into another Incident',
 };

@@ -40,6 +40,15 @@ it('follows a backend with an unknown name until it recovers, but no burst', () 
   expect(lasting(edge.run(80))).toEqual([]);
 });
 
+it('stops listing a backend a minute after its last request', () => {
+  const edge = edgeWith(['metrics'], { provider: 'file' }).run(60);
+  const listed = () =>
+    edge.engine.query({ kind: 'unmatched-traffic', nowMs: edge.nowMs }).unmatched;
+  expect(listed()).toHaveLength(3);
+  Object.assign(edge, { provider: new Edge([]).provider }).run(90);
+  expect(listed()).toEqual([]);
+});
+
 it('takes a silent proxy for no recovery', () => {
   const edge = edgeWith(['metrics']).run(170, inA({ status: 500 }));
   edge.nowMs += 900_000;

@@ -184,11 +184,13 @@ export const nodeIncrease = (facts: Facts): readonly { by: string; bytes: number
   // The share was settled when the resize was recorded. What others took since then must not cancel it.
   if (facts.record.spec !== undefined) return [ofNode];
 
-  // A namespace leaves the others what they may need, or else as much as it has taken itself.
-  const { true: own = [], false: others = [] } = Object.groupBy(pods, (each) =>
-    String(each.namespace === namespace),
+  // A namespace leaves what they may need to those that have not had more, or else as much as it has taken itself.
+  const tenants = Map.groupBy(pods, (each) => each.namespace);
+  const givenTo = (name: string) => sum((tenants.get(name) ?? []).map((each) => each.given));
+  const given = givenTo(namespace);
+  const others = pods.filter(
+    (each) => each.namespace !== namespace && givenTo(each.namespace) <= given,
   );
-  const given = sum(own.map((each) => each.given));
   const share = {
     by: `the share of namespace ${namespace} in the free memory of node ${nodeName} (it has been given ${text(given)}, and ${text(free)} are free)`,
     bytes: Math.max((free - given) / 2, free - sum(others.map((each) => each.mayNeed))),
