@@ -42,6 +42,12 @@ const metricsOf = ({ name, object }: RunningPod, work: typeof USUAL, nowMs: numb
 const FULL_S = 400;
 const FIXED_HEAP = { replicas: 1, fullS: 2 * FULL_S, top: 0.6, approves: false };
 
+const ROOM = {
+  steps: [{ name: 'room', resize: { when: 'NearLimit', byPercent: 100 } }],
+  adjust: ({ spec }: Json) =>
+    Object.assign(spec.template.spec.containers[0].resources.limits, { cpu: '1' }),
+};
+
 /** Adds CPU use, requests and exits to a stage. `exits` counts those. */
 const working = async (options: Json, workAt: (ageS: number, pod: RunningPod) => Work) => {
   const { stage, until } = await leakStage(options);
@@ -79,6 +85,16 @@ describe('a heap of a fixed size', () => {
       false,
     ]);
     expect(stage.records[0].status.phase).toBe('Succeeded');
+  });
+
+  it.each([
+    { fails: 'thrashes', work: { cores: 0.9, seconds: 2 }, exits: 0 },
+    { fails: 'exits', work: { exits: true }, exits: 1 },
+  ])('is replaced if it $fails after it was given room', async ({ work, exits }) => {
+    const played = await working({ replicas: 1, top: 0.9, ...ROOM }, from(460, work));
+    expect(await played.until(900)).toMatchObject({ evictions: 1, requests: 0, kills: 0 });
+    expect(played.stage.records[0].spec.action).toHaveProperty('resize');
+    expect(played.exits).toHaveLength(exits);
   });
 
   it('is compared with its work before a restart of the operator', async () => {
@@ -168,19 +184,22 @@ describe('a pod beside its spare', () => {
 
 describe('growth beside a backend', () => {
   it.each([
-    { backend: 'sink', evictions: 0, reasons: ['DataAtRisk'] },
-    { backend: 'other', evictions: 1, reasons: [] },
-  ])('asks only if its own is down, when $backend is', async ({ backend, evictions, reasons }) => {
+    { backend: 'sink', evictions: 0, reasons: ['DataAtRisk'], steps: [] },
+    { backend: 'sink', evictions: 0, reasons: ['DataAtRisk', 'OtherCause'], steps: ROOM.steps },
+    { backend: 'other', evictions: 1, reasons: [], steps: [] },
+  ])('asks only if its own is down, when $backend is', async ({ backend, evictions, reasons, steps }) => {
     const { stage, until } = await leakStage({
+      steps,
       replicas: 1,
       approves: false,
       others: ['sink', 'other'],
       adjust: ({ spec }: Json) => {
+        ROOM.adjust({ spec });
         spec.template.spec.containers[0].env = [{ name: 'SINK_URL', value: 'http://sink/write' }];
       },
     });
     stage.cluster.edit(backend, { replicas: 0 }, 'kubectl-scale');
     expect(await until(450)).toMatchObject({ evictions });
-    expect(reasonsOf(stage)).toEqual(reasons);
+    expect(reasonsOf(stage).sort()).toEqual(reasons);
   });
 });
