@@ -187,19 +187,22 @@ describe('growth beside a backend', () => {
     { backend: 'sink', evictions: 0, reasons: ['DataAtRisk'], steps: [] },
     { backend: 'sink', evictions: 0, reasons: ['DataAtRisk', 'OtherCause'], steps: ROOM.steps },
     { backend: 'other', evictions: 1, reasons: [], steps: [] },
-  ])('asks only if its own is down, when $backend is', async ({ backend, evictions, reasons, steps }) => {
-    const { stage, until } = await leakStage({
-      steps,
-      replicas: 1,
-      approves: false,
-      others: ['sink', 'other'],
-      adjust: ({ spec }: Json) => {
-        ROOM.adjust({ spec });
-        spec.template.spec.containers[0].env = [{ name: 'SINK_URL', value: 'http://sink/write' }];
-      },
-    });
-    stage.cluster.edit(backend, { replicas: 0 }, 'kubectl-scale');
-    expect(await until(450)).toMatchObject({ evictions });
-    expect(reasonsOf(stage).sort()).toEqual(reasons);
-  });
+  ])(
+    'asks only if its own is down, when $backend is',
+    async ({ backend, evictions, reasons, steps }) => {
+      const { stage, until } = await leakStage({
+        steps,
+        replicas: 1,
+        approves: false,
+        others: ['sink', 'other'],
+        adjust: ({ spec }: Json) => {
+          ROOM.adjust({ spec });
+          spec.template.spec.containers[0].env = [{ name: 'SINK_URL', value: 'http://sink/write' }];
+        },
+      });
+      stage.cluster.edit(backend, { replicas: 0 }, 'kubectl-scale');
+      expect(await until(450)).toMatchObject({ evictions });
+      expect(reasonsOf(stage).sort()).toEqual(reasons);
+    },
+  );
 });

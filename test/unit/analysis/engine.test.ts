@@ -374,7 +374,14 @@ describe('AnalysisEngine', () => {
     expect(one.query({ kind: 'samples', ...target, sinceMs: NOW + 7_000 })).toEqual({
       kind: 'samples',
       quantities: [
-        { quantity, count: 5, newestMs: NOW + 9_500, newestValue: 119, floorBytes: 116.2 },
+        {
+          quantity,
+          count: 5,
+          newestMs: NOW + 9_500,
+          newestValue: 119,
+          floorBytes: 116.2,
+          floorMs: NOW + 8_100,
+        },
       ],
     });
     expect(one.query({ kind: 'samples', ...target, sinceMs: NOW + 9_500 })).toEqual({
