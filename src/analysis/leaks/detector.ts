@@ -77,7 +77,7 @@ const bound = defineDetector({
     const general = { trigger, detector: 'MemoryLeak', minSlopeBytesPerHour };
     const { resolution, horizon } = timesOf(params);
     const withRoom = (analysis: BoundDetector): BoundDetector =>
-      params.givesRoom ? givingRoom(analysis, trigger) : analysis;
+      params.room ? givingRoom(analysis, trigger, params.room === 'AfterApproval') : analysis;
     if (resolution === undefined) {
       const horizonMs = horizon === undefined ? null : durationMs(horizon);
       const trend = new Ceilings(new Ladder(general, horizonMs));

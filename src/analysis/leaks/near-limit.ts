@@ -17,6 +17,8 @@ export const NEAR_SHARE = 0.8;
 export const LEAST_SHARE = 0.4;
 /** In between, the kill must be this near: one sample to see it, one that may be late, and the time of a resize. */
 const NEAR_KILL = { samples: 2, ms: 30_000 } as const;
+/** A resize that needs approval is requested this much earlier. */
+const APPROVAL_MS = 300_000;
 /** Two samples show no interval yet. */
 const USUAL_INTERVAL_MS = 30_000;
 /** Memory rises if it is this fraction of the limit above everything that is older than one of the spans. */
@@ -72,7 +74,7 @@ const riseOf = ({ buckets, newestValue }: GaugeView, memory: RunMemory): number 
  * Returns the rate of a rise for which the container needs room; `null` if it needs none. Page cache fills any limit,
  * so where the resident memory is known, that must be what rises.
  */
-export const riseToLimit = (memory: RunMemory): number | null => {
+export const riseToLimit = (memory: RunMemory, asks: boolean): number | null => {
   const { gauge, limitBytes } = memory;
   const own = residentOf(memory) ?? gauge;
   const bytesPerMs = own.newestValue < LEAST_SHARE * limitBytes ? null : riseOf(own, memory);
@@ -80,7 +82,7 @@ export const riseToLimit = (memory: RunMemory): number | null => {
   // The working set decides the level, because shared memory cannot be reclaimed and is not counted as resident.
   if (gauge.newestValue > NEAR_SHARE * limitBytes) return bytesPerMs;
   const nearMs = NEAR_KILL.samples * (gauge.sampleIntervalMs || USUAL_INTERVAL_MS) + NEAR_KILL.ms;
-  return paceAt(memory, bytesPerMs).leftMs < nearMs ? bytesPerMs : null;
+  return paceAt(memory, bytesPerMs).leftMs < nearMs + (asks ? APPROVAL_MS : 0) ? bytesPerMs : null;
 };
 
 /** Returns the highest of the recent samples of this run. */

@@ -75,9 +75,9 @@ export const memoryLeakParams = ruled(
   },
 );
 
-/** The operator adds whether the policy has a step with `resize.when: NearLimit`. */
+/** The operator adds how soon a step with `resize.when: NearLimit` gives room, if the policy has one. */
 export const boundMemoryLeakParams = memoryLeakParams.safeExtend({
-  givesRoom: z.boolean().optional(),
+  room: z.enum(['AtOnce', 'AfterApproval']).optional(),
 });
 
 /** Schema of `detector.params`, the first release's form. It must not change. */

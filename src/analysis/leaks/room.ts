@@ -152,10 +152,10 @@ const ofGrowth = ({ facts, memory, known, replacementMs }: Step, bytesPerMs: num
 
 const isInsideHeap = ({ measures }: Evidence): boolean => measures['fullHeapBytes'] !== undefined;
 
-const withoutRoom = (step: Step, isHigher: boolean): Evidence => {
+const withoutRoom = (step: Step, isHigher: boolean, asks: boolean): Evidence => {
   const { run, memory, known, facts } = step;
   const { gauge, limitBytes, nowMs } = memory;
-  if (isHigher) run.bytesPerMs = riseToLimit(memory) ?? run.bytesPerMs;
+  if (isHigher) run.bytesPerMs = riseToLimit(memory, asks) ?? run.bytesPerMs;
   if (nowMs - run.highAtMs >= FLAT_MS || gauge.newestValue < LEAST_SHARE * limitBytes)
     run.bytesPerMs = null;
   if (known.firing) {
@@ -169,7 +169,7 @@ const withoutRoom = (step: Step, isHigher: boolean): Evidence => {
   return {
     ...withMeasures(ofGrowth(step, run.bytesPerMs), { needsRoom: 1 }),
     classification: NEAR_LIMIT,
-    summary: `${facts.ref.container}: memory has risen to ${wholeMib(gauge.newestValue)}, near its limit of ${wholeMib(limitBytes)}`,
+    summary: `${facts.ref.container}: memory has risen to ${wholeMib(gauge.newestValue)}, and nears its limit of ${wholeMib(limitBytes)}`,
   };
 };
 
@@ -236,6 +236,8 @@ const runOf = (
 };
 
 interface Round {
+  /** The resize needs approval. */
+  readonly asks: boolean;
   readonly trigger: TriggerRef;
   readonly nowMs: UnixMs;
   readonly replacementMs: () => number;
@@ -257,13 +259,17 @@ const evaluate = (run: Run, container: ContainerView, round: Round): Evidence | 
     evidence = step
       ? withRoom(step, originalLimitBytes)
       : withMeasures(known, { originalLimitBytes });
-  else if (step) evidence = withoutRoom(step, isHigher);
+  else if (step) evidence = withoutRoom(step, isHigher, round.asks);
   run.isChanged = evidence !== known;
   return run.isChanged || wasChanged ? evidence : undefined;
 };
 
 /** Wraps the analysis of one workload. */
-export const givingRoom = (analysis: BoundDetector, trigger: TriggerRef): BoundDetector => {
+export const givingRoom = (
+  analysis: BoundDetector,
+  trigger: TriggerRef,
+  asks = false,
+): BoundDetector => {
   let runs = new Map<string, Run>();
   const { resolutionMs, windowBuckets, furtherWindows, analysisIntervalMs } = analysis;
   return {
@@ -288,7 +294,7 @@ export const givingRoom = (analysis: BoundDetector, trigger: TriggerRef): BoundD
         const run = runOf(container, runs.get(key), found.get(key));
         if (run === undefined) continue;
         present.set(key, run);
-        const evidence = evaluate(run, container, { trigger, nowMs, replacementMs });
+        const evidence = evaluate(run, container, { trigger, asks, nowMs, replacementMs });
         if (evidence !== undefined) found.set(key, evidence);
       }
       runs = present;

@@ -3,12 +3,18 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { isStopgapRecord } from './healing-action.ts';
-import { textAt } from './raw-json.ts';
+import { listAt, textAt } from './raw-json.ts';
 
 /** The memory limit of a container before and after a resize. */
 export interface Resize {
   readonly fromBytes: number;
   readonly toBytes: number;
+  /** The same as quantities, such as `512Mi`. */
+  readonly from: string;
+  readonly to: string;
+  /** JSON pointer to the container in the pod. */
+  readonly pointer: string;
+  readonly raisesRequest: boolean;
 }
 
 const parsed = (body = ''): unknown => {
@@ -23,6 +29,9 @@ const parsed = (body = ''): unknown => {
 export const resizeIn = (record: HealingAction): Resize | undefined => {
   if (!isStopgapRecord(record) || record.spec.mode === 'DryRun') return undefined;
   const change = parsed(record.spec.intents[0]?.body);
-  const [fromBytes, toBytes] = ['from', 'to'].map((field) => parseQuantity(textAt(change, field)));
-  return fromBytes && toBytes ? { fromBytes, toBytes } : undefined;
+  const [from, to] = [textAt(change, 'from'), textAt(change, 'to')];
+  const [fromBytes, toBytes] = [parseQuantity(from), parseQuantity(to)];
+  if (!fromBytes || !toBytes) return undefined;
+  const raisesRequest = listAt(change, 'of').includes('requests');
+  return { from, to, fromBytes, toBytes, raisesRequest, pointer: textAt(change, 'pointer') };
 };

@@ -3,7 +3,7 @@
 import { detectorOf, type HealingPolicy, isGroupTrigger } from '../../api/healing-policy.ts';
 import { namesOneTarget } from '../../api/policy-target.ts';
 import { invariantTrigger } from '../../api/remediation-rule.ts';
-import { givesRoom } from '../../api/step-mode.ts';
+import { asksFirst, givesRoom } from '../../api/step-mode.ts';
 import {
   type ServiceDelta,
   type ServiceFacts,
@@ -27,12 +27,14 @@ interface Bound {
   readonly bindings: readonly Binding[];
 }
 
+const roomOf = (policy: HealingPolicy) =>
+  givesRoom(policy) && (asksFirst(policy, 'resize') ? 'AfterApproval' : 'AtOnce');
+
 /** Adds what a detector must know about the rest of the policy. */
 const boundParams = (policy: HealingPolicy, detector: string, params: unknown): unknown => {
   if (detector === ALERT) return { ...Object(params), isOnlyTarget: namesOneTarget(policy) };
-  return detector === 'MemoryLeak' && givesRoom(policy)
-    ? { ...Object(params), givesRoom: true }
-    : params;
+  const room = detector === 'MemoryLeak' && roomOf(policy);
+  return room ? { ...Object(params), room } : params;
 };
 
 const bindingsOf = ({ policy, targets }: WatchedPolicy): readonly Binding[] =>
@@ -165,7 +167,7 @@ export class Bindings {
     const before = this.#bound.get(policy.metadata.uid);
     if (before?.watched === watched) return before;
     const { containers } = targets;
-    const triggers = JSON.stringify([policy.spec.triggers, givesRoom(policy)]);
+    const triggers = JSON.stringify([policy.spec.triggers, roomOf(policy)]);
     return before?.triggers === triggers && before.containers === containers
       ? { ...before, watched }
       : { watched, triggers, containers, bindings: bindingsOf(watched) };

@@ -40,6 +40,7 @@ describe('a cache', () => {
     expect(phases('resize')).toEqual(stage.cluster.podsOf('web').map(() => 'Succeeded'));
     expect([...said].filter((text) => /leak/i.test(text))).toEqual([]);
     expect(stage.incident).toMatchObject({ state: 'Resolved', reason: 'LeveledOff' });
+    expect(stage.incident.summary.todo).toContain(stage.incident.manualStep.command);
     const [, patch = ''] = /-p '(.*)'$/.exec(stage.incident.manualStep.command) ?? [];
     expect(JSON.parse(patch).spec.template.spec.containers).toMatchObject([
       { name: 'app', resources: { limits: { memory: '512Mi' } } },
@@ -148,6 +149,13 @@ describe('the resize', () => {
     expect(of('resize')).toMatchObject([
       { spec: { mode: 'Approve' }, status: { phase: 'Succeeded' } },
     ]);
+  });
+
+  it('is requested early enough for an approver who takes five minutes', async () => {
+    const options = { fullS: 700, policy: { mode: 'Approve' }, answersAfterS: 300 };
+    const { until, phases } = await open(options);
+    expect(await until(750)).toMatchObject({ kills: 0 });
+    expect(phases('resize')).toEqual(['Succeeded']);
   });
 
   it('is not made on telemetry that metrics-server contradicts', async () => {

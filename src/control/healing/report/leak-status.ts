@@ -39,7 +39,7 @@ import {
   type LeakState,
   lastTried,
 } from '../diagnose/leaks/recovery.ts';
-import { afterRoom } from './room-status.ts';
+import { afterRoom, whileInRoom } from './room-status.ts';
 
 /** Everything that the status is computed from. */
 export interface LeakInput {
@@ -196,7 +196,11 @@ const withStopgap = (
   const run = runs.find(({ pod }) => pod.uid === stopgap.spec.target.uid);
   const isSameRun =
     String(run?.container.restartCount) === stopgap.spec.cause.measures['restartCount'];
-  return phase === 'Succeeded' && isSameRun && headline.reason === 'RecoveryUnconfirmed'
+  const isLeakKnown = !('needsRoom' in stopgap.spec.cause.measures);
+  return phase === 'Succeeded' &&
+    isSameRun &&
+    isLeakKnown &&
+    headline.reason === 'RecoveryUnconfirmed'
     ? { state: 'Open', reason: 'TimeGained', message: `the container still leaks; ${text}` }
     : { ...headline, message: `${headline.message}; ${text}` };
 };
@@ -209,6 +213,9 @@ const headlineOf = (input: LeakInput): LeakHeadline => {
   const { leak, recovery, ending } = input;
   const [mostUrgent] = leak.firing;
   const busy = inProgress(leak) ?? ruleInProgress(input);
+  // The next pod of a leak may be a cache after all, or the next to be restarted.
+  const inRoom = mostUrgent || busy || leak.desiredReplicas === 0 ? undefined : whileInRoom(leak);
+  if (inRoom && !escalation(input)) return inRoom;
   const resolution = busy === null ? resolutionOf(recovery, ending) : undefined;
   if (resolution !== undefined) return withStopgap(resolution, leak);
   const reason = recovery.state === 'Unknown' ? 'NoData' : 'RecoveryUnconfirmed';
@@ -244,7 +251,7 @@ const nearLimitHeadline = ({ leak, recovery, ending, refusalOf }: LeakInput): Le
   const waiting = [...leak.firing, ...leak.nearLimit].find(
     ({ evidence, container }) => evidence.measures['limitBytes'] === container.memoryLimitBytes,
   );
-  if (busy || gone || !waiting) return busy ?? gone ?? afterRoom(leak);
+  if (busy || gone || !waiting) return busy ?? gone ?? whileInRoom(leak) ?? afterRoom(leak);
   const [refusal, last] = [refusalOf(waiting.evidence), resizeOf(waiting)];
   if (refusal !== null) return { state: 'Open', ...refused(refusal) };
   if (last !== undefined && !isOpen(last)) return { state: 'Open', ...resultOf(last) };

@@ -7,13 +7,12 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { ManualStep } from '../../../api/replication.ts';
 import { wholeMib } from '../../../base/domain/text/format.ts';
-import { resizeIn } from '../../../kubernetes/objects/resizes.ts';
+import { type Resize, resizeIn } from '../../../kubernetes/objects/resizes.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
-import { changeIn } from '../actions/resize/size.ts';
 import type { LeakState } from '../diagnose/leaks/recovery.ts';
 import { containerLimit } from '../diagnose/limits/edit.ts';
 
-type Headline = Pick<IncidentReport, 'state' | 'reason' | 'manualStep'> & {
+type Headline = Pick<IncidentReport, 'state' | 'reason' | 'outcome' | 'manualStep'> & {
   readonly message: string;
 };
 
@@ -23,17 +22,21 @@ const FILLED_SHARE = 0.9;
 /** Lists the runs whose limit is the one that a resize has set. */
 const runsWithRoom = ({ runs, actions }: LeakState) =>
   runs.flatMap((run) => {
-    const action = actions.find(
-      (each) =>
-        each.spec.target.uid === run.pod.uid &&
-        resizeIn(each)?.toBytes === run.container.memoryLimitBytes,
-    );
-    return action ? { ...run, action, leveledBytes: run.evidence?.measures['leveledBytes'] } : [];
+    const leveledBytes = run.evidence?.measures['leveledBytes'];
+    return actions
+      .filter(({ spec }) => spec.target.uid === run.pod.uid)
+      .flatMap((action) => {
+        const resize = resizeIn(action);
+        const isApplied = resize !== undefined && resize.toBytes === run.container.memoryLimitBytes;
+        return isApplied ? { ...run, action, resize, leveledBytes } : [];
+      })
+      .slice(-1);
   });
 
 /** The room ends with the pod, so the same limit has to go into the pod template. */
-const permanentLimit = ({ spec, metadata }: HealingAction): ManualStep => {
-  const { container, pointer, from, to, of } = changeIn(spec.intents[0]);
+const permanentLimit = ({ spec, metadata }: HealingAction, resize: Resize): ManualStep => {
+  const { pointer, from, to, raisesRequest } = resize;
+  const { container } = spec.target;
   const [, , list = 'containers', index] = pointer.split('/');
   const own = { name: container, resources: { limits: { memory: from }, requests: {} } };
   const containers = [...Array.from({ length: Number(index) }, () => ({})), own];
@@ -48,7 +51,7 @@ const permanentLimit = ({ spec, metadata }: HealingAction): ManualStep => {
       current: from,
       proposed: to,
     },
-    of.includes('requests') ? ['resources.requests.memory'] : [],
+    raisesRequest ? ['resources.requests.memory'] : [],
   );
   return {
     purpose: `New pods get ${from} again. To keep ${to}, set that limit for container ${container} in the manifest of ${spec.workload.kind} ${spec.workload.name}, or apply this patch, which replaces its pods`,
@@ -57,26 +60,33 @@ const permanentLimit = ({ spec, metadata }: HealingAction): ManualStep => {
   };
 };
 
-/** Returns the headline once no container waits for room. */
+/** Returns the headline while it is open whether a container that was given room will level off. */
+export const whileInRoom = (leak: LeakState): Headline | undefined => {
+  const given = runsWithRoom(leak).filter(
+    ({ action }) => 'needsRoom' in action.spec.cause.measures,
+  );
+  const growing = given.find(({ leveledBytes }) => leveledBytes === undefined);
+  if (growing === undefined) return undefined;
+  const { from, to } = growing.resize;
+  const others = given.length > 1 ? ` (and ${given.length - 1} more)` : '';
+  const message = `pod ${growing.pod.name}${others} was given room: the memory limit of container ${growing.container.name} went from ${from} to ${to} without a restart. The pod stays if its memory levels off below ${from}`;
+  return { state: 'Open', reason: 'RoomGiven', message };
+};
+
+/** Returns the headline once no container waits for room, or grows in it. */
 export const afterRoom = (leak: LeakState): Headline => {
   const given = runsWithRoom(leak);
-  const growing = given.find(({ leveledBytes }) => leveledBytes === undefined);
-  if (growing !== undefined) {
-    const { from, to } = changeIn(growing.action.spec.intents[0]);
-    const others = given.length > 1 ? ` (and ${given.length - 1} more)` : '';
-    const message = `pod ${growing.pod.name}${others} was given room: the memory limit of container ${growing.container.name} went from ${from} to ${to} without a restart. It is restarted only if it outgrows ${from}`;
-    return { state: 'Open', reason: 'RoomGiven', message };
-  }
   const [highest] = given.toSorted((a, b) => (b.leveledBytes ?? 0) - (a.leveledBytes ?? 0));
   if (highest !== undefined) {
-    const { container, action, leveledBytes = 0 } = highest;
+    const { container, action, resize, leveledBytes = 0 } = highest;
     const isFilled = leveledBytes > FILLED_SHARE * (container.memoryLimitBytes ?? 0);
     const like = isFilled ? 'page cache, which fills any limit' : 'a cache';
     return {
       state: 'Resolved',
       reason: 'LeveledOff',
+      outcome: 'GoneByItself',
       message: `the memory of container ${container.name} has leveled off at ${wholeMib(leveledBytes)}, like ${like}, and no restart was needed`,
-      ...(!isFilled && { manualStep: permanentLimit(action) }),
+      ...(!isFilled && { manualStep: permanentLimit(action, resize) }),
     };
   }
   const current = leak.runs.find(({ pod }) => pod.uid === leak.status.current?.pod.uid);
@@ -85,5 +95,10 @@ export const afterRoom = (leak: LeakState): Headline => {
   const name = `the memory of pod ${current.pod.name}`;
   return (current.evidence?.classification ?? 'unknown') === 'unknown'
     ? { state: 'Open', reason: 'NoData', message: `it is not known whether ${name} still rises` }
-    : { state: 'Resolved', reason: 'SignalCleared', message: `${name} no longer rises` };
+    : {
+        state: 'Resolved',
+        reason: 'SignalCleared',
+        outcome: 'GoneByItself',
+        message: `${name} no longer rises`,
+      };
 };

@@ -13,6 +13,7 @@ import { isConcurrencyDetector, isLasting } from '../../../../base/domain/eviden
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
+import { isOnlyNearLimit } from '../../../incidents/text/facts.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
 import { blockersOf, closedAtMs, isLeaking, namespaceOf, workloadUidOf } from '../faults/cases.ts';
 import { hasOwnReason, isOutage } from '../faults/outages.ts';
@@ -189,7 +190,9 @@ const candidatesFor = (
     )
     .filter(
       (each) => !isConcurrencyDetector(each.incident.spec.detector) && !succeeds(fault, each, seen),
-    );
+    )
+    // Such an Incident pages nobody, so it must not swallow a symptom.
+    .filter(({ incident }) => !isOnlyNearLimit(incident));
   const open = candidates.filter(({ incident }) => isUnresolved(incident));
   const live = candidates.filter(({ endedMs }) => !outlasts(fault, endedMs));
   return {
