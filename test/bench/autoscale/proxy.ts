@@ -20,6 +20,7 @@ const SETUPS: readonly Setup[] = [
   { scrapeSeconds: 5, proxyPods: 1 },
   { scrapeSeconds: 5, surgeSeconds: 5, proxyPods: 1, goal: 1.2 },
   { scrapeSeconds: 5, surgeSeconds: 5, proxyPods: 2, goal: 1.2 },
+  { scrapeSeconds: 5, surgeSeconds: 2, proxyPods: 1, goal: 1.2 },
 ];
 
 /**
