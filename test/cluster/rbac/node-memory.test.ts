@@ -31,7 +31,7 @@ it('counts the requests and resizes of a namespace that is not watched', {
     await post('/api/v1/namespaces', { metadata: { name } });
     await post(`/api/v1/namespaces/${name}/serviceaccounts`, { metadata: { name: 'app' } });
   }
-  const capacity = { memory: '2000Mi', pods: '10' };
+  const capacity = { memory: '1800Mi', pods: '10' };
   await post('/api/v1/nodes', {
     metadata: { name: NODE },
     spec: { unschedulable: true },

@@ -108,6 +108,8 @@ interface PodMemory {
   readonly namespace: string;
   /** Promised and not yet used, in bytes. */
   readonly growth: number;
+  /** The part of that which belongs to the target and to resized containers. These are likely to take it. */
+  readonly likelyGrowth: number;
   /** What resizes have added to its limits, in bytes. */
   readonly given: number;
   /** What doubling its other limits would take, in bytes. */
@@ -143,7 +145,9 @@ const memoryOfPod = (facts: Facts, pod: unknown): PodMemory => {
       const usage = listAt(metrics, 'containers').find((each) => textAt(each, 'name') === name);
       const used = amountAt(usage, 'usage', 'memory') ?? 0;
       const given = Math.max(0, ...own.map(({ from, to }) => to - from));
-      return { used, growth: Math.max(0, promised - used), given, mayNeed: given ? 0 : limit };
+      const growth = Math.max(0, promised - used);
+      const likelyGrowth = isTarget || given > 0 ? growth : 0;
+      return { used, growth, likelyGrowth, given, mayNeed: given ? 0 : limit };
     },
   );
 
@@ -157,6 +161,7 @@ const memoryOfPod = (facts: Facts, pod: unknown): PodMemory => {
   return {
     namespace,
     growth: Math.max(total('growth'), ofWholePod - total('used')),
+    likelyGrowth: total('likelyGrowth'),
     given: total('given'),
     mayNeed: total('mayNeed'),
   };
@@ -171,16 +176,22 @@ export const nodeIncrease = (facts: Facts): readonly { by: string; bytes: number
     return [{ by: `node ${nodeName}, which has the condition MemoryPressure,`, bytes: 0 }];
 
   const pods = podsOnNode(facts).map((pod) => memoryOfPod(facts, pod));
-  // The kubelet's eviction threshold is outside of the allocatable memory, so the rest is a reserve above it.
-  const usable = NODE_SHARE * (amountAt(node, 'status', 'allocatable', 'memory') ?? 0);
+  const allocatable = amountAt(node, 'status', 'allocatable', 'memory') ?? 0;
   const used = nodeUsage(facts) ?? 0;
-  const growth = sum(pods.map((each) => each.growth));
-  const free = usable - used - growth;
   const text = (bytes: number): string => amountText('memory', Math.max(0, bytes));
-  const ofNode = {
-    by: `node ${nodeName} (of ${text(usable)} below its reserve, ${text(used)} are used and ${text(growth)} are promised to pods)`,
-    bytes: free,
+  const left = (usable: number, what: string, field: 'growth' | 'likelyGrowth') => {
+    const growth = sum(pods.map((each) => each[field]));
+    return {
+      by: `node ${nodeName} (of ${text(usable)} ${what}, ${text(used)} are used and ${text(growth)} are promised to pods)`,
+      bytes: usable - used - growth,
+    };
   };
+  // The kubelet's eviction threshold is outside of the allocatable memory. The likely growth must also leave a reserve
+  // above it. That all pods fill their requests at once is rare, and a reserve on top would rule out most busy nodes.
+  const likely = left(NODE_SHARE * allocatable, 'below its reserve', 'likelyGrowth');
+  const worst = left(allocatable, 'allocatable', 'growth');
+  const ofNode = likely.bytes < worst.bytes ? likely : worst;
+  const free = ofNode.bytes;
   // The share was settled when the resize was recorded. What others took since then must not cancel it.
   if (facts.record.spec !== undefined) return [ofNode];
 

@@ -90,6 +90,7 @@ describe('the memory of a node', () => {
       async ({ pods, size, system, shards, isApplied }) => {
         const { server, raws, cluster } = nodeWith(size, pods, system);
         const peaks = pods.map(({ used, request }) => Math.max(used, request));
+        const usages = pods.map(({ used }) => used);
         const end = (place: { namespace: string; name: string }, phase: string): void =>
           void server.update(ACTIONS, place, (each) => Object.assign(each, { status: { phase } }));
         const write = async (index: number, { record, to }: Awaited<ReturnType<typeof decide>>) => {
@@ -98,7 +99,9 @@ describe('the memory of a node', () => {
           if (refusal !== null) return end(record.metadata, 'Blocked');
           peaks[index] = Number.parseInt(to!, 10);
           seen[peaks[index] < 2 * pods[index]!.limit ? 'less' : 'given'] += 1;
-          expect(peaks.reduce((a, b) => a + b, system)).toBeLessThanOrEqual(0.9 * size);
+          expect(peaks.reduce((a, b) => a + b, system)).toBeLessThanOrEqual(size);
+          usages[index] = peaks[index];
+          expect(usages.reduce((a, b) => a + b, system)).toBeLessThanOrEqual(0.9 * size);
           if (!isApplied) return;
           server.update(
             PODS,
@@ -128,14 +131,14 @@ describe('the memory of a node', () => {
     expect(Math.min(...Object.values(seen))).toBeGreaterThan(0);
   });
 
-  const idle = { namespace: 'shop', limit: 3_000, request: 3_000, used: 100 };
+  const idle = { namespace: 'shop', limit: 3_500, request: 3_500, used: 100 };
   it.each<[string, Pod[], string | null]>([
     ['all of it on a half full node', [{ ...idle, request: 1_500, used: 1_200 }], '1000Mi'],
-    ['less where a neighbor may grow into its request', [{ ...idle, request: 2_800 }], '800Mi'],
-    ['nothing that is too little to help', [{ ...idle, request: 3_050 }], null],
+    ['less where a neighbor may grow into its request', [{ ...idle, request: 3_200 }], '800Mi'],
+    ['nothing that is too little to help', [{ ...idle, request: 3_450 }], null],
     [
       'nothing beside a large pod-level request',
-      [{ ...FULL, spec: { resources: { requests: { memory: '3100Mi' } } } }],
+      [{ ...FULL, spec: { resources: { requests: { memory: '3500Mi' } } } }],
       null,
     ],
     ['all of it if that pod is on another node', [{ ...idle, spec: { nodeName: 'n2' } }], '1000Mi'],
