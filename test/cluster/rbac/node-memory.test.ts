@@ -98,21 +98,20 @@ it('counts the requests and resizes of a namespace that is not watched', {
   await grant('memory-node-pods', rbac.nodePods);
   await expect.poll(async () => (await decideOurs()).to, POLL).toBe('800Mi');
 
-  // Another operator records a resize, and has not yet written it. With a new pod, 300Mi are free, and that pod may need 100Mi.
+  // Another operator records a resize, and has not yet written it. That leaves 220Mi below the reserve.
   const { record } = await decide(withMetrics(asAdmin), theirs);
   await post(`/apis/homeostat.dev/v1alpha1/namespaces/${THEIRS}/healingactions`, {
     apiVersion: 'homeostat.dev/v1alpha1',
     kind: 'HealingAction',
     ...record,
   });
-  await runPod(THEIRS, 'late', '100Mi');
   const { to, record: own } = await decideOurs();
-  expect(to).toBe('600Mi');
+  expect(to).toBe('620Mi');
 
   const intent = own.spec.intents[0]!;
   const target = { namespace: OURS, name: 'ours', workload: own.spec.workload };
   const request = resize.request(intent, target, { ...intent, dryRun: false });
-  const amounts = { memory: '600Mi' };
+  const amounts = { memory: '620Mi' };
   expect(await operator.send(request)).toMatchObject({
     body: { spec: { containers: [{ resources: { limits: amounts, requests: amounts } }] } },
   });
