@@ -6,7 +6,6 @@ import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { median } from '../../theory/series/quantile.ts';
 import type { Use } from '../core/stores.ts';
-import { CoverageStore } from '../coverage/coverage-store.ts';
 import { containerEntity } from '../metrics/entity.ts';
 import { MetricView } from '../metrics/metric-view.ts';
 import { podLevels } from '../metrics/pod-levels.ts';
@@ -44,12 +43,19 @@ export const readWork = (use: Use, facts: ContainerFacts, nowMs: UnixMs): Work =
   const account = ledger.isAdvisory(workload?.uid ?? '') ? undefined : ledger.find(pod.uid);
   if (!account) return { cores };
   const window = { fromMs: nowMs - WINDOW_MS, toMs: nowMs };
-  const heard = use(CoverageStore).heardTime([pod.uid], nowMs);
-  const { requests = 0, duration } = servedBy([account], window) ?? {};
+  const recent = servedBy([account], window);
+  // A rare scrape may have reported little of the last minute yet.
+  const served =
+    recent && recent.requests >= MIN_REQUESTS
+      ? recent
+      : servedBy([account], { fromMs: nowMs - 2 * WINDOW_MS, toMs: nowMs });
+  if (served === null) return { cores };
+  const { requests, duration } = served;
+  const heard = { fromMs: facts.podCreatedAtMs, untilMs: nowMs };
   return {
     cores,
     requestsPerSecond: observedRate([account], window, heard).perSecond ?? undefined,
-    latencyMs: requests >= MIN_REQUESTS ? (duration?.p50 ?? undefined) : undefined,
+    latencyMs: requests >= MIN_REQUESTS ? (duration.p50 ?? undefined) : undefined,
   };
 };
 
@@ -103,7 +109,8 @@ export const strainOf = (before: Work, now: Work): Strain => {
 
 /** Returns whether a pod has next to none of its former work, and another pod has it. */
 export const hasLostWork = (before: Work, now: Work, other: Work): boolean => {
-  const name = before.requestsPerSecond ? 'requestsPerSecond' : 'cores';
+  const name =
+    before.requestsPerSecond && now.requestsPerSecond !== undefined ? 'requestsPerSecond' : 'cores';
   const elsewhere = Math.min(before[name] ?? 0, other[name] ?? 0);
   return (now[name] ?? Number.NaN) < RESTING_SHARE * elsewhere;
 };
