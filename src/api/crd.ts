@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { markAdvanced } from './core-fields.ts';
 import { structuralSchema } from './crd-schema.ts';
 import type { Kind } from './kinds.ts';
 import { GROUP, VERSION } from './scalars.ts';
@@ -50,7 +51,7 @@ export const customResourceDefinition = (kind: Kind) => ({
             required: ['spec'],
             properties: {
               ...OBJECT_FIELDS,
-              spec: structuralSchema(kind.spec, 'spec'),
+              spec: markAdvanced(structuralSchema(kind.spec, 'spec'), kind.core),
               status: { ...structuralSchema(kind.status, 'status'), ...(kind.isApplied && UNSEEN) },
             },
           },

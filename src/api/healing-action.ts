@@ -176,7 +176,7 @@ const specFields = {
   mode: z
     .enum(['DryRun', 'Approve', 'Auto'])
     .describe(
-      'DryRun: only a server-side dry run. Approve: carried out after a user approves it. Auto: carried out without approval.',
+      'DryRun: only a server-side dry run. Approve: carried out after a user approves it. Auto: carried out without approval. Under a policy in mode Auto, an action that must ask has the mode Approve.',
     ),
   approvalReason: z
     .string()

@@ -204,7 +204,7 @@ const specFields = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
       .enum(MODES)
       .default('DryRun')
       .describe(
-        "Observe: detect and report. DryRun: also plan, run a server-side dry run and record the result. Approve: also act, after a user approves each action. Auto: act without approval. The operator's cap and the namespace annotation `homeostat.dev/max-mode` may lower the mode.",
+        "Observe: detect and report. DryRun: also plan, run a server-side dry run and record the result. Approve: also act, after a user approves each action. Auto: act alone where that is known to be safe, and otherwise ask for approval, as most fixes still do (docs/reference/approval-reasons.md). The operator's cap and the namespace annotation `homeostat.dev/max-mode` may lower the mode.",
       ),
     suspend: z.boolean().default(false).describe('No new action starts while this is true.'),
     pauseRequests: setOf(z.string().min(1).max(253), { max: 16 })
@@ -235,7 +235,9 @@ const specFields = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
     actions: steps.describe(
       'Remediation steps, each action at most once in those without `triggers`. Those that fit the cause are tried in order, but undoing a suspect change comes first.',
     ),
-    approval: approvalSchema.optional().describe('Approval settings, for Approve mode.'),
+    approval: approvalSchema
+      .optional()
+      .describe('Settings of approval requests, in the modes Approve and Auto.'),
     windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })
       .optional()
       .describe(

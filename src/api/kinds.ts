@@ -7,6 +7,7 @@
 import type { z } from 'zod';
 import type { Choosable } from './choice.ts';
 import { clusterPolicySpecSchema, clusterPolicyStatusSchema } from './cluster-healing-policy.ts';
+import { CLUSTER_POLICY_CORE, INVARIANT_CORE, POLICY_CORE } from './core-fields.ts';
 import { actionRecordSchema, healingActionStatusSchema } from './healing-action.ts';
 import { healingApprovalSpecSchema, healingApprovalStatusSchema } from './healing-approval.ts';
 import {
@@ -42,6 +43,8 @@ export interface Kind {
   /** One or two sentences for `kubectl explain` and the docs. */
   readonly description: string;
   readonly spec: z.ZodType;
+  /** Paths of the fields that most users need, for a kind that they write. */
+  readonly core?: readonly string[];
   readonly status: z.ZodType;
   /** True: users apply it, and their tools wait until it is reconciled. */
   readonly isApplied?: true;
@@ -95,6 +98,7 @@ const clusterHealingPolicy = (choices: PolicyChoices): Kind => ({
   description:
     'ClusterHealingPolicy applies a HealingPolicy to every namespace that a selector matches. All limits are counted per namespace. A HealingPolicy that targets the same workload takes precedence.',
   spec: clusterPolicySpecSchema(choices).describe('The desired behavior.'),
+  core: CLUSTER_POLICY_CORE,
   status: clusterPolicyStatusSchema.describe(
     'The observed state. Limits are never computed from it.',
   ),
@@ -137,6 +141,7 @@ const healingPolicy = (choices: PolicyChoices): Kind => ({
   description:
     'HealingPolicy defines which failures to detect in the workloads of its namespace, how to remediate them, and the safety limits.',
   spec: policySpecSchema(choices).describe('The desired behavior.'),
+  core: POLICY_CORE,
   status: healingPolicyStatusSchema.describe(
     'The observed state. Limits are never computed from it.',
   ),
@@ -328,6 +333,7 @@ const invariantSpec = ({ invariants }: Choices): Kind => ({
   spec: invariantSpecSchema(invariants).describe(
     'The invariant and the workloads that it applies to.',
   ),
+  core: INVARIANT_CORE,
   status: invariantStatusSchema.describe('Whether the invariant holds.'),
   columns: [
     {

@@ -43,8 +43,8 @@ describe('YAML in examples/ and in the pages', () => {
 describe('a ClusterHealingPolicy that people are shown', () => {
   const shown = examples().filter(({ text }) => /^kind: ClusterHealingPolicy$/m.test(text));
 
-  it('is there, in examples/ and in the how-to, and has no problem', () => {
-    expect(shown.map(({ where }) => where.split('/')[0])).toEqual(['examples', 'docs']);
+  it('is there, in examples/, the how-to and the reference, and has no problem', () => {
+    expect(shown.map(({ where }) => where.split('/')[0])).toEqual(['examples', 'docs', 'docs']);
     const schema = clusterPolicySpecSchema(registered);
     for (const { text } of shown) {
       const { spec } = parseDocument(text).toJSON();

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from 'yaml';
 import type { Generator } from './generator.ts';
+import { code, table } from './markdown.ts';
 import { registeredKinds } from './registered.ts';
 
 const chart = join(import.meta.dirname, '../../charts/homeostat');
@@ -14,7 +15,12 @@ export interface ChartValue {
   /** JSON of the default. */
   readonly default: string;
   readonly meaning: string;
+  /** Most users need it. */
+  readonly isCore?: true;
 }
+
+/** Begins the comment of a core value. */
+const CORE = 'Core: ';
 
 /** The comment before a key: the first key of a map has it on the map. */
 const commentOf = (pair: Pair, map: YAMLMap, isFirst: boolean): string => {
@@ -32,7 +38,9 @@ const rowsOf = (map: YAMLMap, path: readonly string[]): readonly ChartValue[] =>
       return rowsOf(pair.value, at);
     }
     const value: unknown = isMap(pair.value) || pair.value !== null ? toJson(pair.value) : null;
-    return [{ path: at.join('.'), default: JSON.stringify(value), meaning }];
+    const row = { path: at.join('.'), default: JSON.stringify(value), meaning };
+    if (!meaning.startsWith(CORE)) return [row];
+    return [{ ...row, meaning: meaning.slice(CORE.length), isCore: true }];
   });
 
 const toJson = (node: unknown): unknown =>
@@ -53,24 +61,37 @@ export const chartValues = (valuesYaml: string): readonly ChartValue[] => {
   return rows;
 };
 
-const cell = (text: string): string => text.replaceAll('|', '\\|');
-
 const valuesTable = (rows: readonly ChartValue[]): string =>
-  [
-    '| Value | Default | Meaning |',
-    '| --- | --- | --- |',
-    ...rows.map((row) => `| \`${row.path}\` | \`${cell(row.default)}\` | ${cell(row.meaning)} |`),
-  ].join('\n');
+  table(
+    ['Value', 'Default', 'Meaning'],
+    rows.map((row) => [code(row.path), code(row.default), row.meaning]),
+  );
 
-/** Generates the chart's README: the text of README.tmpl.md with the table of values and the registered kinds. */
+const MIN_SECTION_ROWS = 3;
+
+/** One table of the single values and the small blocks, then a section for each larger block. */
+const sections = (rows: readonly ChartValue[]): string => {
+  const blocks = [...Map.groupBy(rows, ({ path }) => path.replace(/\..*/, ''))];
+  const small = blocks.filter(([, inside]) => inside.length < MIN_SECTION_ROWS);
+  return [
+    valuesTable(small.flatMap(([, inside]) => inside)),
+    ...blocks
+      .filter((block) => !small.includes(block))
+      .flatMap(([name, inside]) => [`### ${code(name)}`, valuesTable(inside)]),
+  ].join('\n\n');
+};
+
+/** Generates the chart's README: the text of README.tmpl.md with the tables of values and the registered kinds. */
 export const chartReadme: Generator = {
   id: 'chart-readme',
   folder: 'charts/homeostat',
   suffix: 'README.md',
   files: () => {
     const kinds = registeredKinds();
+    const values = chartValues(readFileSync(join(chart, 'values.yaml'), 'utf8'));
     const parts = {
-      values: valuesTable(chartValues(readFileSync(join(chart, 'values.yaml'), 'utf8'))),
+      core: valuesTable(values.filter(({ isCore }) => isCore)),
+      advanced: sections(values.filter(({ isCore }) => !isCore)),
       kinds: kinds.map(({ kind }) => kind).join(', '),
     };
     let text = readFileSync(join(chart, 'README.tmpl.md'), 'utf8');

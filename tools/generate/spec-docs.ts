@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { ADVANCED } from '../../src/api/core-fields.ts';
 import { customResourceDefinition } from '../../src/api/crd.ts';
 import type { Kind } from '../../src/api/kinds.ts';
 import { GROUP, VERSION } from '../../src/api/scalars.ts';
@@ -7,6 +8,7 @@ import type { Generator } from './generator.ts';
 import { code, table } from './markdown.ts';
 import { registeredKinds } from './registered.ts';
 import { type FieldRow, fieldRows, type RuleRow, ruleRows } from './schema-rows.ts';
+import { coreThenAdvanced, fieldTable } from './spec-sections.ts';
 
 /** The fields inside a condition or a selector's expression, which are the same in all of Kubernetes. */
 const STANDARD_FIELD = /\.(?:conditions|matchExpressions)\[\]\./;
@@ -22,7 +24,9 @@ const ofBothParts = <Row>(
 };
 
 const fieldsOf = (kind: Kind | undefined): readonly FieldRow[] =>
-  ofBothParts(kind, fieldRows).filter(({ path }) => !STANDARD_FIELD.test(path));
+  ofBothParts(kind, fieldRows)
+    .filter(({ path }) => !STANDARD_FIELD.test(path))
+    .map((row) => ({ ...row, meaning: row.meaning.replace(ADVANCED, '') }));
 
 const rulesOf = (kind: Kind | undefined): readonly RuleRow[] =>
   ofBothParts(kind, ruleRows).filter(({ path }) => path.startsWith('spec'));
@@ -32,18 +36,8 @@ const without = <Row>(rows: readonly Row[], others: readonly Row[]): readonly Ro
   return rows.filter((row) => !known.has(JSON.stringify(row)));
 };
 
-const fieldTable = (rows: readonly FieldRow[], part: string): string =>
-  table(
-    ['Field', 'Type', 'Default', 'Meaning'],
-    rows
-      .filter(({ path }) => path.startsWith(`${part}.`))
-      .map((row) => [
-        code(row.path),
-        row.type,
-        row.isRequired ? 'required' : code(row.default ?? ''),
-        row.meaning,
-      ]),
-  );
+const rowsBelow = (rows: readonly FieldRow[], part: string): readonly FieldRow[] =>
+  rows.filter(({ path }) => path.startsWith(`${part}.`));
 
 const ruleTable = (rows: readonly RuleRow[]): string =>
   table(
@@ -77,13 +71,14 @@ const specPage = (kind: Kind, base: Kind | undefined): string => {
     kind.description,
     `API version \`${GROUP}/${VERSION}\`, ${kind.scope === 'Cluster' ? 'cluster-scoped' : 'namespaced'}. \`kubectl get ${kind.plural}\`, short \`${kind.shortName}\`; \`kubectl get homeostat\` lists all kinds of the group. The same descriptions: \`kubectl explain ${kind.singular}.spec\`.`,
     base === undefined ? UNKNOWN_FIELDS : differences(kind, base),
-    '## Spec',
-    fieldTable(fields, 'spec'),
+    ...(kind.core === undefined
+      ? ['## Spec', fieldTable(rowsBelow(fields, 'spec'))]
+      : coreThenAdvanced(kind.kind, rowsBelow(fields, 'spec'), kind.core)),
     '## Rules',
     'The API server checks each rule when an object is written, and rejects a violation with this message.',
     ruleTable(without(rulesOf(kind), rulesOf(base))),
     '## Status',
-    fieldTable(fields, 'status'),
+    fieldTable(rowsBelow(fields, 'status')),
     '## Columns',
     table(
       ['Column', 'From', 'Meaning'],

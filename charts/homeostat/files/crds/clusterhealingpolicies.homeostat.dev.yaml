@@ -85,11 +85,11 @@ spec:
                     - Approve
                     - Auto
                   default: DryRun
-                  description: "Observe: detect and report. DryRun: also plan, run a server-side dry run and record the result. Approve: also act, after a user approves each action. Auto: act without approval. The operator's cap and the namespace annotation `homeostat.dev/max-mode` may lower the mode."
+                  description: "Observe: detect and report. DryRun: also plan, run a server-side dry run and record the result. Approve: also act, after a user approves each action. Auto: act alone where that is known to be safe, and otherwise ask for approval, as most fixes still do (docs/reference/approval-reasons.md). The operator's cap and the namespace annotation `homeostat.dev/max-mode` may lower the mode."
                 suspend:
                   type: boolean
                   default: false
-                  description: No new action starts while this is true.
+                  description: "Advanced: No new action starts while this is true."
                 pauseRequests:
                   type: array
                   items:
@@ -99,17 +99,17 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: set
                   default: []
-                  description: Who has paused the policy. No new action starts while the list is not empty.
+                  description: "Advanced: Who has paused the policy. No new action starts while the list is not empty."
                 priority:
                   type: integer
                   format: int32
                   minimum: -1000
                   maximum: 1000
                   default: 0
-                  description: If two policies target one workload, the one with the higher priority acts. If they are equal, neither does.
+                  description: "Advanced: If two policies target one workload, the one with the higher priority acts. If they are equal, neither does."
                 additive:
                   type: boolean
-                  description: The policy neither conflicts with nor overrides one that watches other alerts, log texts or invariants. A policy with only rules also stands beside one that has the same trigger without a rule, except for `memoryLeak`. It is enough that one of the two sets this. By default, triggers of the same kind compete.
+                  description: "Advanced: The policy neither conflicts with nor overrides one that watches other alerts, log texts or invariants. A policy with only rules also stands beside one that has the same trigger without a rule, except for `memoryLeak`. It is enough that one of the two sets this. By default, triggers of the same kind compete."
                 targets:
                   type: array
                   items:
@@ -188,7 +188,7 @@ spec:
                                   message: must have `values` with In and NotIn, and none with Exists and DoesNotExist
                             maxItems: 16
                             x-kubernetes-list-type: atomic
-                            description: Requirements that must all be met.
+                            description: "Advanced: Requirements that must all be met."
                         description: Selects workloads by their own labels, not those of their pods; `{}` selects all of the kind. Mutually exclusive with `resourceName`.
                       exclude:
                         type: object
@@ -205,7 +205,7 @@ spec:
                             description: Names of workloads.
                         required:
                           - names
-                        description: Workloads to exclude from the selection.
+                        description: "Advanced: Workloads to exclude from the selection."
                       containers:
                         type: array
                         items:
@@ -216,7 +216,7 @@ spec:
                         maxItems: 16
                         minItems: 1
                         x-kubernetes-list-type: set
-                        description: Containers to watch. Defaults to all.
+                        description: "Advanced: Containers to watch. Defaults to all."
                       quorum:
                         type: object
                         properties:
@@ -262,7 +262,7 @@ spec:
                             description: "Enables TLS: the name in each member's certificate, such as `{pod}.etcd.db.svc`. It is never resolved in DNS."
                         required:
                           - system
-                        description: Declares that the pods are members of a quorum-based database. No policy restarts or scales it unless it is Healthy and keeps its majority.
+                        description: "Advanced: Declares that the pods are members of a quorum-based database. No policy restarts or scales it unless it is Healthy and keeps its majority."
                     required:
                       - name
                       - kind
@@ -312,7 +312,7 @@ spec:
                             minItems: 1
                             maxItems: 32
                             x-kubernetes-list-type: atomic
-                            description: Names of the alerts that count. One of these that names only the namespace counts for every target, and a rule then asks unless the policy names its one target. Defaults to all alerts that name the workload, one of its pods or its Service.
+                            description: "Advanced: Names of the alerts that count. One of these that names only the namespace counts for every target, and a rule then asks unless the policy names its one target. Defaults to all alerts that name the workload, one of its pods or its Service."
                           severities:
                             type: array
                             items:
@@ -332,18 +332,18 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.all(key, key.size() <= 253)
                                 message: every key must have at most 253 characters
-                            description: "Labels that an alert must have, such as `queue: orders`."
+                            description: "Advanced: Labels that an alert must have, such as `queue: orders`."
                           workloadLabel:
                             type: string
                             minLength: 1
                             maxLength: 253
-                            description: The label whose value is the name of the workload, such as `consumergroup`. It takes the place of `pod`, `service` and `deployment`.
+                            description: "Advanced: The label whose value is the name of the workload, such as `consumergroup`. It takes the place of `pod`, `service` and `deployment`."
                           about:
                             type: string
                             enum:
                               - Target
                               - Backend
-                            description: "Lets a rule act without approval on the series of another program. Target: every alert that matches is about the policy's one target, even with the `pod` of a broker or an exporter. Backend: an alert on a proxy's series is about the workload behind the route."
+                            description: "Advanced: Lets a rule act without approval on the series of another program. Target: every alert that matches is about the policy's one target, even with the `pod` of a broker or an exporter. Backend: an alert on a proxy's series is about the workload behind the route."
                           reportOnly:
                             type: boolean
                             description: If true, an alert is listed in the Incident of its workload, and opens one only if there is none. No diagnosis or action depends on it, not even a rule. Without Alertmanager the trigger does nothing. Defaults to false.
@@ -361,7 +361,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('30s') && duration(self) <= duration('24h')
                                 message: must be a duration from 30s to 24h, such as 90s or 1h30m
-                            description: For how long a queue may keep its messages. Raise it for a consumer that works in batches. Defaults to 50s.
+                            description: "Advanced: For how long a queue may keep its messages. Raise it for a consumer that works in batches. Defaults to 50s."
                         description: Watches the queues that a workload names in the annotation `homeostat.dev/queue` or in a KEDA ScaledObject. Needs the chart value `prometheus.url`.
                       crashLoop:
                         type: object
@@ -371,7 +371,7 @@ spec:
                             format: int64
                             minimum: 2
                             maximum: 10
-                            description: Number of terminations of one container, each within 15 minutes of the last, that make a crash loop. Defaults to 3.
+                            description: "Advanced: Number of terminations of one container, each within 15 minutes of the last, that make a crash loop. Defaults to 3."
                         description: Watches for containers that keep crashing.
                       deadlock:
                         type: object
@@ -384,7 +384,7 @@ spec:
                             format: int64
                             minimum: 1
                             maximum: 80
-                            description: Percentage of requests that may fail above twice the usual error rate. Defaults to 2.
+                            description: "Advanced: Percentage of requests that may fail above twice the usual error rate. Defaults to 2."
                         description: Watches for workloads whose error rate is higher than usual.
                       latency:
                         type: object
@@ -394,13 +394,13 @@ spec:
                             format: int64
                             minimum: 2
                             maximum: 100
-                            description: A request is slow if it takes this many times the usual duration. Defaults to 2.
+                            description: "Advanced: A request is slow if it takes this many times the usual duration. Defaults to 2."
                           minIncreaseMilliseconds:
                             type: integer
                             format: int64
                             minimum: 1
                             maximum: 600000
-                            description: A smaller increase never counts as slow. Defaults to 50.
+                            description: "Advanced: A smaller increase never counts as slow. Defaults to 50."
                         description: Watches for workloads that respond more slowly than usual.
                       livelock:
                         type: object
@@ -429,7 +429,7 @@ spec:
                             description: The time in which they are counted. The trigger ends after as long without one, or with the pods that logged them. Defaults to 5m.
                         required:
                           - contains
-                        description: Watches for a text in OTLP logs. Only a rule acts on it, and always asks for approval.
+                        description: "Advanced: Watches for a text in OTLP logs. Only a rule acts on it, and always asks for approval."
                       memoryLeak:
                         type: object
                         properties:
@@ -440,7 +440,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('720h')
                                 message: must be a duration from 1s to 720h, such as 90s or 1h30m
-                            description: Act when the container would run out of memory within this time. By default, as late as still lets the replacement be Ready in time; 30m if `resolution` is set.
+                            description: "Advanced: Act when the container would run out of memory within this time. By default, as late as still lets the replacement be Ready in time; 30m if `resolution` is set."
                           resolution:
                             type: string
                             maxLength: 32
@@ -448,13 +448,13 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('24h')
                                 message: must be a duration from 1s to 24h, such as 90s or 1h30m
-                            description: Length of one bucket of samples; all other durations of the detector are multiples of it. By default, both leaks that take minutes and leaks that take weeks are found. 5m with a horizon of 30m is treated as unset.
+                            description: "Advanced: Length of one bucket of samples; all other durations of the detector are multiples of it. By default, both leaks that take minutes and leaks that take weeks are found. 5m with a horizon of 30m is treated as unset."
                           minSlopeBytesPerHour:
                             type: integer
                             format: int64
                             minimum: 0
                             maximum: 1099511627776
-                            description: Minimum growth that counts as a leak, in bytes per hour. Defaults to 0.
+                            description: "Advanced: Minimum growth that counts as a leak, in bytes per hour. Defaults to 0."
                         description: Watches for containers whose memory grows towards their limit.
                         x-kubernetes-validations:
                           - rule: "!has(self.resolution) || !(has(self.horizon) ? self.horizon : '30m').matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !self.resolution.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration((has(self.horizon) ? self.horizon : '30m')) >= duration(self.resolution)"
@@ -471,10 +471,10 @@ spec:
                           warnings:
                             type: boolean
                             description: Whether new warnings count too. By default, only errors count.
-                        description: Watches for log lines with a new pattern. For a known text, use `logText`.
+                        description: "Advanced: Watches for log lines with a new pattern. For a known text, use `logText`."
                       race:
                         type: object
-                        description: Watches for lost updates and check-then-act races. No action follows.
+                        description: "Advanced: Watches for lost updates and check-then-act races. No action follows."
                       requestRate:
                         type: object
                         properties:
@@ -484,7 +484,7 @@ spec:
                             minimum: 2
                             maximum: 100
                             description: Factor above the usual request rate that counts as a surge, or below it as a drop. Defaults to 3.
-                        description: Watches for workloads that get far more or far fewer requests than usual.
+                        description: "Advanced: Watches for workloads that get far more or far fewer requests than usual."
                       rolloutRegression:
                         type: object
                         properties:
@@ -495,7 +495,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('30s') && duration(self) <= duration('24h')
                                 message: must be a duration from 30s to 24h, such as 90s or 1h30m
-                            description: A fault that begins later than this after the rollout has finished is not attributed to it. Defaults to 5m.
+                            description: "Advanced: A fault that begins later than this after the rollout has finished is not attributed to it. Defaults to 5m."
                           readyWithin:
                             type: string
                             maxLength: 32
@@ -503,7 +503,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('5s') && duration(self) <= duration('24h')
                                 message: must be a duration from 5s to 24h, such as 90s or 1h30m
-                            description: Time from creation within which the first new pod must be Ready. Defaults to three times what previous pods took, between 1m and 10m, counted from its start; 2m more if it does not start. While previous pods serve, also at least what its startup probe allows, or 10m for init containers and scheduling.
+                            description: "Advanced: Time from creation within which the first new pod must be Ready. Defaults to three times what previous pods took, between 1m and 10m, counted from its start; 2m more if it does not start. While previous pods serve, also at least what its startup probe allows, or 10m for init containers and scheduling."
                         description: Watches for rollouts whose pods perform worse than those of the previous template.
                       slowQuery:
                         type: object
@@ -513,13 +513,13 @@ spec:
                             format: int64
                             minimum: 1
                             maximum: 3600000
-                            description: A statement that takes this long is slow even if it always did. Defaults to 1000.
+                            description: "Advanced: A statement that takes this long is slow even if it always did. Defaults to 1000."
                           repeats:
                             type: integer
                             format: int64
                             minimum: 2
                             maximum: 100000
-                            description: Number of executions of one statement in one trace that counts as an N+1. Defaults to 10.
+                            description: "Advanced: Number of executions of one statement in one trace that counts as an N+1. Defaults to 10."
                         description: Watches for slow and repeated database statements, and for exhausted pools.
                       staleRead:
                         type: object
@@ -530,7 +530,7 @@ spec:
                             minimum: 1
                             maximum: 86400
                             description: The lag that a replica may have even if no stale read is seen. Defaults to 30.
-                        description: Watches for reads from a PostgreSQL replica that lags. No action follows.
+                        description: "Advanced: Watches for reads from a PostgreSQL replica that lags. No action follows."
                       volumeFilling:
                         type: object
                         properties:
@@ -541,26 +541,26 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1m') && duration(self) <= duration('720h')
                                 message: must be a duration from 1m to 720h, such as 90s or 1h30m
-                            description: Fire when a volume would be full within this time. Defaults to 24h.
+                            description: "Advanced: Fire when a volume would be full within this time. Defaults to 24h."
                           fullPercent:
                             type: integer
                             format: int64
                             minimum: 1
                             maximum: 100
-                            description: Fire at this usage, whether or not it is growing. Defaults to 95.
+                            description: "Advanced: Fire at this usage, whether or not it is growing. Defaults to 95."
                           reportOnly:
                             type: boolean
                             description: If true, a volume only opens a warning, which is merged into any other Incident of its workload. No diagnosis or action depends on it, not even a rule. A workload without volume metrics is left out. Defaults to false.
                         description: Watches for volumes that run out of space or inodes.
                       quorumLoss:
                         type: object
-                        description: "A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused. Also if no etcd member serves for a minute, for an unknown reason."
+                        description: "Advanced: A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused. Also if no etcd member serves for a minute, for an unknown reason."
                       networkPartition:
                         type: object
-                        description: "Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, NoMajority among running members, or TwoPrimaries that cannot reach each other. Also if an etcd member does not serve for a minute, for an unknown reason."
+                        description: "Advanced: Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, NoMajority among running members, or TwoPrimaries that cannot reach each other. Also if an etcd member does not serve for a minute, for an unknown reason."
                       replicationFailure:
                         type: object
-                        description: "A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, DataLost, NotReplicating, Lagging or CannotFailOver."
+                        description: "Advanced: A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, DataLost, NotReplicating, Lagging or CannotFailOver."
                       invariantViolated:
                         type: object
                         properties:
@@ -572,7 +572,7 @@ spec:
                             description: Name of an InvariantSpec in the workload's namespace.
                         required:
                           - name
-                        description: Fires while an InvariantSpec does not hold for a target, once its `for` has passed.
+                        description: "Advanced: Fires while an InvariantSpec does not hold for a target, once its `for` has passed."
                       unavailable:
                         type: object
                         properties:
@@ -583,7 +583,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                                 message: must be a duration from 10s to 24h, such as 90s or 1h30m
-                            description: How long a replica may be missing, in addition to the time that it needs to start. Defaults to 1m.
+                            description: "Advanced: How long a replica may be missing, in addition to the time that it needs to start. Defaults to 1m."
                           afterChange:
                             type: string
                             maxLength: 32
@@ -599,7 +599,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                                 message: must be a duration from 10s to 24h, such as 90s or 1h30m
-                            description: How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to 10m.
+                            description: "Advanced: How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to 10m."
                           platform:
                             type: boolean
                             description: Also reports faults of nodes, DNS, webhooks and the objects of other operators, names them as the cause of the workloads that they harm, and neither restarts nor rolls back those. Defaults to false.
@@ -653,7 +653,7 @@ spec:
                             description: Parameters of the detector.
                         required:
                           - type
-                        description: Older form of `memoryLeak`, for this detector only. Still supported.
+                        description: "Advanced: Older form of `memoryLeak`, for this detector only. Still supported."
                     required:
                       - name
                     x-kubernetes-validations:
@@ -684,13 +684,13 @@ spec:
                             enum:
                               - memory
                               - cpu
-                            description: Raises only this limit. By default, the one that the container has run into; in a rule, CPU if `maxCpu` is the only ceiling, and otherwise memory.
+                            description: "Advanced: Raises only this limit. By default, the one that the container has run into; in a rule, CPU if `maxCpu` is the only ceiling, and otherwise memory."
                           byPercent:
                             type: integer
                             format: int32
                             minimum: 10
                             maximum: 900
-                            description: How much the limit is raised, if the ceiling, quotas, LimitRanges and the node allow it. Defaults to 100 for memory and 300 for CPU.
+                            description: "Advanced: How much the limit is raised, if the ceiling, quotas, LimitRanges and the node allow it. Defaults to 100 for memory and 300 for CPU."
                           maxMemory:
                             type: string
                             maxLength: 16
@@ -706,8 +706,8 @@ spec:
                             enum:
                               - InPlace
                               - Template
-                            description: "InPlace: resizes one pod, and the others if that helps. Template: changes the pod template, which needs the chart value `rbac.rollback`. By default InPlace, and Template where that cannot work."
-                        description: Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It always waits for approval, except as a rule.
+                            description: "Advanced: InPlace: resizes one pod, and the others if that helps. Template: changes the pod template, which needs the chart value `rbac.rollback`. By default InPlace, and Template where that cannot work."
+                        description: Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It waits for approval, except as a rule or with the waiver `RaisesMemory`.
                       resize:
                         type: object
                         properties:
@@ -737,13 +737,13 @@ spec:
                             enum:
                               - ReplacementFirst
                               - EvictFirst
-                            description: "ReplacementFirst: the pod is evicted only once its replacement is Ready. EvictFirst: it is evicted immediately. By default, the replacement starts first where possible; otherwise the pod is evicted first, unless the Deployment sets `maxUnavailable: 0`. A pod that holds a database lock is evicted first where possible, and the pods of a call cycle always are."
+                            description: "Advanced: ReplacementFirst: the pod is evicted only once its replacement is Ready. EvictFirst: it is evicted immediately. By default, the replacement starts first where possible; otherwise the pod is evicted first, unless the Deployment sets `maxUnavailable: 0`. A pod that holds a database lock is evicted first where possible, and the pods of a call cycle always are."
                           metricsServerOnly:
                             type: string
                             enum:
                               - RequireApproval
                               - AllowAfterOOMKill
-                            description: "What mode Auto does about a leak that only metrics-server shows, which may be page cache. RequireApproval (the default): the restart waits for approval. AllowAfterOOMKill: it needs none while a pod of the same template reports an OOM kill of that container."
+                            description: "Advanced: What mode Auto does about a leak that only metrics-server shows, which may be page cache. RequireApproval (the default): the restart waits for approval. AllowAfterOOMKill: it needs none while a pod of the same template reports an OOM kill of that container."
                           stateful:
                             type: string
                             enum:
@@ -771,7 +771,7 @@ spec:
                             enum:
                               - Never
                               - WhenNotReady
-                            description: "When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. Any other trial asks, unless the step waives TrialRestart."
+                            description: "Advanced: When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. Any other trial asks, unless the step waives TrialRestart."
                           onlyPod:
                             type: string
                             enum:
@@ -789,7 +789,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                                 message: must be a duration from 1s to 1h, such as 90s or 1h30m
-                            description: How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to 3m.
+                            description: "Advanced: How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to 3m."
                           fewReplicas:
                             type: string
                             enum:
@@ -810,17 +810,17 @@ spec:
                             description: "What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, or has a queue that does not drain, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse."
                           restartPods:
                             type: boolean
-                            description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
+                            description: "Advanced: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true."
                           automatic:
                             type: boolean
-                            description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. It still asks for the address of a store, a key, an access control, a setting named for maintenance, or after a logged migration. Defaults to false.'
+                            description: 'Advanced: In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. It still asks for the address of a store, a key, an access control, a setting named for maintenance, or after a logged migration. Defaults to false.'
                           git:
                             type: string
                             enum:
                               - Advise
                               - Override
                               - Suspend
-                            description: "What to do when Argo CD or Flux has made the change. Advise (the default): report the commit to revert. Override: revert anyway, which lasts until the next sync. Suspend: suspend reconciliation, revert, and resume when Git has a fix. Without a listed repository only a plain revert is recognized."
+                            description: "Advanced: What to do when Argo CD or Flux has made the change. Advise (the default): report the commit to revert. Override: revert anyway, which lasts until the next sync. Suspend: suspend reconciliation, revert, and resume when Git has a fix. Without a listed repository only a plain revert is recognized."
                           suspendFor:
                             type: string
                             maxLength: 32
@@ -828,13 +828,13 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                                 message: must be a duration from 1s to 8760h, such as 90s or 1h30m
-                            description: "With `git: Suspend`: the Incident is escalated if Git still has the bad values after this long. Reconciliation stays suspended. Defaults to 4h."
+                            description: "Advanced: With `git: Suspend`: the Incident is escalated if Git still has the bad values after this long. Reconciliation stays suspended. Defaults to 4h."
                           requireRecognizableFix:
                             type: boolean
-                            description: "With `git: Suspend`: refuses the revert where only a plain revert in Git would end the suspension, as without a listed repository. Defaults to false."
+                            description: "Advanced: With `git: Suspend`: refuses the revert where only a plain revert in Git would end the suspension, as without a listed repository. Defaults to false."
                           pullRequest:
                             type: boolean
-                            description: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false.
+                            description: "Advanced: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false."
                         description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval unless the step waives that. It does nothing without the chart value `revert.enabled`.
                       rollback:
                         type: object
@@ -846,7 +846,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                                 message: must be a duration from 1s to 8760h, such as 90s or 1h30m
-                            description: A failure that begins later than this after a rollout is not attributed to it. Defaults to 1h.
+                            description: "Advanced: A failure that begins later than this after a rollout is not attributed to it. Defaults to 1h."
                           startupGrace:
                             type: string
                             maxLength: 32
@@ -861,7 +861,7 @@ spec:
                               - Advise
                               - Override
                               - Suspend
-                            description: "What to do when Argo CD or Flux owns the template. Advise (the default): report what to revert. Override: roll back anyway, which lasts until the next sync. Suspend: suspend reconciliation, roll back, and resume when Git changes the pod template or its configuration. Without a listed repository only a plain revert is recognized."
+                            description: "Advanced: What to do when Argo CD or Flux owns the template. Advise (the default): report what to revert. Override: roll back anyway, which lasts until the next sync. Suspend: suspend reconciliation, roll back, and resume when Git changes the pod template or its configuration. Without a listed repository only a plain revert is recognized."
                           suspendFor:
                             type: string
                             maxLength: 32
@@ -869,10 +869,10 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                                 message: must be a duration from 1s to 8760h, such as 90s or 1h30m
-                            description: "With `git: Suspend`: the Incident is escalated if Git still holds the bad template after this long. Reconciliation stays suspended. Defaults to 4h."
+                            description: "Advanced: With `git: Suspend`: the Incident is escalated if Git still holds the bad template after this long. Reconciliation stays suspended. Defaults to 4h."
                           requireRecognizableFix:
                             type: boolean
-                            description: "With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false."
+                            description: "Advanced: With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false."
                           unreadConfigMaps:
                             type: string
                             enum:
@@ -905,7 +905,7 @@ spec:
                             description: "What mode Auto does with an Argo Rollout whose bad update is already promoted. RequireApproval (the default): the rollback waits for approval. Allow: it is rolled back like a Deployment. With either value, an abort asks while the analysis of the Rollout runs."
                           pullRequest:
                             type: boolean
-                            description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
+                            description: "Advanced: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false."
                         description: Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.
                       runbook:
                         type: object
@@ -921,7 +921,7 @@ spec:
                             description: Lets mode Auto run it for a Job, a CronJob or the pods of another operator too. By default, that needs approval.
                         required:
                           - cronJob
-                        description: Runs one Job from the template of a CronJob, for at most the step's `timeout`. Needs `triggers`, and in Approve and Auto the chart value `runbooks.namespaces`.
+                        description: "Advanced: Runs one Job from the template of a CronJob, for at most the step's `timeout`. Needs `triggers`, and in Approve and Auto the chart value `runbooks.namespaces`."
                       addReplicas:
                         type: object
                         properties:
@@ -947,7 +947,7 @@ spec:
                             description: Time between two increases. Defaults to 2m.
                         required:
                           - maxReplicas
-                        description: Adds replicas while one of the `triggers` of the step fires, and removes them when all have ended. With an HPA or ScaledObject, it raises the minimum of that. To keep replicas, scale with a `runbook` instead.
+                        description: "Advanced: Adds replicas while one of the `triggers` of the step fires, and removes them when all have ended. With an HPA or ScaledObject, it raises the minimum of that. To keep replicas, scale with a `runbook` instead."
                       autoscale:
                         type: object
                         properties:
@@ -1123,7 +1123,7 @@ spec:
                             message: "`minReplicas` must not be above `maxReplicas`: swap them"
                           - rule: "!has(self.surgeCostLimit) || has(self.surge)"
                             message: "`surgeCostLimit` limits only surges: add `surge: true`, or remove it"
-                        description: Scales the workload ahead of forecast demand, through its HPA or ScaledObject if it has one. Needs no trigger.
+                        description: "Advanced: Scales the workload ahead of forecast demand, through its HPA or ScaledObject if it has one. Needs no trigger."
                       moveLeader:
                         type: object
                         properties:
@@ -1135,7 +1135,7 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('8760h')
                                 message: must be a duration from 10s to 8760h, such as 90s or 1h30m
                             description: Minimum time between two leader transfers in one group. A handover before a restart does not delay the transfer for a partition. Defaults to 15m.
-                        description: "Transfers leadership of a `quorum` target to a member that has caught up: when a follower is partitioned from the leader only, and before the leader’s pod is restarted. Asynchronous Patroni always needs approval, and Redis is left to you. Needs no trigger."
+                        description: "Advanced: Transfers leadership of a `quorum` target to a member that has caught up: when a follower is partitioned from the leader only, and before the leader’s pod is restarted. Asynchronous Patroni always needs approval, and Redis is left to you. Needs no trigger."
                       steer:
                         type: object
                         properties:
@@ -1153,21 +1153,21 @@ spec:
                           evictIsolated:
                             type: boolean
                             description: Also evicts an etcd member that is `Isolated` and withdrawn, which ends the connections that clients keep. At most once for each partition, and only if its pod starts etcd without a script, and its data and membership outlast the pod. Defaults to false.
-                        description: 'Removes a member of a `quorum` target that cannot serve from the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.'
+                        description: 'Advanced: Removes a member of a `quorum` target that cannot serve from the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.'
                       fence:
                         type: object
                         properties:
                           disconnectClients:
                             type: boolean
                             description: Also ends the connections that clients keep to that primary, and tells the Sentinel beside it which primary the majority has chosen, unless a sidecar could act on that. Defaults to false.
-                        description: Makes a Redis or Valkey primary refuse writes once a majority of the Sentinels has replaced it, until it is a replica again. Needs no trigger.
+                        description: "Advanced: Makes a Redis or Valkey primary refuse writes once a majority of the Sentinels has replaced it, until it is a replica again. Needs no trigger."
                       reload:
                         type: object
                         properties:
                           restart:
                             type: boolean
                             description: Whether to restart PostgreSQL on a `Stuck` replica if the reload did not help. Defaults to true.
-                        description: Reloads a Patroni replica that has stopped replicating although it reaches its store and is not cut from its primary. Needs no trigger.
+                        description: "Advanced: Reloads a Patroni replica that has stopped replicating although it reaches its store and is not cut from its primary. Needs no trigger."
                       replaceMember:
                         type: object
                         properties:
@@ -1179,7 +1179,7 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('8760h')
                                 message: must be a duration from 10s to 8760h, such as 90s or 1h30m
                             description: How long the failure must last before a repair is proposed. Defaults to 10m.
-                        description: Prepares to replace a member of a `quorum` target that stays crashed or isolated with a new one on an empty volume. Runs only after approval, even in Auto mode.
+                        description: "Advanced: Prepares to replace a member of a `quorum` target that stays crashed or isolated with a new one on an empty volume. Runs only after approval, even in Auto mode."
                       recoverQuorum:
                         type: object
                         properties:
@@ -1191,7 +1191,7 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('8760h')
                                 message: must be a duration from 10s to 8760h, such as 90s or 1h30m
                             description: How long the failure must last before a repair is proposed. Defaults to 10m.
-                        description: Prepares to rebuild a `quorum` target that has lost its majority from the survivor with the newest log. Writes can be lost. Runs only after approval, even in Auto mode.
+                        description: "Advanced: Prepares to rebuild a `quorum` target that has lost its majority from the survivor with the newest log. Writes can be lost. Runs only after approval, even in Auto mode."
                       triggers:
                         type: array
                         items:
@@ -1202,7 +1202,7 @@ spec:
                         maxItems: 8
                         minItems: 1
                         x-kubernetes-list-type: set
-                        description: "Makes the step a rule: it runs when one of these triggers fires, without a diagnosis, and only then. The steps of one trigger are tried in order. A rule asks for approval unless its own `mode` is Auto."
+                        description: "Advanced: Makes the step a rule: it runs when one of these triggers fires, without a diagnosis, and only then. The steps of one trigger are tried in order. A rule asks for approval unless its own `mode` is Auto."
                       causes:
                         type: array
                         items:
@@ -1232,7 +1232,7 @@ spec:
                         maxItems: 8
                         minItems: 1
                         x-kubernetes-list-type: set
-                        description: Limits a rule to problems for which Homeostat has found one of these causes. Volume (it is full), Memory, Cpu, PoolExhausted, SlowQuery and the error classes from NoSpace on, which a backend may log too, come from the diagnosis, and always need approval. OOMKilled is found with any trigger, Crashing with `crashLoop` or `unavailable`, and the others only with `unavailable`.
+                        description: "Advanced: Limits a rule to problems for which Homeostat has found one of these causes. Volume (it is full), Memory, Cpu, PoolExhausted, SlowQuery and the error classes from NoSpace on, which a backend may log too, come from the diagnosis, and always need approval. OOMKilled is found with any trigger, Crashing with `crashLoop` or `unavailable`, and the others only with `unavailable`."
                       mode:
                         type: string
                         enum:
@@ -1249,7 +1249,7 @@ spec:
                           - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('60s') && duration(self) <= duration('8760h')
                             message: must be a duration from 60s to 8760h, such as 90s or 1h30m
                         default: 10m
-                        description: How long to retry an eviction and wait for a new pod, including its wait for a node, an image, a volume, init containers and readiness gates.
+                        description: "Advanced: How long to retry an eviction and wait for a new pod, including its wait for a node, an image, a volume, init containers and readiness gates."
                       settle:
                         type: string
                         maxLength: 32
@@ -1258,7 +1258,7 @@ spec:
                           - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                             message: must be a duration from 1s to 8760h, such as 90s or 1h30m
                         default: 2m
-                        description: How long the replacement may take to become Ready once its containers have started, or the kubelet to resize.
+                        description: "Advanced: How long the replacement may take to become Ready once its containers have started, or the kubelet to resize."
                       waive:
                         type: array
                         items:
@@ -1308,7 +1308,7 @@ spec:
                         - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                           message: must be a duration from 1s to 8760h, such as 90s or 1h30m
                       description: How long an action waits for approval. Defaults to 24h. The action then ends, and approval is requested again if it is still needed.
-                  description: Approval settings, for Approve mode.
+                  description: "Advanced: Settings of approval requests, in the modes Approve and Auto."
                 windows:
                   type: array
                   items:
@@ -1370,7 +1370,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                  description: Maintenance windows, which deny or allow new actions at certain times. If omitted, actions may start at any time.
+                  description: "Advanced: Maintenance windows, which deny or allow new actions at certain times. If omitted, actions may start at any time."
                 safety:
                   type: object
                   properties:
@@ -1553,7 +1553,7 @@ spec:
                       openFor: 1h
                     recurrence:
                       window: 6h
-                  description: Safety limits on the actions.
+                  description: "Advanced: Safety limits on the actions."
                 verify:
                   type: object
                   properties:
@@ -1599,7 +1599,7 @@ spec:
                     window: 10m
                     interval: 15s
                     minSamples: 5
-                  description: How to verify that an action helped.
+                  description: "Advanced: How to verify that an action helped."
                 history:
                   type: object
                   properties:
@@ -1630,7 +1630,7 @@ spec:
                     successfulActionsLimit: 20
                     failedActionsLimit: 50
                     ttl: 168h
-                  description: How many HealingActions to keep. Those inside a budget, breaker or recurrence window are always kept.
+                  description: "Advanced: How many HealingActions to keep. Those inside a budget, breaker or recurrence window are always kept."
                 namespaceSelector:
                   type: object
                   properties:
@@ -1681,11 +1681,11 @@ spec:
                             message: must have `values` with In and NotIn, and none with Exists and DoesNotExist
                       maxItems: 16
                       x-kubernetes-list-type: atomic
-                      description: Requirements that must all be met.
+                      description: "Advanced: Requirements that must all be met."
                   description: "Selects namespaces by label; use `kubernetes.io/metadata.name` to select by name. Required: `{}` selects all. Kubernetes system namespaces, the operator's namespace and protected namespaces are not selected, but see `watchKubeSystem`."
                 watchKubeSystem:
                   type: boolean
-                  description: Lets `namespaceSelector` select `kube-system` too. Its workloads get Incidents, and never an action. Defaults to false.
+                  description: "Advanced: Lets `namespaceSelector` select `kube-system` too. Its workloads get Incidents, and never an action. Defaults to false."
               required:
                 - targets
                 - actions

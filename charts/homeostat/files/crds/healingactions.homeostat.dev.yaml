@@ -357,7 +357,7 @@ spec:
                     - DryRun
                     - Approve
                     - Auto
-                  description: "DryRun: only a server-side dry run. Approve: carried out after a user approves it. Auto: carried out without approval."
+                  description: "DryRun: only a server-side dry run. Approve: carried out after a user approves it. Auto: carried out without approval. Under a policy in mode Auto, an action that must ask has the mode Approve."
                 approvalReason:
                   type: string
                   maxLength: 1024
@@ -1363,7 +1363,7 @@ spec:
                             - InPlace
                             - Template
                           description: "InPlace: resizes one pod, and the others if that helps. Template: changes the pod template, which needs the chart value `rbac.rollback`. By default InPlace, and Template where that cannot work."
-                      description: Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It always waits for approval, except as a rule.
+                      description: Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It waits for approval, except as a rule or with the waiver `RaisesMemory`.
                     resize:
                       type: object
                       properties:

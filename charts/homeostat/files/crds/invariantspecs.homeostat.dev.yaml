@@ -68,7 +68,7 @@ spec:
                 description:
                   type: string
                   maxLength: 1024
-                  description: Human-readable purpose of the invariant.
+                  description: "Advanced: Human-readable purpose of the invariant."
                 target:
                   type: object
                   properties:
@@ -77,7 +77,7 @@ spec:
                       enum:
                         - apps/v1
                       default: apps/v1
-                      description: API version of the workloads.
+                      description: "Advanced: API version of the workloads."
                     kind:
                       type: string
                       enum:
@@ -140,7 +140,7 @@ spec:
                                 message: must have `values` with In and NotIn, and none with Exists and DoesNotExist
                           maxItems: 16
                           x-kubernetes-list-type: atomic
-                          description: Requirements that must all be met.
+                          description: "Advanced: Requirements that must all be met."
                       description: Selects workloads by their own labels, not those of their pods; `{}` selects all of the kind. Mutually exclusive with `resourceName`.
                   required:
                     - kind
@@ -171,7 +171,7 @@ spec:
                     - Block
                     - Allow
                   default: Block
-                  description: "What the gate does when data is missing. Block: the action is blocked. Allow: the invariant does not block it."
+                  description: "Advanced: What the gate does when data is missing. Block: the action is blocked. Allow: the invariant does not block it."
                 exceptions:
                   type: array
                   items:
@@ -205,13 +205,13 @@ spec:
                       - reason
                   maxItems: 16
                   x-kubernetes-list-type: atomic
-                  description: Workloads that are temporarily exempt.
+                  description: "Advanced: Workloads that are temporarily exempt."
                 noSingleNode:
                   type: object
-                  description: The ready replicas are not all on one node.
+                  description: "Advanced: The ready replicas are not all on one node."
                 noSingleZone:
                   type: object
-                  description: The ready replicas are not all in one zone, by the label topology.kubernetes.io/zone of their nodes.
+                  description: "Advanced: The ready replicas are not all in one zone, by the label topology.kubernetes.io/zone of their nodes."
                 minReady:
                   type: object
                   properties:
@@ -248,7 +248,7 @@ spec:
                       message: "must have `min`, `max` or both: without them every number is allowed"
                     - rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
                       message: "`min` must not be above `max`, or no number is allowed: swap them"
-                  description: The desired replicas of the workload, `spec.replicas`, are within these bounds.
+                  description: "Advanced: The desired replicas of the workload, `spec.replicas`, are within these bounds."
                 maxErrorRate:
                   type: object
                   properties:
@@ -478,7 +478,7 @@ spec:
                       description: Test cases for the expression. While one fails, the rule is Unknown.
                   required:
                     - expression
-                  description: A custom CEL expression is true.
+                  description: "Advanced: A custom CEL expression is true."
                 quorumMaintained:
                   type: object
                   properties:
@@ -488,7 +488,7 @@ spec:
                       minimum: 0
                       maximum: 4
                       description: Voters that must serve in addition to those. Defaults to 0.
-                  description: A majority of the voters serves; for a primary with replicas, as many members as it needs to serve and to keep the votes for a failover. A policy must name the StatefulSet as a `quorum` target.
+                  description: "Advanced: A majority of the voters serves; for a primary with replicas, as many members as it needs to serve and to keep the votes for a failover. A policy must name the StatefulSet as a `quorum` target."
                 votersSpread:
                   type: object
                   properties:
@@ -497,7 +497,7 @@ spec:
                       minLength: 1
                       maxLength: 317
                       description: Node label that defines a failure domain, such as topology.kubernetes.io/zone. By default each node is its own domain.
-                  description: A majority of the voters is left when any one node, or zone, is lost; for a primary with replicas, as many members as it needs. Without a `quorum` target every replica counts as a voter.
+                  description: "Advanced: A majority of the voters is left when any one node, or zone, is lost; for a primary with replicas, as many members as it needs. Without a `quorum` target every replica counts as a voter."
                 temporal:
                   type: object
                   properties:
@@ -753,7 +753,7 @@ spec:
                       minItems: 1
                       x-kubernetes-list-type: atomic
                       description: Test cases for the rule. While one fails, the rule is Unknown.
-                  description: A rule over time, in one of the forms `whenever`, `never`, `atMost` and `formula`. Its conditions read the variables of `cel`. Never blocks an action.
+                  description: "Advanced: A rule over time, in one of the forms `whenever`, `never`, `atMost` and `formula`. Its conditions read the variables of `cel`. Never blocks an action."
                 recoversWithin:
                   type: object
                   properties:
@@ -772,7 +772,7 @@ spec:
                       description: A CEL expression that is true while it is healthy. Defaults to `pods.filter(p, p.ready).size() >= replicas`.
                   required:
                     - duration
-                  description: Whenever the workload is unhealthy, it recovers within this time. Never blocks an action.
+                  description: "Advanced: Whenever the workload is unhealthy, it recovers within this time. Never blocks an action."
                 availabilitySLO:
                   type: object
                   properties:
@@ -820,7 +820,7 @@ spec:
                       description: The rule is violated while both windows of an entry exceed its rate. Defaults to 14.4 over 1h and 5m, and 6 over 6h and 30m.
                   required:
                     - objective
-                  description: The workload does not burn the error budget of this availability objective too fast. Never blocks an action.
+                  description: "Advanced: The workload does not burn the error budget of this availability objective too fast. Never blocks an action."
               required:
                 - target
               x-kubernetes-validations:

@@ -50,7 +50,7 @@ export const raiseLimitParams = z
       ),
   })
   .describe(
-    'Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It always waits for approval, except as a rule.',
+    'Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It waits for approval, except as a rule or with the waiver `RaisesMemory`.',
   );
 
 export type Params = z.output<typeof raiseLimitParams>;
