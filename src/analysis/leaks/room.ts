@@ -165,7 +165,11 @@ const withoutRoom = (step: Step, isHigher: boolean, asks: boolean): Evidence => 
     const isNear = isSoon || run.bytesPerMs !== null || gauge.newestValue > NEAR_SHARE * limitBytes;
     return isNear && !isInsideHeap(known) ? withMeasures(known, { needsRoom: 1 }) : known;
   }
-  if (run.bytesPerMs === null) return known;
+  // Where room was refused, a detached pod is tested beside its spare, which needs the measures of the trend.
+  const isTested =
+    facts.templateHash === '' &&
+    ('runsUntilMs' in known.measures || 'plateauBytes' in known.measures);
+  if (run.bytesPerMs === null || isTested) return known;
   return {
     ...withMeasures(ofGrowth(step, run.bytesPerMs), { needsRoom: 1 }),
     classification: NEAR_LIMIT,

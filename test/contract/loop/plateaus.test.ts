@@ -159,6 +159,15 @@ describe('a pod beside its spare', () => {
     expect(stage.records.map(({ status }) => status.phase)).not.toContain('Undone');
   });
 
+  it('passes for a cache where room is refused', async () => {
+    const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
+    const adjust = ({ spec }: Json) =>
+      Object.assign(spec.template.spec.containers[0], { resizePolicy });
+    const { stage, until } = await leakStage({ replicas: 1, top: 0.92, steps: ROOM.steps, adjust });
+    expect(await until(1_100)).toMatchObject({ evictions: 1, kills: 0 });
+    expect(stage.records[1].status.phase).toBe('Undone');
+  });
+
   it('is replaced later if its memory only rested', async () => {
     const shareAt = (ageS: number, { podIndex }: Json) =>
       0.2 + (podIndex === 1 ? Math.min(ageS, 390) + Math.max(0, ageS - 800) / 4 : ageS) / 600;
