@@ -47,6 +47,7 @@ const podAt = ({ first: { object }, fromMs }: Life, readyMs: UnixMs, atMs: UnixM
       ready,
       restartCount: run?.restartCount ?? 0,
       state: { running: { startedAt: timeText(run?.startMs ?? fromMs) } },
+      resources: at(status, 'resources'),
       lastState: hasEnded ? at(status, 'lastState') : {},
     };
   });

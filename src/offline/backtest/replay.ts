@@ -35,7 +35,7 @@ import type { ModelApiServer } from '../simulate/api-server.ts';
 import { type InProcessAnalysis, inProcessAnalysis } from '../simulate/in-process-analysis.ts';
 import { VirtualClock } from '../simulate/virtual-clock.ts';
 import { MAX_REQUEST_BYTES } from './exporter-file.ts';
-import { type Hindsight, judgeInHindsight } from './hindsight.ts';
+import { type Hindsight, inHindsight, judgeInHindsight } from './hindsight.ts';
 import type { Change } from './history.ts';
 import { Journal } from './journal.ts';
 import { PastCluster, placeOf } from './past-cluster.ts';
@@ -151,7 +151,7 @@ export class Replay {
         causeOf: (ranking, plan) => this.#loop.causeOf(ranking, plan),
       },
       OPTIONS,
-      remedies.map((each) => cluster.withRecordedReads(each)),
+      remedies.map((each) => cluster.withRecordedReads(inHindsight(each))),
     );
     this.#loop = new Loop(
       {
