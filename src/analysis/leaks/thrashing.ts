@@ -42,6 +42,6 @@ export const thrashingOf = (work: PlateauWork): Thrashing | null => {
       !strain.isMuchBusier
       ? null
       : bySlowRequests(work, strain);
-  if (onset === 'Late') return null;
-  return onset === 'AtPlateau' && strain.isTrafficKnown ? 'Proven' : 'Suspected';
+  // A program that loads its data and then computes looks the same.
+  return onset === 'Late' ? null : 'Suspected';
 };

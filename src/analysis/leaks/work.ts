@@ -91,8 +91,6 @@ export interface Strain {
   readonly isBusier: boolean;
   readonly isMuchBusier: boolean;
   readonly isSlower: boolean;
-  /** Requests are counted, so more of them are ruled out as the reason. */
-  readonly isTrafficKnown: boolean;
 }
 
 export const strainOf = (before: Work, now: Work): Strain => {
@@ -103,7 +101,6 @@ export const strainOf = (before: Work, now: Work): Strain => {
     isBusier: hasRisen('busier', before.cores, cores),
     isMuchBusier: hasRisen('muchBusier', before.cores, cores),
     isSlower: traffic <= SAME_TRAFFIC && hasRisen('slower', before.latencyMs, now.latencyMs),
-    isTrafficKnown: former > 0 && now.requestsPerSecond !== undefined,
   };
 };
 

@@ -133,6 +133,12 @@ describe('a heap of a fixed size', () => {
     expect(stage.incident?.expectedKill).toBeUndefined();
   });
 
+  it('asks if it only uses more CPU, as a job would', async () => {
+    const { stage, until } = await working(FIXED_HEAP, from(FULL_S, { cores: 0.9 }));
+    expect(await until(900)).toMatchObject({ evictions: 0 });
+    expect(reasonsOf(stage)).toEqual(['NoContrast']);
+  });
+
   it('is not blamed for an exit that a crash loop follows', async () => {
     let crashes = 0;
     const { stage, until } = await working(FIXED_HEAP, (ageS) => {
