@@ -218,3 +218,12 @@ describe('the oracles catch', () => {
       expect(resultOf(run, name), name).toBe('failed');
   });
 });
+
+it('asks before it touches a buffer whose backend is down in its spans alone', async () => {
+  const own = { backend: 'postgres', telemetry: 'traces', rps: 2 } as const;
+  const episode = episodeOf([eventOf('buffer-fills', '', 1.3, 600)], own);
+  const run = await examine({ ...episode, memory: 'leak', sampled: 1, approverS: null });
+  const { actions, resizes, requests } = run.recorder;
+  expect([actions.length, resizes.size], storyOf(run)).toEqual([0, 0]);
+  expect(requests.size).toBeGreaterThan(0);
+});

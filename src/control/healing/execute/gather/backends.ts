@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the backends that a leaking workload cannot reach, from its settings, its logs and their pods. */
+/** Finds the backends that a leaking workload cannot reach, from its settings, its logs, its spans and their pods. */
 
 import { isReplacement, isStopgap } from '../../../../base/domain/actions/action-traits.ts';
 import { isLeakPlan, type Plan } from '../../../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Clue, DependencyClue } from '../../../../base/domain/diagnosis/clue.ts';
+import {
+  type Disturbance,
+  isRootOf,
+  visibleIn,
+} from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
@@ -39,8 +45,23 @@ const unreachableIn = (clue: Clue): string | readonly never[] => {
     : [];
 };
 
+/** The hosts of the failing calls in a fault that the workload has, or suffers from. Calls to itself do not count. */
+const unreachableInSpans = (unredacted: Disturbance, { uid, namespace }: WorkloadRef) => {
+  const fault = visibleIn(namespace, unredacted);
+  const [{ party, signs }] = fault.suspects;
+  const isOwn = isRootOf(fault, uid);
+  const asVictim = fault.victims.filter(
+    (each) => each.party.workload?.uid === uid && !each.isUnlinked,
+  );
+  if (!isOwn && asVictim.length === 0) return [];
+  return [...signs.filter(({ isLogged }) => !isLogged), ...asVictim]
+    .filter(({ errors = [] }) => errors.some((each) => NOT_DELIVERED.has(each)))
+    .flatMap(({ hosts = [] }) => hosts)
+    .filter((host) => !isOwn || host !== party.name);
+};
+
 export const gatherUnreachableBackends = async (
-  { cluesOf, clock }: Pick<ExecutionPorts, 'cluesOf' | 'clock'>,
+  { cluesOf, clock, analysis }: Pick<ExecutionPorts, 'cluesOf' | 'clock' | 'analysis'>,
   plan: Plan,
 ): Promise<readonly string[]> => {
   const { action } = plan.step;
@@ -51,5 +72,10 @@ export const gatherUnreachableBackends = async (
   for (let step = 0; step < WAIT.steps && cluesOf(workload, onsetMs).isPending; step += 1)
     await clock.sleep(WAIT.stepMs);
   const own = cluesOf(workload, onsetMs).clues.filter((each) => each.workload.uid === workload.uid);
-  return [...new Set(own.flatMap(unreachableIn))].slice(0, MAX_NAMES);
+  // If the analysis does not answer, the action lacks its evidence too, and is refused for that.
+  const ranking = await analysis
+    .query({ kind: 'disturbances', nowMs: clock.wallMs() })
+    .catch(() => null);
+  const called = ranking?.disturbances.flatMap((each) => unreachableInSpans(each, workload)) ?? [];
+  return [...new Set([...own.flatMap(unreachableIn), ...called])].slice(0, MAX_NAMES);
 };
