@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Condition } from '../../src/api/scalars.ts';
 import type { Finding } from '../../src/cli/doctor/check.ts';
-import { ROOT, textOf } from '../docs/markdown.ts';
+import { textOf } from '../docs/markdown.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startTutorialCluster, type TutorialCluster } from '../rig/tutorial/cluster.ts';
 
@@ -46,13 +46,10 @@ describe.skipIf(skip !== undefined)('the install of README.md', () => {
     tutorial = await startTutorialCluster('readme');
     // The node has imported the image that the README pushes.
     await tutorial.shell(`helm install ${SHOP} --create-namespace`);
-    // Not in the checkout itself, which would keep the values file.
-    const printed = await tutorial.shell(
+    const printed = await tutorial.follow(
       `IMAGE=homeostat
-      ln -s ${ROOT}/charts charts
       ${commandOf('kubectl homeostat setup')}
       ${commandOf('helm install')}`,
-      tutorial.cluster.dir,
     );
     expect(printed).toContain(commandOf('helm install'));
     // The broken pod is Ready before it exits. Otherwise a rollback would wait five minutes for `startupGrace`.

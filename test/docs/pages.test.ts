@@ -82,11 +82,11 @@ describe('README.md', () => {
     expect(textOf('README.md').split('\n').length).toBeLessThan(200);
   });
 
-  it('gives the three commands, and CI runs the same test command', () => {
-    const commands = codeBlocks(textOf('README.md')).flatMap(({ body }) => body.split('\n'));
-    expect(commands[0]).toBe('npm install && npx homeostat scan');
-    expect(commands.some((line) => /^make demo\b/.test(line))).toBe(true);
-    expect(commands.some((line) => /^make test\b/.test(line))).toBe(true);
+  it('opens with one command that runs it and one that tests it, which CI runs too', () => {
+    const [first] = codeBlocks(textOf('README.md'));
+    expect(first?.body.replaceAll(/ +#.*/g, '')).toBe(
+      'npm install && npx homeostat demo\nmake test\n',
+    );
     expect(textOf('.ci/run')).toMatch(/^exec make test test-live$/m);
   });
 });

@@ -19,7 +19,7 @@ let tutorial: TutorialCluster;
 const followNextSection = async (): Promise<void> => {
   const scripts = sections.shift() ?? [];
   expect(scripts).not.toEqual([]);
-  for (const script of scripts) console.log(await tutorial.shell(script));
+  for (const script of scripts) console.log(await tutorial.follow(script));
 };
 
 const podNames = async (): Promise<readonly string[]> =>

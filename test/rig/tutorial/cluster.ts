@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster of docs/tutorial.md, with a shell for the page's commands. A real node takes the place of kind, and an
 // image with this machine's Node that of `node:24-slim`, because the node cannot pull.
+import { mkdir, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { assembleTree } from '../../../tools/image/build-image.ts';
 import { packOciArchive } from '../../../tools/image/oci-archive.ts';
@@ -32,6 +33,8 @@ export interface TutorialCluster {
   readonly cluster: RealNodeCluster;
   /** Runs commands with `kubectl`, `helm` and the plugin, and returns their output. Throws if one fails. */
   shell(script: string, cwd?: string): Promise<string>;
+  /** Runs commands of the page in a stand-in for the checkout, which would otherwise keep the values file. */
+  follow(script: string): Promise<string>;
   /** Lists the objects of a kind in the tutorial's namespace. */
   list<Item>(kind: string): Promise<readonly Item[]>;
   /** Starts a stand-in for Slack on this machine, and creates the Secret `homeostat-notices` that names it. */
@@ -64,9 +67,13 @@ export const startTutorialCluster = async (
     if (code !== 0) throw new Error(`exit code ${code}:\n${script}\n${stdout}\n${stderr}`);
     return stdout;
   };
+  const checkout = join(cluster.dir, 'checkout');
+  await mkdir(checkout);
+  for (const name of ['charts', 'examples']) await symlink(join(ROOT, name), join(checkout, name));
   return {
     cluster,
     shell,
+    follow: (script) => shell(script, checkout),
     list: async (kind) => JSON.parse(await shell(`kubectl get ${kind} -n tutorial -o json`)).items,
     startSlack: async () => {
       const slack = await NoticeReceiver.start(cluster.hostIp);

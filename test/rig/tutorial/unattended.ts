@@ -42,7 +42,7 @@ const say = (text: string): void => {
 };
 
 say('starting the cluster');
-const { cluster, shell, startSlack } = await startTutorialCluster(`night-${process.pid}`);
+const { cluster, shell, follow, startSlack } = await startTutorialCluster(`night-${process.pid}`);
 const slack = await startSlack();
 slack.answer = (response, { body }) => {
   const title = `message ${slack.received.length}`;
@@ -57,12 +57,10 @@ const setUp = async (): Promise<void> => {
   const settings = [
     'notices.existingSecret=homeostat-notices',
     'rbac.rollback=true',
-    'recommendedPolicy.enabled=true',
-    'recommendedPolicy.version=4',
     `recommendedPolicy.mode=${values.mode}`,
   ];
   say('installing Homeostat with the recommended policy, and the apps');
-  await shell(install.join('\n').replace(' --wait', ` --set ${settings.join(',')} --wait`));
+  await follow(install.join('\n').replace(' --wait', ` --set ${settings.join(',')} --wait`));
   await shell([...app, CRASHING_APP].join('\n'));
   await shell((policy[0] ?? '').replace('mode: DryRun', `mode: ${values.mode}`));
   say(`running for ${values.for} in mode ${values.mode}`);

@@ -151,6 +151,17 @@ it('writes a dry run with the recommended settings, and grants nothing unasked',
   );
 });
 
+it.each(['README.md', 'charts/homeostat/README.md', 'docs/tutorial.md'])(
+  'prints the install that %s shows',
+  async (page) => {
+    const { out, file } = await setup([], ['--image', 'homeostat', '--read-logs']);
+    expect(textOf(page).match(/^(kubectl homeostat setup|helm install) .*/gm)).toEqual([
+      'kubectl homeostat setup --image "$IMAGE" --read-logs',
+      JSON.parse(out).command.replace(file, 'homeostat-values.yaml'),
+    ]);
+  },
+);
+
 const UNTRUSTED = [
   ...services(TENANT),
   pod('no', 'traefik'),
