@@ -25,8 +25,6 @@ const USUAL_INTERVAL_MS = 30_000;
 const RISE = { share: 0.01, spansMs: [20_000, 120_000, 600_000] } as const;
 /** A program loads at its start, faster than it grows later. */
 const LOADING_MS = 20_000;
-/** A peak counts for this long, so that the next collection does not take back what it has shown. */
-const PEAK = { ms: 120_000, samples: 3 } as const;
 /** The growth after the proof is measured over this time. */
 const GROWTH_MS = 300_000;
 /** A slope counts from this many standard errors on. */
@@ -83,14 +81,6 @@ export const riseToLimit = (memory: RunMemory, asks: boolean): number | null => 
   if (gauge.newestValue > NEAR_SHARE * limitBytes) return bytesPerMs;
   const nearMs = NEAR_KILL.samples * (gauge.sampleIntervalMs || USUAL_INTERVAL_MS) + NEAR_KILL.ms;
   return paceAt(memory, bytesPerMs).leftMs < nearMs + (asks ? APPROVAL_MS : 0) ? bytesPerMs : null;
-};
-
-/** Returns the highest of the recent samples of this run. */
-export const recentPeakBytes = (gauge: GaugeView, startedAtMs: UnixMs): number => {
-  const { buckets, newestValue, newestSampleMs, sampleIntervalMs } = gauge;
-  const sinceMs = newestSampleMs - Math.max(PEAK.ms, PEAK.samples * (sampleIntervalMs || 0));
-  const peaks = samplesSince({ ...buckets, p30: buckets.max }, Math.max(startedAtMs, sinceMs));
-  return Math.max(newestValue, ...peaks.y);
 };
 
 /** Returns the rate of the last minutes in bytes per ms, or 0 if it may be noise, and the lowest sample of the run. */

@@ -32,7 +32,6 @@ import {
   paceAt,
   type RunMemory,
   recentGrowth,
-  recentPeakBytes,
   residentOf,
   riseToLimit,
 } from './near-limit.ts';
@@ -200,7 +199,8 @@ const asProven = (step: Step, originalLimitBytes: number): Evidence => {
 const withRoom = (step: Step, originalLimitBytes: number): Evidence => {
   const { run, memory, known } = step;
   const resident = residentOf(memory);
-  if (resident && recentPeakBytes(resident, memory.startedAtMs) >= originalLimitBytes)
+  // A peak that is over, such as that of a snapshot, leaves nothing for a restart to free.
+  if (resident && resident.newestValue >= originalLimitBytes)
     return asProven(step, originalLimitBytes);
   // The room is the test for a cache, so no other is made.
   const { untested, runsUntilMs, ...kept } = known.measures;

@@ -61,6 +61,29 @@ describe('a cache', () => {
   });
 });
 
+describe('a peak above the original limit', () => {
+  const peaking = (ageS: number) =>
+    Math.min(0.9, 0.2 + ageS / 600) + (ageS > 500 && ageS < 560 ? 0.3 : 0);
+  const adjust = ({ spec }: Json) => {
+    const [container] = spec.template.spec.containers;
+    container.image = 'valkey/valkey:8';
+    container.resources.limits.cpu = '1';
+  };
+
+  it.each([
+    ['nobody answers', { approves: false }],
+    ['it is approved afterwards', { answersAfterS: 120 }],
+  ])('asks for a data store without a volume, which stays if %s', async (_, options) => {
+    const { stage, until, of } = await open({ shareAt: peaking, adjust, ...options });
+    expect(await until(2_000)).toEqual({ evictions: 0, kills: 0, requests: 1 });
+    expect(of('restart')).toMatchObject([
+      { spec: { approvalCase: { reasons: ['DataAtRisk'] } }, status: { reason: 'SignalCleared' } },
+    ]);
+    expect(stage.incident).toMatchObject({ state: 'Resolved', reason: 'LeveledOff' });
+    expect(stage.incident.manualStep.command).toContain('512Mi');
+  });
+});
+
 describe('page cache', () => {
   const filling = { shareAt: () => 0.3, cacheShareAt: (ageS: number) => ageS / 400 };
 

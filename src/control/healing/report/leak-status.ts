@@ -39,7 +39,7 @@ import {
   type LeakState,
   lastTried,
 } from '../diagnose/leaks/recovery.ts';
-import { afterRoom, whileInRoom } from './room-status.ts';
+import { afterRoom, hasComeBack, whileInRoom } from './room-status.ts';
 
 /** Everything that the status is computed from. */
 export interface LeakInput {
@@ -205,6 +205,13 @@ const withStopgap = (
     : { ...headline, message: `${headline.message}; ${text}` };
 };
 
+/** Returns the headline while no run fires, and room decides how the Incident goes on. */
+const inRoomHeadline = (leak: LeakState): LeakHeadline | undefined => {
+  if (leak.firing.length > 0 || leak.desiredReplicas === 0) return undefined;
+  const isOver = leak.nearLimit.length === 0 && hasComeBack(leak);
+  return whileInRoom(leak) ?? (isOver ? afterRoom(leak) : undefined);
+};
+
 /**
  * Chooses the headline, in this order: resolved (unless an action is in progress), escalated, in progress, or
  * waiting.
@@ -214,7 +221,7 @@ const headlineOf = (input: LeakInput): LeakHeadline => {
   const [mostUrgent] = leak.firing;
   const busy = inProgress(leak) ?? ruleInProgress(input);
   // The next pod of a leak may be a cache after all, or the next to be restarted.
-  const inRoom = mostUrgent || busy || leak.desiredReplicas === 0 ? undefined : whileInRoom(leak);
+  const inRoom = busy ? undefined : inRoomHeadline(leak);
   if (inRoom && !escalation(input)) return inRoom;
   const resolution = busy === null ? resolutionOf(recovery, ending) : undefined;
   if (resolution !== undefined) return withStopgap(resolution, leak);

@@ -73,6 +73,15 @@ export const whileInRoom = (leak: LeakState): Headline | undefined => {
   return { state: 'Open', reason: 'RoomGiven', message };
 };
 
+/** Returns whether the pod that last passed its original limit has come back below it, and stayed there. */
+export const hasComeBack = (leak: LeakState): boolean =>
+  runsWithRoom(leak).some(
+    ({ pod, leveledBytes }) =>
+      pod.uid === leak.status.current?.pod.uid && leveledBytes !== undefined,
+  ) &&
+  leak.status.occurrences.oomKills === 0 &&
+  leak.status.needsCodeFixSince === undefined;
+
 /** Returns the headline once no container waits for room, or grows in it. */
 export const afterRoom = (leak: LeakState): Headline => {
   const given = runsWithRoom(leak);

@@ -42,7 +42,7 @@ import { asRule } from './rule.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
 import { mayStayBesideSpare, whileMemoryMayLevelOff } from './spare.ts';
-import { unprovenLeak, unprovenThrashing } from './unproven.ts';
+import { storeWithRoom, unprovenLeak, unprovenThrashing } from './unproven.ts';
 import { checkReady, unreadyOnPurpose } from './unready.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
@@ -100,7 +100,7 @@ export const restart: Action<'restart', RestartParams> = {
     because('MayBeIntended', unreadyOnPurpose(facts)),
     because('ServiceGap', plannedGap(facts)),
     because('ServiceGap', exceptionReason(facts)),
-    because('DataAtRisk', stateAtRisk(facts)),
+    because('DataAtRisk', stateAtRisk(facts) ?? storeWithRoom(facts)),
     because('DataAtRisk', bufferAtRisk(facts)),
     jobsAtRisk(facts),
     because('NodeAgent', nodeAtRisk(facts)),
