@@ -66,6 +66,25 @@ export const withHeapFloor = <Thread extends Pick<EventEmitter, 'once'>>(
   return { thread, started: started.then(() => setFlag('--initial-old-space-size=0')) };
 };
 
+/**
+ * The bodies that are arriving count towards the receiver's small heap. Without a floor they alone cause full
+ * collections, which free next to nothing.
+ */
+const RECEIVER_FLOOR_MIB = 40;
+
+/** @param start starts the receiver thread, and settles when that runs or has failed */
+export const withReceiverFloor = async <Handle>(
+  start: () => Promise<Handle>,
+  setFlag: TuningPorts['setFlag'],
+): Promise<Handle> => {
+  setFlag(`--initial-old-space-size=${RECEIVER_FLOOR_MIB}`);
+  try {
+    return await start();
+  } finally {
+    setFlag('--initial-old-space-size=0');
+  }
+};
+
 const readOrNull = (read: () => number): number | null => {
   try {
     return read();

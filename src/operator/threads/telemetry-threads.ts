@@ -31,7 +31,7 @@ import type { Notice } from '../../ingestion/otlp/trust/reloaded-files.ts';
 import { type Config, flagOf } from '../config.ts';
 import { AnalysisHost } from './analysis-host.ts';
 import type { AnalysisWorkerData } from './analysis-messages.ts';
-import { withHeapFloor } from './gc-tuning.ts';
+import { withHeapFloor, withReceiverFloor } from './gc-tuning.ts';
 import { flatCounters } from './telemetry-counters.ts';
 import { ANALYSIS_HEAP_MIB, ANALYSIS_YOUNG_MIB, processMemoryBytes } from './telemetry-memory.ts';
 import { threadEntry } from './thread-entry.ts';
@@ -232,10 +232,14 @@ class Telemetry implements TelemetryThreads {
     };
     const startThread = this.#options.startReceiver ?? startReceiverThread;
     const source = threadEntry('../../ingestion/otlp/server/receiver-thread.ts');
-    const receiver = await startThread(data, source, onNotice, () => {
+    const onKeysWanted = (): void => {
       this.#wantsKeys = true;
       this.#tellKeysWanted();
-    });
+    };
+    const receiver = await withReceiverFloor(
+      () => startThread(data, source, onNotice, onKeysWanted),
+      setFlagsFromString,
+    );
     receiver.serveState(() => this.state());
     if (this.#stopping.signal.aborted) {
       // It came too late: nobody waits for it any more.

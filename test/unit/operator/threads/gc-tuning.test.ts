@@ -5,6 +5,7 @@ import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts'
 import {
   tuneGarbageCollection,
   withHeapFloor,
+  withReceiverFloor,
 } from '../../../../src/operator/threads/gc-tuning.ts';
 
 it('favours size from when the process is large until it is small, also past a look that fails', async () => {
@@ -96,6 +97,23 @@ it.each(['online', 'exit'])(
     expect(flags).toEqual(['--initial-old-space-size=80']);
     thread.emit(event);
     await started;
+    expect(flags.at(-1)).toBe('--initial-old-space-size=0');
+  },
+);
+
+it.each(['resolve', 'reject'] as const)(
+  "keeps the receiver's floor only while its thread starts: %s",
+  async (end) => {
+    const flags: string[] = [];
+    const thread = Promise.withResolvers<unknown>();
+    const started = withReceiverFloor(
+      () => thread.promise,
+      (flag) => flags.push(flag),
+    );
+    await Promise.resolve();
+    expect(flags).toEqual(['--initial-old-space-size=40']);
+    thread[end](new Error('the port is in use'));
+    await Promise.allSettled([started]);
     expect(flags.at(-1)).toBe('--initial-old-space-size=0');
   },
 );
