@@ -265,9 +265,9 @@ export class FullHeaps implements BoundDetector {
       earlier !== undefined &&
       earlier.atMs < growth.high.atMs &&
       failure.demandBytes >= earlier.demandBytes / OUTLASTED;
-    // A failed liveness probe stops a process for any hang.
+    // Any program may exit once after its warm-up, and a failed liveness probe stops a process for any hang.
     const isTypical =
-      !end.isStopped &&
+      end.mayBeOfHeap === true &&
       growth.high.bytes >= HIGH_SHARE * growth.limitBytes &&
       end.finishedAtMs - growth.high.atMs <= Math.max(300_000, growthMsOf(growth));
     const isProven = isRepeated || isTypical || Boolean(thrashing);

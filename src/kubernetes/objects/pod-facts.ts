@@ -98,6 +98,8 @@ const limitOf = (resource: 'memory' | 'cpu', spec: unknown, status: unknown): nu
 
 /** The exit codes of SIGKILL and SIGTERM. */
 const STOP_CODES = [137, 143];
+/** A JVM exits with 3 when its heap is full. Node.js and .NET abort, which is a trap or a fault in process 1. */
+const FULL_HEAP_CODES = [3, 133, 134, 139];
 
 /** Reads the end of the container's newest ended run: the present state when it has not restarted yet. */
 const lastTermination = (status: unknown): PodFacts['containers'][number]['lastTermination'] => {
@@ -115,6 +117,7 @@ const lastTermination = (status: unknown): PodFacts['containers'][number]['lastT
       ...(isStopped && { isStopped }),
       ...(isStopped && at(terminated, 'exitCode') === 137 && { isKilled: true }),
       ...(at(terminated, 'exitCode') === 255 && { mayBeOfNode: true }),
+      ...(FULL_HEAP_CODES.includes(countAt(terminated, 0, 'exitCode')) && { mayBeOfHeap: true }),
       ...(startedMs > 0 && { ranMs: finishedAtMs - startedMs }),
     };
   }

@@ -6,7 +6,7 @@ import type { Json } from '../../soak/cluster/objects.ts';
 import { leakStage } from './leak-stage.ts';
 import { SERVICES, WEB } from './revert-stage.ts';
 
-const USUAL = { cores: 0.05, seconds: 0.02, perSecond: 5, exits: false };
+const USUAL = { cores: 0.05, seconds: 0.02, perSecond: 5, exits: false, exitCode: 3 };
 type Work = Partial<typeof USUAL>;
 const BOUNDS = [0.01, 0.025, 0.1, 0.5, 1, 2.5, 5];
 
@@ -60,7 +60,7 @@ const working = async (options: Json, workAt: (ageS: number, pod: RunningPod) =>
       const work = { ...USUAL, ...workAt((nowMs - pod.process.startedMs) / 1_000, pod) };
       if (!work.exits) return metricsOf(pod, work, nowMs);
       exits.push(pod.name);
-      pod.kill('Error', 1);
+      pod.kill('Error', work.exitCode);
       return [];
     });
     const body = new TextEncoder().encode(JSON.stringify({ resourceMetrics })).buffer;
@@ -137,6 +137,24 @@ describe('a heap of a fixed size', () => {
     const { stage, until } = await working(FIXED_HEAP, from(FULL_S, { cores: 0.9 }));
     expect(await until(900)).toMatchObject({ evictions: 0 });
     expect(reasonsOf(stage)).toEqual(['NoContrast']);
+  });
+
+  it('is not blamed for one ordinary exit after a warm-up', async () => {
+    let crashes = 0;
+    const { stage, until } = await working(FIXED_HEAP, (ageS) => {
+      const exits = crashes === 0 && ageS > FULL_S + 100;
+      crashes += Number(exits);
+      return { exits, exitCode: 1 };
+    });
+    await until(1_200);
+    expect(stage.records).toEqual([]);
+  });
+
+  it('is blamed for the second ordinary exit', async () => {
+    const work = from(FULL_S + 100, { exits: true, exitCode: 1 });
+    const { until, exits } = await working(FIXED_HEAP, work);
+    expect(await until(1_800)).toMatchObject({ evictions: 2, kills: 0 });
+    expect(exits).toHaveLength(2);
   });
 
   it('is not blamed for an exit that a crash loop follows', async () => {

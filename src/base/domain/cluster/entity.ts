@@ -99,6 +99,8 @@ export interface ContainerFacts {
     readonly isKilled?: boolean;
     /** The exit code was 255, which Docker gives to every container of a node that was restarted. */
     readonly mayBeOfNode?: boolean;
+    /** The exit code is one with which a runtime ends when its heap is full. */
+    readonly mayBeOfHeap?: boolean;
     /** How long it had run. */
     readonly ranMs?: number;
   } | null;
