@@ -2,7 +2,7 @@
 /** A pod keeps no trace of its earlier limits. The HealingAction of a resize does, and is kept as long as the pod. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
-import { isStopgapRecord } from './healing-action.ts';
+import { isStopgapRecord, phaseOf } from './healing-action.ts';
 import { listAt, textAt } from './raw-json.ts';
 
 /** The memory limit of a container before and after a resize. */
@@ -25,9 +25,14 @@ const parsed = (body = ''): unknown => {
   }
 };
 
-/** Reads the resize of a HealingAction, which may not have been applied; `undefined` for a dry run or another action. */
+/** Before that, a pod with the same limit has it from somebody else. */
+const mayBeSent = (record: HealingAction): boolean =>
+  record.spec.mode !== 'DryRun' &&
+  (record.status?.actedAt !== undefined || phaseOf(record) === 'Executing');
+
+/** Reads the resize of a HealingAction, which may not have been applied; `undefined` if it has sent none. */
 export const resizeIn = (record: HealingAction): Resize | undefined => {
-  if (!isStopgapRecord(record) || record.spec.mode === 'DryRun') return undefined;
+  if (!isStopgapRecord(record) || !mayBeSent(record)) return undefined;
   const change = parsed(record.spec.intents[0]?.body);
   const [from, to] = [textAt(change, 'from'), textAt(change, 'to')];
   const [fromBytes, toBytes] = [parseQuantity(from), parseQuantity(to)];

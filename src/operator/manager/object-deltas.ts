@@ -97,6 +97,7 @@ export class ObjectDeltas {
       const podUid = record.spec.target.uid;
       const [sent, known = []] = [this.#sent.get(podUid), this.#resizes.get(podUid)];
       if (!sent || known.some(({ metadata }) => metadata.uid === record.metadata.uid)) continue;
+      if (resizeIn(record) === undefined) continue;
       this.#resizes.set(podUid, [...known, record]);
       send(podUid, sent);
     }

@@ -116,7 +116,7 @@ describe('the original limit of a container', () => {
     const containers = [{ name: 'app', resources: { limits: { memory } } }];
     return changes({ pod: observedPod({ ...raw, spec: { containers } })!, owner: null });
   };
-  const resizes = (mode = 'Auto') =>
+  const resizes = (mode = 'Auto', phase = 'Executing') =>
     [
       {
         metadata: { uid: 'resize-1' },
@@ -126,6 +126,7 @@ describe('the original limit of a container', () => {
           target: { uid: 'u1', container: 'app' },
           intents: [{ body: JSON.stringify({ from: '256Mi', to: '512Mi' }) }],
         },
+        status: { phase },
       },
     ] as never;
   const originalsIn = (deltas: ReturnType<ObjectDeltas['next']>) =>
@@ -145,6 +146,20 @@ describe('the original limit of a container', () => {
     expect(originalsIn(deltas.next(withLimit('256Mi'), resizes()))).toBeUndefined();
     expect(originalsIn(deltas.next(withLimit('512Mi'), []))).toBe(256 * MIB);
     expect(originalsIn(deltas.next(withLimit('1Gi'), []))).toBeUndefined();
+  });
+
+  it.each(['AwaitingApproval', 'Rejected', 'Expired', 'Blocked'])(
+    'is not taken from a resize that is %s, if somebody else sets the same limit',
+    (phase) => {
+      const deltas = new ObjectDeltas().next(withLimit('512Mi'), resizes('Approve', phase));
+      expect(originalsIn(deltas)).toBeUndefined();
+    },
+  );
+
+  it('is taken from a request once it is carried out', () => {
+    const deltas = new ObjectDeltas();
+    deltas.next(withLimit('256Mi'), resizes('Approve', 'AwaitingApproval'));
+    expect(originalsIn(deltas.next(withLimit('512Mi'), resizes('Approve')))).toBe(256 * MIB);
   });
 
   it('is not taken from a dry run', () => {
