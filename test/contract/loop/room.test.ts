@@ -158,6 +158,24 @@ describe('a leak', () => {
   });
 });
 
+describe('a limit that is too low', () => {
+  it('leads to a request for `raiseLimit` where no room can be given', async () => {
+    const triggers = [
+      { name: 'leak', memoryLeak: {} },
+      { name: 'crashes', crashLoop: {} },
+    ];
+    const actions = [
+      { name: 'room', resize: { ...ROOM, maxMemory: '256Mi' } },
+      { name: 'more', raiseLimit: { maxMemory: '1Gi' } },
+    ];
+    const shareAt = (ageS: number) => (ageS < 45 ? 0.7 : ageS < 85 ? 0.85 : 1.2);
+    const options = { shareAt, approves: false, policy: { triggers, actions } };
+    const { until, phases } = await open(options);
+    await until(600);
+    expect(phases('raiseLimit')).toEqual(['AwaitingApproval']);
+  });
+});
+
 describe('the resize', () => {
   it('is recorded once in a dry run', async () => {
     const { stage, until, phases } = await open({ top: 0.85, policy: { mode: 'DryRun' } });

@@ -10,6 +10,7 @@ import { actionOf } from '../../../../api/healing-policy.ts';
 import type { Plan, PlanStep } from '../../../../base/domain/actions/healing.ts';
 import { isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { isNearLimit } from '../../../../base/domain/evidence/room.ts';
 import { isLeak } from '../../diagnose/faults/problems.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { Shortage } from '../../diagnose/limits/shortage.ts';
@@ -113,6 +114,7 @@ const isLeaking = ({ state }: TrialFacts, { workload: { ref } }: TrialSubject): 
     .some(
       (each) =>
         isLeak(each) &&
+        !isNearLimit(each.status?.evidence?.[0]) &&
         each.status?.state !== 'Resolved' &&
         each.spec.subject.workload.uid === ref.uid,
     );

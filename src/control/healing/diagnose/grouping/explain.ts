@@ -11,9 +11,9 @@ import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { Party } from '../../../../base/domain/diagnosis/fault.ts';
 import { isConcurrencyDetector, isLasting } from '../../../../base/domain/evidence/deadlock.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import { isNearLimit } from '../../../../base/domain/evidence/room.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
-import { isOnlyNearLimit } from '../../../incidents/text/facts.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
 import { blockersOf, closedAtMs, isLeaking, namespaceOf, workloadUidOf } from '../faults/cases.ts';
 import { hasOwnReason, isOutage } from '../faults/outages.ts';
@@ -191,8 +191,8 @@ const candidatesFor = (
     .filter(
       (each) => !isConcurrencyDetector(each.incident.spec.detector) && !succeeds(fault, each, seen),
     )
-    // Such an Incident pages nobody, so it must not swallow a symptom.
-    .filter(({ incident }) => !isOnlyNearLimit(incident));
+    // Such an Incident pages nobody and has no fix for a kill, so it must not swallow a symptom.
+    .filter(({ incident }) => !isNearLimit(incident.status?.evidence?.[0]));
   const open = candidates.filter(({ incident }) => isUnresolved(incident));
   const live = candidates.filter(({ endedMs }) => !outlasts(fault, endedMs));
   return {

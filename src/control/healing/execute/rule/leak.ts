@@ -7,6 +7,7 @@
 import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
 import { because } from '../../../../base/domain/actions/approval-case.ts';
 import type { Evidence, TriggerRef } from '../../../../base/domain/evidence/evidence.ts';
+import { isNearLimit } from '../../../../base/domain/evidence/room.ts';
 import { RESOURCE_METRICS } from '../../../../base/domain/telemetry/telemetry.ts';
 import { fillingMs, isFreeOf } from '../../diagnose/leaks/growth.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
@@ -66,7 +67,8 @@ const verifyLeak = (check: VerifyInput, triggerEvidence: readonly Evidence[]): V
       subject.workload?.uid === workload.uid && subject.container === target.container,
   );
   const lagMs = Math.max(LAG.leastMs, LAG.shareOfTrend * Number(cause.measures['trendAgeMs'] ?? 0));
-  const leaking = runs.find(({ firing, subject, newestSampleMs }) => {
+  const judged = runs.filter((run) => !isNearLimit(run));
+  const leaking = judged.find(({ firing, subject, newestSampleMs }) => {
     // A pod from before the action keeps its old trend, which goes on firing for a while even if the leak has stopped.
     // A new pod has no old trend, so its firing counts at once.
     const graceMs = peersBefore.includes(subject.pod.uid) ? Math.max(windowMs, lagMs) : 0;
