@@ -40,6 +40,8 @@ import { COUNTDOWN_STEP_MS, neededMs, usualReplacementMs } from './urgency.ts';
 
 /** A smaller step, as a fraction of the limit, is no new high. */
 const NEW_HIGH_SHARE = 0.0025;
+/** The same with room, as a fraction of the original limit: a full cache wanders by that much. */
+const WANDERING_SHARE = 0.01;
 /** Memory has stopped growing after this time without a new high. */
 const FLAT_MS = 300_000;
 /** Without room, a high is forgotten after this time, so that an old peak does not hide a new rise. */
@@ -80,9 +82,13 @@ const newestOf = (container: ContainerView): readonly number[] =>
   MEMORY_PREFERENCE.map((quantity) => container.newest(quantity) ?? 0);
 
 /** Notes a new high. It builds no series, so a container that does not grow costs next to nothing. */
-const hasNewHigh = (run: Run, newest: readonly number[], nowMs: UnixMs): boolean => {
+const hasNewHigh = (run: Run, container: ContainerView, nowMs: UnixMs): boolean => {
+  const [newest, { originalLimitBytes }] = [newestOf(container), container.facts];
+  const stepBytes = originalLimitBytes
+    ? WANDERING_SHARE * originalLimitBytes
+    : NEW_HIGH_SHARE * run.limitBytes;
   const isHigher = (bytes: number, index: number): boolean =>
-    bytes > (run.highs[index] ?? 0) + NEW_HIGH_SHARE * run.limitBytes;
+    bytes > (run.highs[index] ?? 0) + stepBytes;
   if (!newest.some(isHigher)) return false;
   run.highs = newest.map((bytes, index) => Math.max(bytes, run.highs[index] ?? 0));
   run.highAtMs = nowMs;
@@ -196,6 +202,24 @@ const asProven = (step: Step, originalLimitBytes: number): Evidence => {
   };
 };
 
+/**
+ * A container that has exited with a full heap starts again under the raised limit, which it never nears. Its rise to
+ * the original limit is reported as a new pod's would be, since it may exit again before the trend has a result.
+ */
+const asRefilling = (step: Step, originalLimitBytes: number): Evidence | undefined => {
+  const { run, memory, known, facts } = step;
+  if (!facts.failsOnPlateau || known.classification !== 'unknown') return undefined;
+  run.bytesPerMs =
+    riseToLimit({ ...memory, limitBytes: originalLimitBytes }, false) ?? run.bytesPerMs;
+  if (run.bytesPerMs === null) return undefined;
+  return {
+    ...withMeasures(ofGrowth(step, run.bytesPerMs), { originalLimitBytes }),
+    classification: NEAR_LIMIT,
+    firing: false,
+    summary: `${facts.ref.container}: memory has risen to ${wholeMib(memory.gauge.newestValue)} again`,
+  };
+};
+
 const withRoom = (step: Step, originalLimitBytes: number): Evidence => {
   const { run, memory, known } = step;
   const resident = residentOf(memory);
@@ -211,14 +235,15 @@ const withRoom = (step: Step, originalLimitBytes: number): Evidence => {
     const waits = resident !== null && hasTime && !isInsideHeap(known);
     return waits ? withMeasures(evidence, { awaitsProof: 1 }) : evidence;
   }
-  const { worksDifferently, failsOnPlateau } = step.facts;
+  const { podReady, worksDifferently, failsOnPlateau } = step.facts;
   const mayLeak =
+    !podReady ||
     worksDifferently ||
     failsOnPlateau ||
     (LEAK_CLASSES as ReadonlySet<string>).has(known.classification);
   return !mayLeak && memory.gauge.newestSampleMs - run.highAtMs >= FLAT_MS
     ? withMeasures(evidence, { leveledBytes: (resident ?? memory.gauge).newestValue })
-    : evidence;
+    : (asRefilling(step, originalLimitBytes) ?? evidence);
 };
 
 /** Returns the run of a container, unless it is far from its limit and there is nothing to take back. */
@@ -252,7 +277,7 @@ const evaluate = (run: Run, container: ContainerView, round: Round): Evidence | 
   const [{ facts }, { nowMs }, wasChanged] = [container, round, run.isChanged];
   const { originalLimitBytes } = facts;
   if (!originalLimitBytes && nowMs - run.highAtMs > HIGH_KEPT_MS) run.highs = [];
-  const isHigher = hasNewHigh(run, newestOf(container), nowMs);
+  const isHigher = hasNewHigh(run, container, nowMs);
   if (!(isHigher || wasChanged || originalLimitBytes || run.trend?.firing)) return undefined;
 
   const known = run.trend ?? withoutVerdict(round.trigger, facts, nowMs);

@@ -97,6 +97,13 @@ describe('a heap of a fixed size', () => {
     expect(played.exits).toHaveLength(exits);
   });
 
+  it('exits only once under a raised limit, even if it lives too briefly for a trend', async () => {
+    const fast = { replicas: 1, fullS: 180, top: 0.85, ...ROOM };
+    const { until, exits } = await working(fast, from(185, { exits: true }));
+    expect(await until(420)).toMatchObject({ evictions: 1, requests: 0, kills: 0 });
+    expect(exits).toHaveLength(1);
+  });
+
   it('is compared with its work before a restart of the operator', async () => {
     const { stage, until } = await working(FIXED_HEAP, thrashes);
     await until(FULL_S + 50);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { GaugeView } from '../../../../src/analysis/core/gauge-view.ts';
+import { growthIn } from '../../../../src/analysis/leaks/growth.ts';
 import { givingRoom } from '../../../../src/analysis/leaks/room.ts';
 import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
 import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
@@ -124,6 +125,27 @@ describe('with room', () => {
     expect(firing).toBe(true);
     expect(measures['lower80TimeToOomMs']).toBeLessThan(measures['horizonMs']!);
   });
+
+  it.each([true, false])(
+    'memory that wanders has leveled off if the pod is Ready: %s',
+    (podReady) => {
+      const shareAt = (s: number) => (s < 200 ? 0.95 : 0.958);
+      const { first } = play({ shareAt, seconds: 320, facts: { ...WITH_ROOM, podReady } });
+      expect(first(({ measures }) => 'leveledBytes' in measures)).toBe(podReady ? 310 : undefined);
+    },
+  );
+
+  it.each([true, false])(
+    'a rise is shown to the check for full heaps if one has failed: %s',
+    (failsOnPlateau) => {
+      const facts = { ...WITH_ROOM, failsOnPlateau };
+      const { rounds, first } = play({ shareAt: (s) => 0.15 + s / 200, seconds: 140, facts });
+      const isGrowth = (evidence: Evidence) => growthIn(evidence, LIMIT, 0) !== null;
+      expect(rounds.some(({ evidence }) => isGrowth(evidence))).toBe(failsOnPlateau);
+      expect(rounds.some(({ evidence }) => evidence.firing)).toBe(false);
+      expect(first(needsRoom)).toBeUndefined();
+    },
+  );
 
   it.each([
     ['waits for the proof', { ttoMedianTimeToOomMs: 100_000 }, true],
