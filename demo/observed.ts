@@ -63,7 +63,12 @@ export const conditionOf = ({ status }: WithConditions, type: string) =>
 
 type Pod = WithConditions & {
   readonly metadata: { readonly name: string };
-  readonly status?: { readonly containerStatuses?: readonly { readonly restartCount: number }[] };
+  readonly status?: {
+    readonly containerStatuses?: readonly {
+      readonly restartCount: number;
+      readonly resources?: { readonly limits?: { readonly memory?: string } };
+    }[];
+  };
 };
 
 /** Lists the pods with this label `app`. */
@@ -72,6 +77,8 @@ export const podsOf = async (stage: Stage, namespace: string, app: string) =>
     name: pod.metadata.name,
     isReady: conditionOf(pod, 'Ready')?.status === 'True',
     restartCount: pod.status?.containerStatuses?.[0]?.restartCount ?? 0,
+    /** As the kubelet has applied it. */
+    memoryLimit: pod.status?.containerStatuses?.[0]?.resources?.limits?.memory,
   }));
 
 /** The fields of a HealingAction that the demo reads. */

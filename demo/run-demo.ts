@@ -87,7 +87,9 @@ const playAll = async (stage: Stage, options: Options, narrator: Narrator, runs:
     );
     return prepared;
   };
-  const scenarios = options.scenarios.map((name) => SCENARIOS[name]);
+  const scenarios = options.scenarios.map(
+    (name) => (stage.kind === 'real' && SCENARIOS[name].onRealNode) || SCENARIOS[name],
+  );
   const outcomes: Outcome[] = [];
   let ahead: Promise<Run> | undefined;
   for (const [index, scenario] of scenarios.entries()) {

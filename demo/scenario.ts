@@ -29,6 +29,8 @@ export interface Scenario<OwnStage extends Stage = Stage> {
   readonly policy: Policy;
   /** How and why the policy differs from one for production. */
   readonly policyNote: string;
+  /** Is played in its place on a real node. */
+  readonly onRealNode?: Scenario<OwnStage>;
   startCluster(options: StageOptions): Promise<OwnStage>;
   /** Applies the workloads and the policy. Writes nothing, since it may run during the previous scenario. */
   prepare(stage: OwnStage, options: { readonly isLong: boolean }): Promise<Run>;

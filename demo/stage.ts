@@ -145,6 +145,8 @@ export const setRealStage = async (options: StageOptions): Promise<RealStage> =>
       'image.pullPolicy=Never',
       'logLevel=info',
       'queries.restricted=true',
+      // Room is given only where the node has memory to spare.
+      ...(options.isDemo ? ['rbac.nodeMetrics=true'] : []),
       ...values,
     ]);
     onProgress('both replicas of the operator are Ready');

@@ -19,7 +19,7 @@ import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-proto';
 import { detectResources, envDetector } from '@opentelemetry/resources';
 import { MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
 import { seededRandom } from '../../test/rig/seeded-random.ts';
-import { Blocks, workingSetBytes } from './memory.ts';
+import { Blocks, containerMemory } from './memory.ts';
 
 const number = (name: string, fallback: number): number => {
   const value = Number(process.env[name] ?? fallback);
@@ -64,7 +64,7 @@ const wantedBytes = (age: number): number => {
 };
 
 /** What the limit is held against: the working set in a container, the resident set elsewhere. */
-const usedBytes = (): number => workingSetBytes() ?? process.memoryUsage.rss();
+const usedBytes = (): number => containerMemory()?.workingSetBytes ?? process.memoryUsage.rss();
 const overhead = usedBytes();
 const TICK_MS = 200;
 /** The rate is smoothed over about two seconds: a pool does not follow each single request. */
@@ -99,13 +99,16 @@ const exportMemory = (): void => {
   meter
     .createObservableUpDownCounter('process.memory.usage', { unit: 'By' })
     .addCallback((result) => result.observe(process.memoryUsage.rss()));
-  if (workingSetBytes() === null) return;
-  meter
-    .createObservableGauge('container.memory.working_set', { unit: 'By' })
-    .addCallback((result) => {
-      const bytes = workingSetBytes();
-      if (bytes !== null) result.observe(bytes);
+  if (containerMemory() === null) return;
+  for (const [name, field] of [
+    ['container.memory.working_set', 'workingSetBytes'],
+    ['container.memory.rss', 'rssBytes'],
+  ] as const) {
+    meter.createObservableGauge(name, { unit: 'By' }).addCallback((result) => {
+      const memory = containerMemory();
+      if (memory !== null) result.observe(memory[field]);
     });
+  }
 };
 exportMemory();
 const duration = meter.createHistogram('http.server.request.duration', { unit: 's' });
@@ -117,10 +120,8 @@ const server = createServer((request, response) => {
     requests += 1;
     if (mode === 'leak') leaked.grow(leakBytes);
   }
-  // What the limit is held against: the working set in a container, the resident set elsewhere.
-  const usedBytes = workingSetBytes() ?? process.memoryUsage.rss();
   response.end(
-    `${JSON.stringify({ pod, mode, requests, leakedBytes: leaked.bytes, usedBytes })}\n`,
+    `${JSON.stringify({ pod, mode, requests, leakedBytes: leaked.bytes, usedBytes: usedBytes() })}\n`,
   );
   if (isWork) {
     duration.record((performance.now() - begun) / 1000, {

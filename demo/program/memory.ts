@@ -56,21 +56,24 @@ const readStat = (path: string, key: string): number => {
   return Number(line?.split(' ')[1] ?? 0);
 };
 
+/** Where cgroup v2 and v1 have the usage, the inactive file pages and the anonymous memory. */
+const CGROUPS = [
+  ['/sys/fs/cgroup', 'memory.current', 'inactive_file', 'anon'],
+  ['/sys/fs/cgroup/memory', 'memory.usage_in_bytes', 'total_inactive_file', 'total_rss'],
+] as const;
+
 /**
- * Reads the working set of the own container as the kubelet computes it: usage less inactive file
- * pages, from cgroup v2 or v1.
- * @returns bytes, or `null` outside a container of its own: there the figures are the whole machine's
+ * Reads the memory of the own container as the kubelet computes it. The working set is the usage less inactive file pages.
+ * @returns `null` outside a container of its own: there the figures are the whole machine's
  */
-export const workingSetBytes = (): number | null => {
+export const containerMemory = (): { workingSetBytes: number; rssBytes: number } | null => {
   // The program of a container is the first process of its pid namespace.
   if (process.pid !== 1) return null;
-  const root = '/sys/fs/cgroup';
-  for (const [usage, stat, key] of [
-    [`${root}/memory.current`, `${root}/memory.stat`, 'inactive_file'],
-    [`${root}/memory/memory.usage_in_bytes`, `${root}/memory/memory.stat`, 'total_inactive_file'],
-  ] as const) {
-    const used = readNumber(usage);
-    if (used !== null) return Math.max(0, used - readStat(stat, key));
+  for (const [folder, usage, inactive, anonymous] of CGROUPS) {
+    const used = readNumber(`${folder}/${usage}`);
+    if (used === null) continue;
+    const stat = (key: string): number => readStat(`${folder}/memory.stat`, key);
+    return { workingSetBytes: Math.max(0, used - stat(inactive)), rssBytes: stat(anonymous) };
   }
   return null;
 };

@@ -22,6 +22,6 @@ describe('the leak of the demo', () => {
     );
     expect(kind).toBe(node);
     expect(checks.filter(({ hasPassed }) => !hasPassed)).toEqual([]);
-    expect(checks.length).toBe(IS_LONG ? 9 : 6);
+    expect(checks.length).toBe((IS_LONG ? 9 : 6) + (node === 'real' ? 2 : 0));
   });
 });

@@ -35,6 +35,31 @@ const replacementCameFirst = (action: ObservedAction): Check => {
   };
 };
 
+/** The most that a pod was seen to use, and the highest limit that its kubelet reported. */
+export interface Peak {
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+}
+
+export const mebibytes = (bytes: number): number => Math.round(bytes / 2 ** 20);
+
+/** Checks that a pod got a higher limit, and that it needed it before it was replaced. */
+export const roomChecks = (originalBytes: number, peak: Peak | undefined): readonly Check[] => {
+  const { usedBytes = 0, limitBytes = originalBytes } = peak ?? {};
+  return [
+    {
+      claim: 'the pod got a higher limit in place',
+      hasPassed: limitBytes > originalBytes,
+      detail: `from ${mebibytes(originalBytes)} to ${mebibytes(limitBytes)} MiB`,
+    },
+    {
+      claim: 'the restart waited for the proof',
+      hasPassed: usedBytes > originalBytes,
+      detail: `the pod reached ${mebibytes(usedBytes)} MiB`,
+    },
+  ];
+};
+
 /** Checks that the leak was healed without harm. */
 export const leakChecks = (facts: LeakFacts): readonly Check[] => {
   const { leaks, actions, requests, killed, audit, policy, eventReasons } = facts;

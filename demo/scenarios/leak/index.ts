@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { join } from 'node:path';
+import { parseQuantity } from '../../../src/base/domain/text/quantity-text.ts';
 import { PATIENCE_MS } from '../../../test/patience.ts';
 import { apply } from '../../../test/rig/operator/objects.ts';
 import { Driver } from '../../driver.ts';
@@ -15,25 +16,24 @@ import {
   serviceAddress,
 } from '../../observed.ts';
 import { examplePolicy } from '../../policy.ts';
-import type { Outcome, Run, Scenario } from '../../scenario.ts';
+import type { Outcome, Policy, Run, Scenario } from '../../scenario.ts';
 import { type Stage, setStage } from '../../stage.ts';
-import { leakChecks } from './checks.ts';
+import { leakChecks, mebibytes, type Peak, roomChecks } from './checks.ts';
 import { DEMO_IMAGE, LEAK, PORT, SHOP, WEB, webObjects } from './manifests.ts';
 
 const POLICY = 'web-leak';
 const BAR = 24;
 
-const policy = examplePolicy(
-  'policies/memory-leak.yaml',
-  { name: POLICY, namespace: SHOP },
-  {
-    triggers: [{ name: 'leak', memoryLeak: { resolution: '1s' } }],
-    safety: undefined,
-    verify: { initialDelay: '5s', window: '15s', interval: '1s' },
-  },
-);
-
-const mebibytes = (bytes: number): number => Math.round(bytes / 2 ** 20);
+const policyWith = (changes: object) =>
+  examplePolicy(
+    'policies/memory-leak.yaml',
+    { name: POLICY, namespace: SHOP },
+    {
+      safety: undefined,
+      verify: { initialDelay: '5s', window: '15s', interval: '1s' },
+      ...changes,
+    },
+  );
 
 /** What the program answers to each request. */
 interface Usage {
@@ -41,14 +41,15 @@ interface Usage {
   readonly usedBytes: number;
 }
 
-const memoryLine = ({ pod, usedBytes }: Usage): string => {
-  const filled = Math.min(BAR, Math.round((BAR * usedBytes) / LEAK.limitBytes));
+const memoryLine = ({ pod, usedBytes }: Usage, limitBytes: number): string => {
+  const filled = Math.min(BAR, Math.round((BAR * usedBytes) / limitBytes));
   const bar = '█'.repeat(filled) + '░'.repeat(BAR - filled);
-  return `${pod} ${bar} ${mebibytes(usedBytes)} of ${mebibytes(LEAK.limitBytes)} MiB`;
+  return `${pod} ${bar} ${mebibytes(usedBytes)} of ${mebibytes(limitBytes)} MiB`;
 };
 
 const narrateAction = (
   action: ObservedAction,
+  hasPassedLimit: boolean,
   readyPods: readonly string[],
   narrator: Narrator,
 ): void => {
@@ -59,7 +60,11 @@ const narrateAction = (
   const forecast = Number.isFinite(growth + seconds)
     ? `: it grows by ${growth} MiB a minute and will reach its limit in about ${seconds} s`
     : '';
-  narrator.sayOnce('homeostat', `detects a leak in ${target.name}${forecast}`);
+  const proof = `: it has passed its original limit of ${mebibytes(LEAK.limitBytes)} MiB, where it would have been killed`;
+  narrator.sayOnce(
+    'homeostat',
+    `detects a leak in ${target.name}${hasPassedLimit ? proof : forecast}`,
+  );
   if (sentAt(action, 0) !== undefined) {
     narrator.sayOnce('homeostat', `starts a replacement while ${target.name} keeps serving`);
   }
@@ -79,6 +84,7 @@ class LeakRun implements Run {
   readonly #leaks: number;
   readonly #driver: Driver;
   readonly #killed = new Set<string>();
+  readonly #peaks = new Map<string, Peak>();
   #usage: Usage;
 
   constructor(stage: Stage, url: string, usage: Usage, leaks: number) {
@@ -90,13 +96,14 @@ class LeakRun implements Run {
       () => url,
       (body) => {
         this.#usage = JSON.parse(body);
+        this.#see(this.#usage.pod, this.#usage);
       },
     );
   }
 
   async play(narrator: Narrator): Promise<Outcome> {
     const [stage, leaks] = [this.#stage, this.#leaks];
-    narrator.say('app', memoryLine(this.#usage));
+    narrator.say('app', this.#memoryLine());
     const healed = stage.cluster.waitFor(
       'the leaking pod is replaced',
       async () => {
@@ -105,7 +112,7 @@ class LeakRun implements Run {
       },
       PATIENCE_MS + leaks * LEAK.seconds * 1000,
     );
-    const actions = await narrator.progress('app', () => memoryLine(this.#usage), healed);
+    const actions = await narrator.progress('app', () => this.#memoryLine(), healed);
     await this.stop();
     const events = await list<{ reason: string }>(stage, SHOP, 'events');
     const checks = leakChecks({
@@ -117,36 +124,65 @@ class LeakRun implements Run {
       policy: await read(stage, SHOP, 'healingpolicies', POLICY),
       eventReasons: events.map(({ reason }) => reason),
     });
-    return { checks, query: ['why', WEB, '-n', SHOP] };
+    const peak = this.#peaks.get(actions[0]?.spec.target.name ?? '');
+    const ofRoom = stage.kind === 'real' ? roomChecks(LEAK.limitBytes, peak) : [];
+    return { checks: [...ofRoom, ...checks], query: ['why', WEB, '-n', SHOP] };
   }
 
   stop(): Promise<void> {
     return this.#driver.stop();
   }
 
+  #memoryLine(): string {
+    return memoryLine(this.#usage, this.#peaks.get(this.#usage.pod)?.limitBytes ?? LEAK.limitBytes);
+  }
+
+  #see(pod: string, { usedBytes = 0, limitBytes = 0 }: Partial<Peak>): void {
+    const before = this.#peaks.get(pod) ?? { usedBytes: 0, limitBytes: LEAK.limitBytes };
+    this.#peaks.set(pod, {
+      usedBytes: Math.max(before.usedBytes, usedBytes),
+      limitBytes: Math.max(before.limitBytes, limitBytes),
+    });
+  }
+
   async #poll(narrator: Narrator): Promise<readonly ObservedAction[]> {
     // In this order, so that the pod which made an eviction possible is seen Ready with it.
-    const actions = await actionsOf(this.#stage, SHOP, POLICY);
+    const all = await actionsOf(this.#stage, SHOP, POLICY);
     const pods = await podsOf(this.#stage, SHOP, WEB);
+    for (const { name, memoryLimit = '' } of pods) {
+      const limitBytes = parseQuantity(memoryLimit) ?? 0;
+      this.#see(name, { limitBytes });
+      if (limitBytes <= LEAK.limitBytes) continue;
+      narrator.sayOnce(
+        'homeostat',
+        `gives ${name} room: its limit is now ${mebibytes(limitBytes)} MiB, without a restart`,
+      );
+    }
+    const actions = all.filter(({ spec }) => 'restart' in spec.action);
     const readyPods = pods.filter(({ isReady }) => isReady).map(({ name }) => name);
     for (const { name } of pods.filter(({ restartCount }) => restartCount > 0)) {
       this.#killed.add(name);
       narrator.sayOnce('kubernetes', `the container of ${name} was killed and restarted`);
     }
-    for (const action of actions)
-      narrateAction(action, hasEnded(action) ? [] : readyPods, narrator);
+    for (const action of actions) {
+      const { usedBytes = 0 } = this.#peaks.get(action.spec.target.name) ?? {};
+      narrateAction(
+        action,
+        usedBytes > LEAK.limitBytes,
+        hasEnded(action) ? [] : readyPods,
+        narrator,
+      );
+    }
     return actions;
   }
 }
 
-/** A pod that leaks is replaced before it runs out of memory, and no request is lost. */
-export const leak: Scenario = {
+const leakUnder = (policy: Policy, policyNote: string): Scenario => ({
   title: 'A memory leak',
   introduction: `The Deployment web has one replica, and a PodDisruptionBudget that forbids evicting it. It gets ${LEAK.requestsPerSecond} requests a second and keeps some memory of each, so it would be killed within two minutes. It reports its memory through the OpenTelemetry SDK.`,
   namespace: SHOP,
   policy,
-  policyNote:
-    'This is the policy from the README in mode Auto, with two additions that save you time. Without `resolution`, Homeostat observes a new container for at least three minutes, longer than this one lives. Without `verify`, it watches the new pod for ten minutes.',
+  policyNote,
   startCluster: setStage,
   prepare: async (stage, { isLong }) => {
     await stage.addProgram(DEMO_IMAGE, join(import.meta.dirname, '../../program/main.ts'));
@@ -158,4 +194,21 @@ export const leak: Scenario = {
     });
     return new LeakRun(stage, url, usage, isLong ? 2 : 1);
   },
+});
+
+/** A pod that leaks is replaced before it runs out of memory, and no request is lost. Only a kubelet can give it room first. */
+export const leak: Scenario = {
+  ...leakUnder(
+    policyWith({ triggers: [{ name: 'leak', memoryLeak: { resolution: '1s' } }] }),
+    'This is the policy from the README in mode Auto, with two additions that save you time. Without `resolution`, Homeostat observes a new container for at least three minutes, longer than this one lives. Without `verify`, it watches the new pod for ten minutes.',
+  ),
+  onRealNode: leakUnder(
+    policyWith({
+      actions: [
+        { name: 'restart', restart: {} },
+        { name: 'room', resize: { when: 'NearLimit', byPercent: 100 } },
+      ],
+    }),
+    'This is the policy from the README in mode Auto, with the `resize` step of the recommended policy. A container near its limit gets a higher one in place, and is restarted only if it passes the original limit, so a cache that levels off would stay. Without `verify`, Homeostat watches the new pod for ten minutes.',
+  ),
 };

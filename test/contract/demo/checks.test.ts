@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { type ReleaseFacts, releaseChecks } from '../../../demo/bad-release.ts';
 import type { Check } from '../../../demo/check.ts';
 import type { ObservedAction } from '../../../demo/observed.ts';
-import { type LeakFacts, leakChecks } from '../../../demo/scenarios/leak/checks.ts';
+import { type LeakFacts, leakChecks, roomChecks } from '../../../demo/scenarios/leak/checks.ts';
 import { surgeChecks } from '../../../demo/scenarios/surge.ts';
 import type { IncidentDiagnosis } from '../../../src/api/incident-diagnosis.ts';
 import type { AuditEvent } from '../../rig/control-plane/audit.ts';
@@ -88,6 +88,15 @@ describe('the checks of the leak', () => {
     ['missing permissions', { policy: {} }, /permissions/],
   ])('fail with %s', (_, facts, claim) => {
     expect(failedWith(facts)).toEqual([expect.stringMatching(claim)]);
+  });
+
+  it('want a higher limit, and a pod that needed it', () => {
+    const failedAt = (usedBytes: number, limitBytes: number) =>
+      failed(roomChecks(256, { usedBytes, limitBytes }));
+    expect(failedAt(270, 512)).toEqual([]);
+    expect(failedAt(250, 512)).toEqual([expect.stringMatching(/proof/)]);
+    expect(failedAt(250, 256)).toHaveLength(2);
+    expect(failed(roomChecks(256, undefined))).toHaveLength(2);
   });
 
   it('want two evictions and an Event for two leaks', () => {
