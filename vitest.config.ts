@@ -39,6 +39,8 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
     ...(IS_LONG ? ['test/scenario/replacement.test.ts'] : []),
     // It counts notices, and one that is answered too late, or whose sender is killed, comes twice.
     'test/scenario/partition-clients.long.test.ts',
+    // It counts every lost request of a leak that kills within two minutes.
+    'test/scenario/near-limit.long.test.ts',
     // A deadlock must be healed within two minutes, the start of a JVM included.
     'test/scenario/deadlocks.long.test.ts',
     // A second restart is refused when the first took more than a tenth of the pod's life.

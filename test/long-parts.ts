@@ -30,7 +30,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   chart: { files: /^chart\//, tools: 'cluster' },
   replacement: { files: /^scenario\/replacement\./, tools: 'cluster' },
   leaks: { files: /^scenario\/(demo|left-alone)\./, tools: 'cluster' },
-  'data-stores': { files: /^scenario\/data-stores\./, tools: 'cluster' },
+  'data-stores': { files: /^scenario\/(data-stores|near-limit)\./, tools: 'cluster' },
   demo: { files: /^scenario\/(demo-scenarios|tutorial)\./, tools: 'cluster' },
   deadlocks: { files: /^scenario\/deadlocks\./, tools: 'cluster' },
   'dead-ends': { files: /^scenario\/dead-ends\./, tools: 'cluster' },

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePort } from './control-plane/ports.ts';
 import { waitFor } from './control-plane/wait-for.ts';
+import type { RealNodeCluster } from './real-node/real-node-cluster.ts';
 import { condaSource } from './toolchain/conda.ts';
 import { debianProgram } from './toolchain/debian.ts';
 import { runOrThrow } from './toolchain/run-command.ts';
@@ -18,11 +19,13 @@ export interface PrometheusOptions {
   readonly config?: object;
   readonly rules?: object;
   readonly flags?: readonly string[];
+  /** Address to listen on; loopback by default. */
+  readonly host?: string;
   /** Path of another Prometheus than Debian's. */
   readonly program?: string | undefined;
 }
 
-/** A Prometheus on a loopback port. */
+/** A Prometheus on this machine. */
 export interface Prometheus {
   readonly url: string;
   signal(signal: NodeJS.Signals): void;
@@ -37,6 +40,22 @@ export const oldestPrometheus = async (): Promise<string | undefined> => {
   return source.find();
 };
 
+/** Returns the scrape job for the cAdvisor metrics of a real node. */
+export const cadvisorJob = async ({ pki, nodeIp }: RealNodeCluster) => {
+  const { certFile, keyFile } = await pki.issue({
+    name: 'prometheus',
+    commonName: 'prometheus',
+    organizations: ['system:masters'],
+  });
+  return {
+    job_name: 'kubelet',
+    scheme: 'https',
+    metrics_path: '/metrics/cadvisor',
+    tls_config: { cert_file: certFile, key_file: keyFile, insecure_skip_verify: true },
+    static_configs: [{ targets: [`${nodeIp}:10250`] }],
+  };
+};
+
 /** Starts one, and resolves when it answers queries. */
 export const startPrometheus = async (options: PrometheusOptions): Promise<Prometheus> => {
   const file = await debianProgram('prometheus', 'prometheus');
@@ -49,10 +68,11 @@ export const startPrometheus = async (options: PrometheusOptions): Promise<Prome
     await runOrThrow(join(dirname(file), 'promtool'), [...create, 'history.txt', 'data'], { cwd });
   }
   // Older ones do not log the port that they got.
-  const given = options.program && `127.0.0.1:${await freePort()}`;
+  const { host = '127.0.0.1' } = options;
+  const given = options.program && `${host}:${await freePort()}`;
   const flags = [
     '--config.file=config.yaml',
-    `--web.listen-address=${given ?? '127.0.0.1:0'}`,
+    `--web.listen-address=${given ?? `${host}:0`}`,
     '--storage.tsdb.path=data',
     '--storage.tsdb.retention.time=10y',
     ...(options.flags ?? []),

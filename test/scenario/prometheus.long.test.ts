@@ -22,7 +22,7 @@ import {
   podsOf,
 } from '../rig/operator/objects.ts';
 import { type OperatorProcess, startOperatorProcess } from '../rig/operator/operator-process.ts';
-import { type Prometheus, startPrometheus } from '../rig/prometheus.ts';
+import { cadvisorJob, type Prometheus, startPrometheus } from '../rig/prometheus.ts';
 import { weighNodeGroup } from '../rig/real-node/cgroups.ts';
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
@@ -148,24 +148,12 @@ const discover = async (): Promise<string> => {
 const startMonitoring = async (): Promise<readonly string[]> => {
   const [url, alerts] = [await discover(), `127.0.0.1:${await freePort()}`];
   alertmanager = await Alertmanager.start(alerts, url);
-  const { certFile, keyFile } = await cluster.pki.issue({
-    name: 'prometheus',
-    commonName: 'prometheus',
-    organizations: ['system:masters'],
-  });
-  const cadvisor = {
-    job_name: 'kubelet',
-    scheme: 'https',
-    metrics_path: '/metrics/cadvisor',
-    tls_config: { cert_file: certFile, key_file: keyFile, insecure_skip_verify: true },
-    static_configs: [{ targets: [`${cluster.nodeIp}:10250`] }],
-  };
   const pods = { job_name: 'pods', http_sd_configs: [{ url, refresh_interval: '3s' }] };
   prometheus = await startPrometheus({
     rules: { groups: [{ name: 'all', rules: RULES }] },
     config: {
       global: { scrape_interval: '5s', evaluation_interval: '5s' },
-      scrape_configs: [cadvisor, pods],
+      scrape_configs: [await cadvisorJob(cluster), pods],
       rule_files: ['rules.yaml'],
       alerting: { alertmanagers: [{ static_configs: [{ targets: [alerts] }] }] },
     },

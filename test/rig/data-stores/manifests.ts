@@ -2,13 +2,18 @@
 // The pods mount the packaged programs from this machine, read-only: images of them would take a gigabyte.
 import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { TarEntry } from '../../../tools/image/tar.ts';
 import { packImage } from '../images/pack-image.ts';
 import { cacheFolder } from '../toolchain/cache.ts';
 import type { Store } from './stores.ts';
 
 const IMAGE = 'mounted-programs:1';
 
-export const storeImage = (): Promise<string> =>
+/** A store without its client. */
+export type Server = Omit<Store, 'write'>;
+
+/** @param files what the image has besides */
+export const storeImage = (files: readonly TarEntry[] = []): Promise<string> =>
   packImage({
     name: IMAGE,
     entrypoint: ['/bin/sh'],
@@ -18,10 +23,11 @@ export const storeImage = (): Promise<string> =>
       ...['bin', 'lib', 'lib64'].map((path) => ({ path, linkTo: `usr/${path}` })),
       { path: 'etc/passwd', content: 'app:x:1000:1000:app:/data:/bin/sh\n' },
       { path: 'tmp', directory: true, mode: 0o1777 },
+      ...files,
     ],
   });
 
-const podSpec = (store: Store) => {
+const podSpec = (store: Server) => {
   const { name, kind, init, command, env = {}, probe, limitMib, graceSeconds } = store;
   const mounted = Object.entries({ usr: '/usr', programs: join(cacheFolder(), 'toolchain') });
   const container = {
@@ -66,7 +72,7 @@ const volumeObject = async (name: string, folder: string) => {
 };
 
 /** Returns the objects of a store, and creates its volumes in `folder`. */
-export const storeObjects = async (namespace: string, store: Store, folder: string) => {
+export const storeObjects = async (namespace: string, store: Server, folder: string) => {
   const { name, kind, port } = store;
   const metadata = { name, namespace };
   const labels = { app: name };
