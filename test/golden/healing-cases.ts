@@ -17,7 +17,7 @@ import type { Case } from './record.ts';
 const EPISODES = join(import.meta.dirname, 'episodes');
 
 /** `revert` draws a key for its digests, and both show in what it writes. */
-const withFixedKeys = async (run: () => Promise<unknown>): Promise<void> => {
+export const withFixedKeys = async (run: () => Promise<unknown>): Promise<void> => {
   const { randomBytes } = crypto;
   Object.assign(crypto, { randomBytes: (size: number) => Buffer.alloc(size, 1) });
   syncBuiltinESMExports();

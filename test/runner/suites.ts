@@ -39,6 +39,7 @@ export const PLACES: Readonly<Record<'test' | 'test-loop', readonly string[]>> =
     'scenario/growth.',
     // Each takes about ten seconds or more.
     'docs/import-directions.',
+    'docs/samples.',
     'unit/analysis/concurrency/deadlock/detector.',
     'unit/analysis/diagnosis/doubt.',
     'unit/analysis/diagnosis/evidence.',
