@@ -3,7 +3,7 @@
 import { detectorOf, type HealingPolicy, isGroupTrigger } from '../../api/healing-policy.ts';
 import { namesOneTarget } from '../../api/policy-target.ts';
 import { invariantTrigger } from '../../api/remediation-rule.ts';
-import { asksFirst, givesRoom } from '../../api/step-mode.ts';
+import { roomOf } from '../../api/step-mode.ts';
 import {
   type ServiceDelta,
   type ServiceFacts,
@@ -26,9 +26,6 @@ interface Bound {
   readonly containers: readonly string[];
   readonly bindings: readonly Binding[];
 }
-
-const roomOf = (policy: HealingPolicy) =>
-  givesRoom(policy) && (asksFirst(policy, 'resize') ? 'AfterApproval' : 'AtOnce');
 
 /** Adds what a detector must know about the rest of the policy. */
 const boundParams = (policy: HealingPolicy, detector: string, params: unknown): unknown => {

@@ -8,7 +8,7 @@ import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { fieldOf } from '../../../src/api/choice.ts';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
-import { givesRoom } from '../../../src/api/step-mode.ts';
+import { roomOf } from '../../../src/api/step-mode.ts';
 import type { ActionSummary } from '../../../src/base/domain/actions/healing.ts';
 import { raiseLimit } from '../../../src/control/healing/actions/raise-limit/action.ts';
 import { resize } from '../../../src/control/healing/actions/resize/action.ts';
@@ -289,7 +289,7 @@ const ROWS: readonly Row[] = [
     one: { actions: [{ name: 'resize', resize: { when: 'Leaking' } }] },
     other: { actions: [{ name: 'resize', resize: { when: 'NearLimit' } }] },
     // loop/room.test.ts plays both.
-    ends: givesRoom,
+    ends: roomOf,
   },
   ...Object.entries({ within: '1s', git: 'Override', startupGrace: '5m' }).map(
     ([name, value]): Row => ({
