@@ -16,7 +16,7 @@ import {
 import { outcomeOf } from '../../../../src/control/incidents/outcome.ts';
 
 const leakEndingOf = (given: object, history: object = {}) => {
-  const leak = { firing: [], ...given } as unknown as LeakState;
+  const leak = { firing: [], nearLimit: [], ...given } as unknown as LeakState;
   const spec = { detector: 'MemoryLeak', subject: { workload: { uid: 'web' } } };
   const incident = { metadata: {}, spec, status: leak.status } as unknown as Incident;
   const pods = leak.runs.map((each) => each.pod);
