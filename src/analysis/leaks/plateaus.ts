@@ -127,7 +127,9 @@ const waitingLeftMs = (
     ?.presentMs ?? measureOf(evidence, 'lower80TimeToOomMs') - measureOf(evidence, 'horizonMs');
 
 /** A kill, growth beyond the plateau, or a failure on it overrules what was learned. */
-const refute = (template: Template, facts: FactsOfPlateau, bytes: number): void => {
+const refute = (template: Template, facts: FactsOfPlateau, usedBytes: number): void => {
+  // A process that sized itself by a raised limit says nothing about pods with the template's limit.
+  const bytes = facts.startedWithRoom ? 0 : usedBytes;
   const { limitBytes, plateauBytes = Infinity } = template;
   template.hasReachedLimit ||= facts.lastTermination?.reason === 'OOMKilled' || bytes >= limitBytes;
   const noiseBytes = Math.min(NOISE_SHARE * limitBytes, (limitBytes - plateauBytes) / 2);
@@ -292,6 +294,7 @@ export class Plateaus implements BoundDetector {
   #begin(facts: ContainerFacts, newest: Evidence): Run | undefined {
     const { memoryLimitBytes, originalLimitBytes, restartCount } = facts;
     const limitBytes = originalLimitBytes ?? memoryLimitBytes;
+    if (facts.startedWithRoom) return undefined;
     // A declared ceiling already says where healthy growth ends.
     if (!limitBytes || facts.heapCeiling || facts.podLeaving || isDetached(facts)) return undefined;
     const template = this.#templates.get(templateKey(facts)) ?? {

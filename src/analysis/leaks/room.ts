@@ -9,6 +9,7 @@
  * | It has room. | the trend against the raised limit, with `originalLimitBytes`; a leak `awaitsProof` |
  * | Its resident memory has passed the original limit. | a leak that is due, with `passedLimit` |
  * | It has room, and has stopped growing. | as with room, and `leveledBytes` |
+ * | It has room, and no usable samples. | as with room, and `unseenMs` |
  *
  * The trend goes on underneath. It decides alone where no room is given, where the resident memory is unknown, and
  * for a leak inside a heap, which room does not help.
@@ -60,6 +61,8 @@ interface Run {
   /** The highest newest sample of each gauge, indexed like `MEMORY_PREFERENCE`, and when one of them last rose. */
   highs: number[];
   highAtMs: UnixMs;
+  /** When it last had usable samples, or was first followed. */
+  seenAtMs?: UnixMs;
   /** The rate of the rise for which it needs room. */
   bytesPerMs: number | null;
   /** Whether the last evidence was more than the trend's, and so must be renewed or taken back. */
@@ -223,8 +226,10 @@ const asRefilling = (step: Step, originalLimitBytes: number): Evidence | undefin
 const withRoom = (step: Step, originalLimitBytes: number): Evidence => {
   const { run, memory, known } = step;
   const resident = residentOf(memory);
+  // A process that started under the raised limit may pass the original one while it is healthy.
+  const canProve = resident !== null && !step.facts.startedWithRoom;
   // A peak that is over, such as that of a snapshot, leaves nothing for a restart to free.
-  if (resident && resident.newestValue >= originalLimitBytes)
+  if (canProve && resident.newestValue >= originalLimitBytes)
     return asProven(step, originalLimitBytes);
   // The room is the test for a cache, so no other is made.
   const { untested, runsUntilMs, ...kept } = known.measures;
@@ -232,7 +237,7 @@ const withRoom = (step: Step, originalLimitBytes: number): Evidence => {
   if (known.firing) {
     // Little room, or a slow start, leaves no time for the proof.
     const hasTime = measureOf(known, 'ttoMedianTimeToOomMs') > measureOf(known, 'replacementMs');
-    const waits = resident !== null && hasTime && !isInsideHeap(known);
+    const waits = canProve && hasTime && !isInsideHeap(known);
     return waits ? withMeasures(evidence, { awaitsProof: 1 }) : evidence;
   }
   const { podReady, worksDifferently, failsOnPlateau } = step.facts;
@@ -283,11 +288,12 @@ const evaluate = (run: Run, container: ContainerView, round: Round): Evidence | 
   const known = run.trend ?? withoutVerdict(round.trigger, facts, nowMs);
   const memory = memoryOf(container, run.limitBytes, nowMs);
   const step = memory && { run, facts, memory, known, replacementMs: round.replacementMs() };
+  if (step || run.seenAtMs === undefined) run.seenAtMs = nowMs;
   let evidence = known;
   if (originalLimitBytes)
     evidence = step
       ? withRoom(step, originalLimitBytes)
-      : withMeasures(known, { originalLimitBytes });
+      : withMeasures(known, { originalLimitBytes, unseenMs: nowMs - run.seenAtMs });
   else if (step) evidence = withoutRoom(step, isHigher, round.asks);
   run.isChanged = evidence !== known;
   return run.isChanged || wasChanged ? evidence : undefined;

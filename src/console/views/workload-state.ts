@@ -14,7 +14,7 @@ import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { TriggerFinding, WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { shownDoubt } from '../../control/incidents/text/diagnosis.ts';
-import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
+import { detectorOf, factsOf, isOnlyNearLimit } from '../../control/incidents/text/facts.ts';
 import { isEstimateVoid } from '../../control/incidents/text/problem.ts';
 import { inWords } from '../../control/incidents/text/words.ts';
 import { type StateName, WORKLOAD_STATES, type WorkloadState } from '../model/workload-state.ts';
@@ -112,6 +112,13 @@ const storedExhaustion = (
   return stored === null || isEstimateVoid(factsOf(incident, actions)) ? null : stored;
 };
 
+const NEAR_THE_LIMIT = 'Memory near the limit';
+
+const problemName = (incident: AnyIncident): string =>
+  isOnlyNearLimit(incident)
+    ? NEAR_THE_LIMIT
+    : inWords(incident.status?.quorum?.verdict ?? detectorOf(incident));
+
 const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
   const { spec, status } = incident;
   const { cause } = status?.diagnosis ?? {};
@@ -128,7 +135,7 @@ const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
   if (outage?.service !== undefined) return `Service ${outage.service} does not lead to its pods`;
   if (outage !== undefined)
     return `${outage.ready} of ${outage.desired} replicas Ready: ${outage.reason}`;
-  if (isSubject) return inWords(status?.quorum?.verdict ?? detectorOf(incident));
+  if (isSubject) return problemName(incident);
   return `${role === 'suspect' ? 'Suspect in' : 'Root cause of'} the failure of ${subject}`;
 };
 
@@ -164,11 +171,13 @@ const ofTriggers = (facts: StateFacts): readonly WorkloadState[] => {
   const isMitigated = involvements.some((each) => isRecovering(each, facts));
   return findingsOf(facts).map((finding) => {
     const { detector, exhaustedInMs } = finding;
-    const isReported = involvements.some(
+    const reported = involvements.find(
       ({ incident, isSubject }) => isSubject && detectorOf(incident) === detector,
     );
-    const state = isMitigated || isReported ? 'AtRisk' : stateOfFinding(finding);
-    return claim(state, inWords(detector), exhaustion(detector, exhaustedInMs));
+    const state = isMitigated || reported ? 'AtRisk' : stateOfFinding(finding);
+    const isNear = reported && isOnlyNearLimit(reported.incident);
+    const reason = isNear ? NEAR_THE_LIMIT : inWords(detector);
+    return claim(state, reason, exhaustion(detector, exhaustedInMs));
   });
 };
 

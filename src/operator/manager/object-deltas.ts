@@ -58,11 +58,22 @@ const upsertOf = (known: KnownPod): ObjectDelta => {
 const withOriginalLimits = (delta: ObjectDelta, resizes: readonly HealingAction[] = []) => {
   if (delta.kind !== 'upsert' || resizes.length === 0) return delta;
   const containers = delta.containers.map((facts) => {
-    const resize = resizes
-      .filter(({ spec }) => spec.target.container === facts.ref.container)
-      .map(resizeIn)
-      .find((each) => each?.toBytes === facts.memoryLimitBytes);
-    return resize ? { ...facts, originalLimitBytes: resize.fromBytes } : facts;
+    const record = resizes.find(
+      (each) =>
+        each.spec.target.container === facts.ref.container &&
+        resizeIn(each)?.toBytes === facts.memoryLimitBytes,
+    );
+    const resize = record && resizeIn(record);
+    if (!resize) return facts;
+    // The count alone would include a restart while the resize awaited approval.
+    const isNewRun =
+      String(facts.restartCount) !== record.spec.cause.measures['restartCount'] &&
+      (facts.startedAtMs ?? 0) >= Date.parse(record.status?.actedAt ?? '');
+    return {
+      ...facts,
+      originalLimitBytes: resize.fromBytes,
+      ...(isNewRun && { startedWithRoom: true as const }),
+    };
   });
   return { ...delta, containers };
 };

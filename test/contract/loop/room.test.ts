@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { leakStage } from './leak-stage.ts';
+import { ours, WEB } from './revert-stage.ts';
 
 const MIB = 2 ** 20;
 const ROOM = { when: 'NearLimit', byPercent: 100 };
@@ -158,6 +159,57 @@ describe('a leak', () => {
   });
 });
 
+describe('room without a verdict', () => {
+  const slowly = (ageS: number) => Math.min(0.82, 0.2 + ageS / 500) + ageS / 40_000;
+
+  it.each([
+    ['is removed', (actions: Json[]) => actions.pop()],
+    ['only observes', (actions: Json[]) => Object.assign(actions[1], { mode: 'Observe' })],
+  ])('ends with the patch when the step %s', async (_, edit) => {
+    const { stage, until } = await open({ shareAt: slowly });
+    await until(500);
+    expect(stage.incident.reason).toBe('RoomGiven');
+    stage.server.update(ours('healingpolicies'), WEB, ({ spec }: Json) => edit(spec.actions));
+    expect(await until(900)).toMatchObject({ evictions: 0 });
+    expect(stage.incident).toMatchObject({ state: 'Resolved', reason: 'SubjectGone' });
+    expect(stage.incident.manualStep.command).toContain('512Mi');
+  });
+
+  it('reports missing samples, and ends after an hour of them', async () => {
+    const { stage, until } = await open({ shareAt: slowly });
+    await until(500);
+    stage.telemetry = () => [];
+    await until(1_200);
+    expect(stage.incident).toMatchObject({ state: 'Open', reason: 'NoData' });
+    await until(4_800);
+    expect(stage.incident).toMatchObject({ state: 'Resolved', reason: 'NoData' });
+    expect(stage.incident.manualStep.command).toContain('512Mi');
+  });
+});
+
+describe('a container that restarts in a pod with room', () => {
+  const restarted = async (afterwards: (ageS: number) => number) => {
+    let shareAt = (ageS: number) => Math.min(0.9, 0.2 + ageS / 600);
+    const { stage, until } = await open({ shareAt: (ageS: number) => shareAt(ageS) });
+    await until(450);
+    expect(stage.incident.reason).toBe('RoomGiven');
+    stage.cluster.podsOf('web')[0]?.kill('Error', 1);
+    shareAt = afterwards;
+    return { stage, until };
+  };
+
+  it('stays if it sizes its heap by the raised limit', async () => {
+    const { stage, until } = await restarted((ageS) => Math.min(1.4, 0.4 + ageS / 60));
+    expect(await until(1_500)).toEqual({ evictions: 0, kills: 0, requests: 0 });
+    expect(stage.incident).toMatchObject({ state: 'Resolved', cause: { type: 'NearLimit' } });
+  });
+
+  it('is replaced by its trend if it leaks', async () => {
+    const { until } = await restarted((ageS) => 0.2 + ageS / 400);
+    expect(await until(1_250)).toMatchObject({ evictions: 1, kills: 0 });
+  });
+});
+
 describe('a limit that is too low', () => {
   it('leads to a request for `raiseLimit` where no room can be given', async () => {
     const triggers = [
@@ -170,9 +222,16 @@ describe('a limit that is too low', () => {
     ];
     const shareAt = (ageS: number) => (ageS < 45 ? 0.7 : ageS < 85 ? 0.85 : 1.2);
     const options = { shareAt, approves: false, policy: { triggers, actions } };
-    const { until, phases } = await open(options);
-    await until(600);
+    const { stage, phases } = await open(options);
+    const said = new Set<string>();
+    await stage.run(600, () => {
+      for (const { status } of stage.server.peek(ours('incidents')) as Json[])
+        if (status?.cause?.type === 'NearLimit' && status.occurrences?.oomKills > 0)
+          said.add(JSON.stringify([status.summary, status.message]));
+    });
     expect(phases('raiseLimit')).toEqual(['AwaitingApproval']);
+    expect(said.size).toBeGreaterThan(0);
+    expect([...said].filter((text) => /leak/i.test(text))).toEqual([]);
   });
 });
 

@@ -66,6 +66,8 @@ export interface ContainerFacts {
   readonly memoryLimitBytes: number | null;
   /** The limit before Homeostat raised it in place; missing if the present limit is not from such a resize. */
   readonly originalLimitBytes?: number;
+  /** The container has restarted since that resize, and may have sized its heap by the raised limit. */
+  readonly startedWithRoom?: true;
   /** Missing if the manifest declares no heap or cache size below the memory limit. */
   readonly heapCeiling?: HeapCeiling;
   /** CPU limit as it is in force now, the container's or else the pod's; missing: none is set. */

@@ -225,10 +225,9 @@ export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] 
     const skipsCooldown = leak === late && asksForException(leak, input);
     const plan = skipsCooldown ? { ...leak.plan, skipsCooldown } : leak.plan;
     const { evidence } = plan.diagnosis;
+    const stopgap = stopgapOn(plan.target, liveRecords);
     const hasGainedTime =
-      stopgapOn(plan.target, liveRecords) !== undefined &&
-      !needsRoom(evidence) &&
-      !hasRoom(evidence);
+      stopgap !== undefined && !stopgap.isRoom && !needsRoom(evidence) && !hasRoom(evidence);
     const isDue = leak === early || leak.timeToOomMs < leak.horizonMs || hasGainedTime;
     if (isDue && (!awaitsProof(evidence) || hasOpenAction(leak, input))) return [plan];
     return isTimeToAsk({ ...leak, plan }, input) ? [{ ...plan, needsApproval: true }] : [];

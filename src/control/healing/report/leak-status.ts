@@ -17,6 +17,7 @@ import {
   isAwaitingApproval,
   isLeakRule,
   isOpen,
+  isRoomRecord,
   isStopgapRecord,
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
@@ -196,7 +197,7 @@ const withStopgap = (
   const run = runs.find(({ pod }) => pod.uid === stopgap.spec.target.uid);
   const isSameRun =
     String(run?.container.restartCount) === stopgap.spec.cause.measures['restartCount'];
-  const isLeakKnown = !('needsRoom' in stopgap.spec.cause.measures);
+  const isLeakKnown = !isRoomRecord(stopgap);
   return phase === 'Succeeded' &&
     isSameRun &&
     isLeakKnown &&
@@ -352,7 +353,7 @@ const evidenceFromAction = (action: HealingAction | undefined): Partial<Incident
   const row = {
     quantity,
     workload: action.spec.workload.name,
-    classification: 'needsRoom' in measures && isStopgapRecord(action) ? NEAR_LIMIT : 'leak',
+    classification: isRoomRecord(action) ? NEAR_LIMIT : 'leak',
     observedAt,
     summary,
     measures,

@@ -6,10 +6,13 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { ManualStep } from '../../../api/replication.ts';
+import { hasRoom } from '../../../base/domain/evidence/room.ts';
+import { humanDuration } from '../../../base/domain/text/duration.ts';
 import { wholeMib } from '../../../base/domain/text/format.ts';
+import { isRoomRecord } from '../../../kubernetes/objects/healing-action.ts';
 import { type Resize, resizeIn } from '../../../kubernetes/objects/resizes.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
-import type { LeakState } from '../diagnose/leaks/recovery.ts';
+import { type LeakState, SILENCE_MS } from '../diagnose/leaks/recovery.ts';
 import { containerLimit } from '../diagnose/limits/edit.ts';
 
 type Headline = Pick<IncidentReport, 'state' | 'reason' | 'outcome' | 'manualStep'> & {
@@ -32,6 +35,24 @@ const runsWithRoom = ({ runs, actions }: LeakState) =>
       })
       .slice(-1);
   });
+
+type RunWithRoom = ReturnType<typeof runsWithRoom>[number];
+
+/** The analysis may need this long to learn of a resize, and samples may be missing for as long without a report. */
+const GRACE_MS = 120_000;
+
+const unseenMs = ({ evidence }: RunWithRoom): number => evidence?.measures['unseenMs'] ?? 0;
+
+/** Returns whether the analysis takes the raised limit for the pod's own, as the policy no longer gives room. */
+const isAbandoned = ({ evidence, action, resize }: RunWithRoom, nowMs: number): boolean =>
+  evidence !== null &&
+  !hasRoom(evidence) &&
+  evidence.measures['limitBytes'] === resize.toBytes &&
+  nowMs - Date.parse(action.status?.actedAt ?? '') >= GRACE_MS;
+
+/** Lists the runs that were given room, and have not leveled off. */
+const undecided = (leak: LeakState): readonly RunWithRoom[] =>
+  runsWithRoom(leak).filter((run) => isRoomRecord(run.action) && run.leveledBytes === undefined);
 
 /** The room ends with the pod, so the same limit has to go into the pod template. */
 const permanentLimit = ({ spec, metadata }: HealingAction, resize: Resize): ManualStep => {
@@ -62,10 +83,10 @@ const permanentLimit = ({ spec, metadata }: HealingAction, resize: Resize): Manu
 
 /** Returns the headline while it is open whether a container that was given room will level off. */
 export const whileInRoom = (leak: LeakState): Headline | undefined => {
-  const given = runsWithRoom(leak).filter(
-    ({ action }) => 'needsRoom' in action.spec.cause.measures,
+  const given = runsWithRoom(leak).filter(({ action }) => isRoomRecord(action));
+  const growing = undecided(leak).find(
+    (run) => !isAbandoned(run, leak.nowMs) && unseenMs(run) < GRACE_MS,
   );
-  const growing = given.find(({ leveledBytes }) => leveledBytes === undefined);
   if (growing === undefined) return undefined;
   const { from, to } = growing.resize;
   const others = given.length > 1 ? ` (and ${given.length - 1} more)` : '';
@@ -82,8 +103,30 @@ export const hasComeBack = (leak: LeakState): boolean =>
   leak.status.occurrences.oomKills === 0 &&
   leak.status.needsCodeFixSince === undefined;
 
+/** Returns the headline if it cannot be seen how a run with room goes on. Its pod keeps the raised limit. */
+const withoutVerdict = (run: RunWithRoom, nowMs: number): Headline => {
+  const { pod, action, resize } = run;
+  const unknown = `pod ${pod.name} keeps its limit of ${resize.to}, and it is not known whether its memory levels off`;
+  const ended = { state: 'Resolved', manualStep: permanentLimit(action, resize) } as const;
+  if (isAbandoned(run, nowMs))
+    return {
+      ...ended,
+      reason: 'SubjectGone',
+      message: `the policy no longer gives room: ${unknown}`,
+    };
+  return unseenMs(run) < SILENCE_MS
+    ? { state: 'Open', reason: 'NoData', message: `memory samples are missing: ${unknown}` }
+    : {
+        ...ended,
+        reason: 'NoData',
+        message: `no memory samples have arrived for ${humanDuration(SILENCE_MS)}: ${unknown}`,
+      };
+};
+
 /** Returns the headline once no container waits for room, or grows in it. */
 export const afterRoom = (leak: LeakState): Headline => {
+  const [unknown] = undecided(leak).toSorted((a, b) => unseenMs(a) - unseenMs(b));
+  if (unknown !== undefined) return withoutVerdict(unknown, leak.nowMs);
   const given = runsWithRoom(leak);
   const [highest] = given.toSorted((a, b) => (b.leveledBytes ?? 0) - (a.leveledBytes ?? 0));
   if (highest !== undefined) {

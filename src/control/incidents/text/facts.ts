@@ -51,12 +51,12 @@ export const detectorOf = ({ spec }: Pick<IncidentFacts, 'spec'>): string =>
 export const isLeak = (facts: Pick<IncidentFacts, 'spec'>): boolean =>
   detectorOf(facts) === 'MemoryLeak';
 
-/** Returns whether that memory only nears its limit, so that nothing may be called a leak. */
+/** Returns whether that memory has only neared its limit. That is no leak even after a kill: the limit may be too low. */
 export const isOnlyNearLimit = ({
   status,
 }: {
   readonly status?: IncidentStatus | undefined;
-}): boolean => isNearLimit(status?.evidence?.[0]) && !status?.occurrences?.oomKills;
+}): boolean => isNearLimit(status?.evidence?.[0]);
 
 /** Returns the pod and container in which the problem shows now; `undefined` if it is not about pods. */
 export const placeOf = ({

@@ -25,6 +25,7 @@ import {
 import { noCreditText, wasDeniedCredit, whyNoCredit } from '../../../incidents/credit.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../../incidents/occurrences.ts';
+import { isOnlyNearLimit } from '../../../incidents/text/facts.ts';
 import { RECOVERY_LAG_MS } from './cases.ts';
 import { isLeak } from './problems.ts';
 import type { Tracked } from './tracked.ts';
@@ -291,9 +292,10 @@ const replacedPodCandidates = (
 /** The proof that a leak is over may take longer than HealingActions are kept, so its Incident records who removed its pods. */
 const removedLeakCandidates = ({ incident }: Tracked, history: RecoveryHistory): FixCandidate[] => {
   if (leakedIn(incident, history).length > 0) return [];
+  const pod = isOnlyNearLimit(incident) ? 'the affected pod' : 'the leaking pod';
   return wasLeakRemovedByHomeostat(incident, history)
-    ? [{ outcome: 'Healed', cause: 'Homeostat replaced the leaking pod' }]
-    : [{ outcome: 'FixedBySomeone', cause: 'the leaking pod was removed' }];
+    ? [{ outcome: 'Healed', cause: `Homeostat replaced ${pod}` }]
+    : [{ outcome: 'FixedBySomeone', cause: `${pod} was removed` }];
 };
 
 /** Lists all candidates in one workload. The order matters, because ending.ts prefers the later ones. */

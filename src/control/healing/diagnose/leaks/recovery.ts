@@ -195,7 +195,7 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
  * Without telemetry, an Incident ends as `NoData` once its containers have run for this long, or for twice the
  * probation if that is longer.
  */
-const SILENCE_MS = 3_600_000;
+export const SILENCE_MS = 3_600_000;
 
 const ageMs = ({ container }: Run, nowMs: UnixMs): number =>
   nowMs - (container.startedAtMs ?? nowMs);
@@ -290,10 +290,18 @@ const mayLeak = (run: Run, { status, cure, nowMs }: LeakState): boolean => {
   return isTooYoung && run.pod.uid !== cure?.status?.replacement?.uid;
 };
 
+/** A kill alone shows no leak, since the limit may be too low. */
+const isLeakKnown = ({ status }: LeakState): boolean => !isNearLimit(status.evidence?.[0]);
+
+const nounOf = (leak: LeakState): string => (isLeakKnown(leak) ? 'leak' : 'growth');
+
+const podOf = (leak: LeakState): string =>
+  isLeakKnown(leak) ? 'the leaking pod' : 'the pod that neared its limit';
+
 /** Says why the end of a leak is not confirmed. `waiting` is the run that has yet to show it. */
 const unconfirmed = (waiting: Run | undefined, leak: LeakState): Recovery => {
   if (waiting === undefined) {
-    const message = 'the leaking pod is gone, and its replacement has not started yet';
+    const message = `${podOf(leak)} is gone, and its replacement has not started yet`;
     return { state: 'Firing', message };
   }
   const { pod, container, evidence } = waiting;
@@ -303,13 +311,14 @@ const unconfirmed = (waiting: Run | undefined, leak: LeakState): Recovery => {
   const hasLeakingRunEnded =
     hasLeaked && (leakedAtRestart < container.restartCount || container.startedAtMs === null);
   if (hasNoVerdict(waiting) && hasLeaked && !hasLeakingRunEnded) {
-    const message = `cannot determine whether ${name} still leaks: ${evidence?.summary ?? 'no telemetry yet'}`;
+    const message = `cannot determine whether ${name} still ${isLeakKnown(leak) ? 'leaks' : 'grows'}: ${evidence?.summary ?? 'no telemetry yet'}`;
     return { state: 'Unknown', message };
   }
   const end = container.lastTermination?.reason === 'OOMKilled' ? 'was OOM-killed' : 'has crashed';
+  const outlook = isLeakKnown(leak) ? 'does not fix the leak' : 'may happen again under this limit';
   const message = hasLeakingRunEnded
-    ? `${name} ${end}, which freed its memory but does not fix the leak`
-    : `the memory of ${name} does not show yet that the leak has stopped`;
+    ? `${name} ${end}, which freed its memory but ${outlook}`
+    : `the memory of ${name} does not show yet that the ${nounOf(leak)} has stopped`;
   return { state: 'Firing', message };
 };
 
@@ -324,13 +333,13 @@ const provenBy = (witness: Run | undefined, leak: LeakState): Recovery => {
     const isUnseen = runs.every(hasNoVerdict) && status.occurrences.removedBy !== 'Homeostat';
     return {
       state: isUnseen ? 'Gone' : 'Clear',
-      message: 'the leaking pod is gone, and no other pod leaks',
+      message: `${podOf(leak)} is gone, and no other pod ${isLeakKnown(leak) ? 'leaks' : 'does'}`,
     };
   }
   const message =
     restartCountAtLeak(witness, leak) === witness.container.restartCount
       ? `the memory of pod ${witness.pod.name} has stopped growing`
-      : `pod ${witness.pod.name} has run for ${humanDuration(ageMs(witness, nowMs))} without the leak`;
+      : `pod ${witness.pod.name} has run for ${humanDuration(ageMs(witness, nowMs))} without the ${nounOf(leak)}`;
   return { state: 'Clear', message };
 };
 
@@ -385,6 +394,6 @@ export const recoveryOfLeak = (leak: LeakState): Recovery => {
       (run) => hasNoVerdict(run) && run.evidence !== null && ageMs(run, nowMs) >= silenceMs,
     );
   if (!lacksTelemetry) return unconfirmed(waiting[0], leak);
-  const message = `no container was killed for ${humanDuration(silenceMs)}, but whether the leak has stopped is unknown: ${waiting[0]?.evidence?.summary}`;
+  const message = `no container was killed for ${humanDuration(silenceMs)}, but whether the ${nounOf(leak)} has stopped is unknown: ${waiting[0]?.evidence?.summary}`;
   return { state: 'Gone', reason: 'NoData', message };
 };
