@@ -23,7 +23,7 @@ const ofPlatform = (input: Parameters<typeof platformRefusal>[0]): Verdict | nul
 export const notInhibited: Guard<'notInhibited'> = {
   id: 'notInhibited',
   title:
-    'Is the workload free of a confidently diagnosed root cause elsewhere, and of a fault of the platform or a deadlock that explains its symptoms, or does the pod hold a lock or belong to a call cycle, or has a leak whose cure keeps every ready replica waited for ten minutes?',
+    'Is the workload free of a confidently diagnosed root cause elsewhere, and of a fault of the platform or a deadlock that explains its symptoms, or does the pod hold a lock or belong to a call cycle, or has growing memory whose cure keeps every ready replica waited for ten minutes?',
   check: (input) =>
     ofPlatform(input) ??
     withFacts({ cause: input.cause }, ({ cause: found }) => {

@@ -14,7 +14,7 @@ const refuse = (message: string): Verdict => ({ kind: 'Refuse', reason: 'Warming
 export const warmedUp: Guard<'warmedUp'> = {
   id: 'warmedUp',
   title:
-    'Is the evidence more than the slowness of new pods that are warming up? For a restart because of a leak: has the pod been Ready since its containers started?',
+    'Is the evidence more than the slowness of new pods that are warming up? For a restart because of growing memory: has the pod been Ready since its containers started?',
   check: ({ plan, target: live }) => {
     const { diagnosis, step, target } = plan;
     if (isWarmingUp(diagnosis.evidence))

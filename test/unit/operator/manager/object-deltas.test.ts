@@ -124,6 +124,7 @@ describe('the original limit of a container', () => {
           mode,
           action: { resize: {} },
           target: { uid: 'u1', container: 'app' },
+          cause: { measures: {} },
           intents: [{ body: JSON.stringify({ from: '256Mi', to: '512Mi' }) }],
         },
         status: { phase },
