@@ -37,6 +37,7 @@ import {
   riseToLimit,
 } from './near-limit.ts';
 import { evidenceOfPace } from './pace.ts';
+import { leastNotResident, withReclaimed } from './page-cache.ts';
 import { COUNTDOWN_STEP_MS, neededMs, usualReplacementMs } from './urgency.ts';
 
 /** A smaller step, as a fraction of the limit, is no new high. */
@@ -65,6 +66,8 @@ interface Run {
   seenAtMs?: UnixMs;
   /** The rate of the rise for which it needs room. */
   bytesPerMs: number | null;
+  /** The least that its working set has held beyond resident memory. That may be shared memory, which stays. */
+  sharedBytes?: number;
   /** Whether the last evidence was more than the trend's, and so must be renewed or taken back. */
   isChanged: boolean;
 }
@@ -223,11 +226,22 @@ const asRefilling = (step: Step, originalLimitBytes: number): Evidence | undefin
   };
 };
 
+/** The trend follows the working set, but the kernel reclaims the page cache in it before it kills. */
+const beyondPageCache = ({ run, memory, known }: Step): Evidence => {
+  const { gauge, resident, startedAtMs } = memory;
+  if (resident === null) return known;
+  const otherBytes = Math.max(0, gauge.newestValue - resident.newestValue);
+  run.sharedBytes ??= leastNotResident(gauge.buckets, resident.buckets, startedAtMs);
+  run.sharedBytes = Math.min(run.sharedBytes, otherBytes);
+  return known.firing ? withReclaimed(known, otherBytes - run.sharedBytes) : known;
+};
+
 const withRoom = (step: Step, originalLimitBytes: number): Evidence => {
-  const { run, memory, known } = step;
+  const { run, memory } = step;
   const resident = residentOf(memory);
   // A process that started under the raised limit may pass the original one while it is healthy.
   const canProve = resident !== null && !step.facts.startedWithRoom;
+  const known = canProve ? beyondPageCache(step) : step.known;
   // A peak that is over, such as that of a snapshot, leaves nothing for a restart to free.
   if (canProve && resident.newestValue >= originalLimitBytes)
     return asProven(step, originalLimitBytes);

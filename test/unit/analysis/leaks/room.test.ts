@@ -160,4 +160,14 @@ describe('with room', () => {
     const { rounds } = play({ shareAt: () => 0.9, seconds: 10, facts: WITH_ROOM, trend });
     expect(rounds.map(({ evidence }) => awaitsProof(evidence))).toEqual([waits]);
   });
+
+  it.each([
+    ['waits if page cache has filled the room', (s: number) => s / 100, true],
+    ['does not wait if as much was never resident, like shared memory', () => 1, false],
+  ])('a trend near the raised limit %s', (_, cacheAt, waits) => {
+    const slopeHighBytesPerSecond = LIMIT / 500;
+    const trend = { ttoMedianTimeToOomMs: 50_000, replacementMs: 60_000, slopeHighBytesPerSecond };
+    const { rounds } = play({ shareAt: () => 0.9, cacheAt, seconds: 100, facts: WITH_ROOM, trend });
+    expect(awaitsProof(rounds.at(-1)!.evidence)).toBe(waits);
+  });
 });
