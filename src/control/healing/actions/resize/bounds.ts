@@ -15,7 +15,7 @@ import {
   reads,
 } from '../../diagnose/limits/target.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import { nodeIncrease, nodeReads } from './node-memory.ts';
+import { nodeIncrease, nodeReads, peersAsFull, pendingBytes } from './node-memory.ts';
 
 interface Step {
   readonly when?: string | undefined;
@@ -23,12 +23,13 @@ interface Step {
 
 export const isBounded = (step: Step | undefined): boolean => step?.when === 'NearLimit';
 
-/** Only this pod is resized, so it shares no quota with its peers. */
+/** Only this pod is resized. */
 export const limitFacts = (facts: ActionFacts): LimitFacts => ({
   ...facts,
   peers: [facts.target],
   params: { resource: 'memory', method: 'InPlace' },
   mayBeReplaced: true,
+  pendingBytes: pendingBytes(facts),
 });
 
 /** The parts of the action that gather the bounds. */
@@ -44,6 +45,27 @@ export const boundReads = {
   },
 };
 
+/** A container may take this much of its limit however many others need room, since less would help none of them. */
+const LEAST_PORTION = 0.25;
+
+/**
+ * Returns the part of the highest limit that a new resize takes. Replicas often fill together, so it leaves equal
+ * parts to those that are as full. A request is void once its amount no longer fits, so it leaves half for what changes
+ * while it waits.
+ */
+const portionOf = (facts: ActionFacts<Step>, limits: LimitFacts, most: number): number => {
+  if (facts.record.spec !== undefined) return most;
+  const present = presentLimit(limits);
+  const peers = [facts.target, ...peersAsFull(facts)];
+  const onNode = peers.filter(({ nodeName }) => nodeName === facts.target.nodeName).length;
+  const shared = tightestBound(
+    { ...limits, peers },
+    nodeIncrease(facts).map(({ by, bytes }) => ({ by, most: present + bytes / onNode })),
+  );
+  const portion = Math.min(shared.most, facts.needsApproval ? (present + most) / 2 : most);
+  return Math.min(most, Math.max(portion, (1 + LEAST_PORTION) * present));
+};
+
 /** Returns the highest limit in bytes, which is never below the present one, and what sets it. */
 export const boundOf = (facts: ActionFacts<Step>): { by: string; most: number } => {
   if (!isBounded(facts.params)) return { by: 'nothing', most: Infinity };
@@ -57,5 +79,6 @@ export const boundOf = (facts: ActionFacts<Step>): { by: string; most: number } 
       most: podLimit && podLimit - (podTotal(limits, 'limits') - present),
     },
   ]);
-  return { by, most: Math.max(present, stepsIn('memory', most) * RESOURCES.memory.step) };
+  const steps = stepsIn('memory', portionOf(facts, limits, most));
+  return { by, most: Math.max(present, steps * RESOURCES.memory.step) };
 };

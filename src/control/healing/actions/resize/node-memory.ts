@@ -19,7 +19,10 @@ import { amountText } from '../../diagnose/limits/resources.ts';
 import { amountAt, CORE } from '../../diagnose/limits/target.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
-type Facts = Pick<ActionFacts, 'target' | 'container' | 'dependencies' | 'record' | 'nowMs'>;
+type Facts = Pick<
+  ActionFacts,
+  'target' | 'peers' | 'container' | 'dependencies' | 'record' | 'nowMs'
+>;
 
 /** Three times the longest usual interval of metrics-server. */
 const MAX_AGE_MS = 180_000;
@@ -82,6 +85,44 @@ const resizesOf = (facts: Facts, pod: unknown) =>
         textAt(raw, 'metadata', 'name') !== facts.record.name,
     )
     .map(resizeOf);
+
+/** Sums what other resizes in the namespace are about to add, which a ResourceQuota does not count yet. */
+export const pendingBytes = (facts: Facts): number =>
+  sum(
+    itemsOf(facts, `resizes/${facts.target.namespace}`).map((raw) => {
+      const resize = resizeOf(raw);
+      if (resize === null || !isOpen(resize.record)) return 0;
+      const { metadata, spec } = resize.record;
+      if (metadata.name === facts.record.name || spec.mode === 'DryRun') return 0;
+      const limitBytes = facts.peers
+        .find(({ uid }) => uid === spec.target.uid)
+        ?.containers.find(({ name }) => name === spec.target.container)?.memoryLimitBytes;
+      return Math.max(0, resize.to - (limitBytes ?? resize.from));
+    }),
+  );
+
+/** A replica with this share of the target's memory is likely to need room too. */
+const AS_FULL_SHARE = 0.75;
+
+/** Lists the other pods of the workload that use about as much memory, and have not been resized. */
+export const peersAsFull = (facts: Facts): Facts['peers'] => {
+  const { target, container } = facts;
+  const usedBy = (pod: string): number => {
+    const metrics = itemsOf(facts, `usage/${target.namespace}`).find(
+      (each) => textAt(each, 'metadata', 'name') === pod,
+    );
+    const usage = listAt(metrics, 'containers').find((each) => textAt(each, 'name') === container);
+    return amountAt(usage, 'usage', 'memory') ?? 0;
+  };
+  const isResized = (uid: string): boolean =>
+    resizesOf(facts, { metadata: { namespace: target.namespace, uid } }).some(
+      (each) => each !== null && (isOpen(each.record) || each.record.status?.phase === 'Succeeded'),
+    );
+  const leastBytes = AS_FULL_SHARE * usedBy(target.name);
+  return facts.peers.filter(
+    ({ uid, name }) => uid !== target.uid && usedBy(name) > leastBytes && !isResized(uid),
+  );
+};
 
 /** Says why the node's free memory is not known, with the remedy; `null` if it is known. */
 export const whyNodeUnknown = (facts: Facts): string | null => {

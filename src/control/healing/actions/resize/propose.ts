@@ -80,5 +80,10 @@ export const proposal: Omit<Remedy, 'id'> = {
   propose: (problem, [step]) =>
     leaksFor(problem, step)
       .filter((leak) => isDue(leak, problem))
-      .map(({ plan }) => plan),
+      // The amount of room depends on whether it waits for an approver.
+      .map(({ plan }) =>
+        problem.mode === 'Approve' && needsRoom(plan.diagnosis.evidence)
+          ? { ...plan, needsApproval: true }
+          : plan,
+      ),
 };

@@ -82,7 +82,8 @@ const quotaBounds = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
     if (hard === null || !isInScope(quota, facts.rawTarget)) return [];
     const amounts = requestKeys.includes(key) ? 'requests' : 'limits';
     // If the quota does not report its usage yet, it counts as used up.
-    const unused = hard - (amountAt(quota, 'status', 'used', key) ?? hard);
+    const used = amountAt(quota, 'status', 'used', key) ?? hard;
+    const unused = hard - used - (facts.pendingBytes ?? 0);
     const onePod = podTotal(facts, amounts);
     const keepsOnePod = facts.mayBeReplaced === true && unused >= onePod;
     // In a rollout with a surge, the last old pod runs beside all new ones.

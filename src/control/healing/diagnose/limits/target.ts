@@ -30,6 +30,8 @@ export interface LimitFacts {
   readonly trial?: TrialSpec | undefined;
   /** The pod may be restarted next, so the quotas must keep what they have left for its replacement. */
   readonly mayBeReplaced?: boolean;
+  /** What other resizes are about to take from the quotas. */
+  readonly pendingBytes?: number;
   /** The results of {@link reads} and {@link dependencies}; `undefined` for what could not be read. */
   readonly read?: Readonly<Record<string, unknown>>;
   readonly dependencies?: Readonly<Record<string, unknown>>;

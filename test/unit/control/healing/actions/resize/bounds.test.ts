@@ -233,6 +233,43 @@ describe('a resize near the limit', () => {
     expect(await decide(cluster, raws[0])).toMatchObject({ to });
   });
 
+  const QUOTAS = { group: '', resource: 'resourcequotas' };
+  const limitsOf = async (pods: readonly Pod[], size: number, hard: number, areReplicas = true) => {
+    const { server, cluster, raws } = nodeWith(size, pods);
+    const metadata = { namespace: 'shop', name: 'x' };
+    server.put(QUOTAS, { metadata, ...quota('limits.memory', hard) });
+    const limits = [];
+    for (const raw of raws) {
+      const { to, record } = await decide(cluster, raw, { replicas: areReplicas ? raws : [raw] });
+      if (to) server.put(ACTIONS, record);
+      limits.push(to);
+    }
+    return limits;
+  };
+
+  it.each([
+    ['a quota', 8_000, 1_600],
+    ['a node', 2_500, 9_000],
+  ])('shares %s with the replicas that are as full', async (_, size, hard) => {
+    const limits = await limitsOf([FULL, FULL, FULL], size, hard);
+    for (const to of limits) expect(Number.parseInt(to ?? '', 10)).toBeGreaterThanOrEqual(700);
+  });
+
+  it('leaves nothing for a replica that is half as full', async () => {
+    expect((await limitsOf([FULL, { ...FULL, used: 200 }], 8_000, 1_600))[0]).toBe('1000Mi');
+  });
+
+  it('keeps the quota for a replacement while other resizes are not counted in it yet', async () => {
+    expect(await limitsOf([FULL, FULL], 8_000, 1_200, false)).toEqual(['700Mi', null]);
+  });
+
+  it('still fits after an approval if the node has filled a little meanwhile', async () => {
+    const { server, cluster, raws } = nodeWith(1_000, [FULL]);
+    const { record } = await decide(cluster, raws[0], { needsApproval: true });
+    putNode(server, 1_000, nodeMetrics(550 * MIB));
+    expect((await decide(cluster, raws[0], { spec: record.spec })).refusal).toBeNull();
+  });
+
   it("leaves the other containers their part of the pod's limit", async () => {
     const limited = (memory: string) => ({ resources: { limits: { memory } } });
     const initContainers = [{ name: 'proxy', restartPolicy: 'Always', ...limited('300Mi') }];

@@ -19,17 +19,25 @@ export const nodeMetrics = (bytes: number, ageMs = 0) => ({
   usage: { memory: String(bytes) },
 });
 
-/** @param spec that of the pod's HealingAction, for the check just before the write */
+interface Options {
+  /** That of the pod's HealingAction, for the check just before the write. */
+  readonly spec?: HealingAction['spec'];
+  readonly params?: object;
+  readonly replicas?: readonly unknown[];
+  readonly needsApproval?: boolean;
+}
+
 export const decide = async (
   cluster: ClusterPort,
   rawTarget: unknown,
-  { spec, params = NEAR_LIMIT }: { spec?: HealingAction['spec']; params?: object } = {},
+  { spec, params = NEAR_LIMIT, replicas = [rawTarget], needsApproval = false }: Options = {},
 ) => {
   const target = observedPod(rawTarget)!.facts;
   const { namespace, name, uid } = target;
   const workload = { ...actFacts.workload, ref: { ...actFacts.workload.ref, namespace } };
   const record = { name, untilMs: NOW, spec };
-  const common = { ...actFacts, target, rawTarget, peers: [target], workload, params, record };
+  const peers = replicas.map((each) => observedPod(each)!.facts);
+  const common = { ...actFacts, target, rawTarget, peers, workload, params, record, needsApproval };
   const ports = { cluster, clock: { wallMs: () => NOW } } as ExecutionPorts;
   const input = await withOwnReads(ports, resize, known(common, NOW, 'the test'));
   const { objection } = previewAction(resize, input);
