@@ -40,7 +40,8 @@ it.each(['POST', 'PUT', 'PATCH', 'DELETE'] as const)('sends no %s', async (metho
 });
 
 const start = async (namespace: string | undefined, before?: (shop: ShopCluster) => void) => {
-  const virtual = new VirtualClock(Date.now() - 4_200_000);
+  // Objects have their times in whole seconds, so a fraction would move the end of each grace period.
+  const virtual = new VirtualClock(Math.floor(Date.now() / 60_000) * 60_000 - 4_200_000);
   let sleptMs = 0;
   const clock = {
     wallMs: () => virtual.wallMs() + sleptMs,
