@@ -20,7 +20,16 @@ import {
 } from '../rig/leaking-programs/programs.ts';
 import { brokenContainers, evictions } from '../rig/leaking-programs/witness.ts';
 import { type Stage, startStage, UNWATCHED } from '../rig/near-limit/stage.ts';
-import { leakingJvm, serverImage, valkey, writeBatch } from '../rig/near-limit/workloads.ts';
+import {
+  countKeys,
+  leakingJvm,
+  serverImage,
+  valkey,
+  valkeyCli,
+  valkeyImage,
+  valkeyStore,
+  writeBatch,
+} from '../rig/near-limit/workloads.ts';
 import { apply, namespaceObject, podsOf } from '../rig/operator/objects.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { ensureBinaries } from '../rig/toolchain/ensure-binaries.ts';
@@ -34,6 +43,8 @@ const PACE = { lifeSeconds: 110, resolutionSeconds: 10, cacheShare: 0 };
 const SLOWER = { ...PACE, lifeSeconds: 170 };
 /** The cache is full after this many writes, which take two to three minutes. */
 const BATCHES = 50;
+/** The store holds so many of those batches, which is two thirds of its limit. */
+const STORED_BATCHES = 33;
 const HEAP_SECONDS = 200;
 const WAIT_MS = 2 * PATIENCE_MS;
 
@@ -48,6 +59,10 @@ const actionsIn = (namespace: string) =>
   list<HealingAction>('apis/homeostat.dev/v1alpha1', namespace, 'healingactions');
 const incidentsIn = (namespace: string) =>
   list<Incident>('apis/homeostat.dev/v1alpha1', namespace, 'incidents');
+const waitingRestart = async (namespace: string) =>
+  (await actionsIn(namespace)).find(
+    ({ spec, status }) => 'restart' in spec.action && status?.phase === 'AwaitingApproval',
+  );
 const evictedIn = async (namespace: string) =>
   evictions(await stage.cluster.audit.read(), namespace);
 const brokenIn = async (namespace: string) =>
@@ -136,7 +151,9 @@ const test = (
 describe.skipIf(skip !== undefined)('containers near their memory limit', () => {
   beforeAll(async () => {
     programs = await ensureBinaries(['java', 'valkey-server']);
-    stage = await startStage(await Promise.all([cImage(), serverImage(programs.java)]));
+    stage = await startStage(
+      await Promise.all([cImage(), serverImage(programs.java), valkeyImage()]),
+    );
     for (const [namespace, play] of plays) results.set(namespace, play(namespace));
     // Each failure is reported by its own test.
     void Promise.allSettled(results.values());
@@ -170,11 +187,8 @@ describe.skipIf(skip !== undefined)('containers near their memory limit', () => 
       const failures = await leakUntil(
         namespace,
         async () => {
-          const { metadata } = await until(namespace, 'a restart waits', async () =>
-            (await actionsIn(namespace)).find(
-              ({ spec, status }) =>
-                'restart' in spec.action && status?.phase === 'AwaitingApproval',
-            ),
+          const { metadata } = await until(namespace, 'a restart waits', () =>
+            waitingRestart(namespace),
           );
           await stage.shell(`kubectl homeostat approve ${metadata.name} -n ${namespace}`);
           await replaced(namespace, 1);
@@ -214,6 +228,35 @@ describe.skipIf(skip !== undefined)('containers near their memory limit', () => 
       expect(parseQuantity(textAt(container, 'resources', 'limits', 'memory'))).toBeGreaterThan(
         limitBytes,
       );
+    },
+  );
+
+  test(
+    ['prometheus-snapshot'],
+    'a snapshot takes Valkey above its limit, and it keeps its keys',
+    async (namespace) => {
+      const program = programs['valkey-server'];
+      const store = valkeyStore(program);
+      const host = await deploy(namespace, await storeObjects(namespace, store, ''));
+      await stage.shell(`kubectl rollout status deployment/${store.name} -n ${namespace}`);
+      const writeAll = async (batchMs: number) => {
+        for (let batch = 0; batch < STORED_BATCHES; batch += 1)
+          await Promise.all([writeBatch(program, host, batch, BATCHES), sleep(batchMs)]);
+      };
+      await until(namespace, 'Valkey answers', () =>
+        valkeyCli(program, host, 'PING').then(() => true),
+      );
+      await writeAll(1_000);
+      const keys = await countKeys(program, host);
+      expect(keys).toBeGreaterThan(0);
+      // Each page that is written during the snapshot is copied.
+      await valkeyCli(program, host, 'BGSAVE');
+      await writeAll(3_000);
+      await until(namespace, 'a restart waits', () => waitingRestart(namespace));
+      await until(namespace, 'no restart waits', async () => !(await waitingRestart(namespace)));
+      expect(await countKeys(program, host)).toBe(keys);
+      expect(await stepsIn(namespace)).toEqual(['resize']);
+      expect(await brokenIn(namespace)).toEqual([]);
     },
   );
 

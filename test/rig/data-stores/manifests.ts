@@ -10,12 +10,12 @@ import type { Store } from './stores.ts';
 const IMAGE = 'mounted-programs:1';
 
 /** A store without its client. */
-export type Server = Omit<Store, 'write'>;
+export type Server = Omit<Store, 'write'> & { readonly image?: string };
 
 /** @param files what the image has besides */
-export const storeImage = (files: readonly TarEntry[] = []): Promise<string> =>
+export const storeImage = (files: readonly TarEntry[] = [], name = IMAGE): Promise<string> =>
   packImage({
-    name: IMAGE,
+    name,
     entrypoint: ['/bin/sh'],
     user: '1000:1000',
     workdir: '/data',
@@ -31,7 +31,7 @@ const podSpec = (store: Server) => {
   const { name, kind, init, command, env = {}, probe, limitMib, graceSeconds } = store;
   const mounted = Object.entries({ usr: '/usr', programs: join(cacheFolder(), 'toolchain') });
   const container = {
-    image: IMAGE,
+    image: store.image ?? IMAGE,
     imagePullPolicy: 'Never',
     resources: { requests: { cpu: '50m' }, limits: { memory: `${limitMib}Mi` } },
     volumeMounts: [

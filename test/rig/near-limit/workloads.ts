@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Server, storeImage } from '../data-stores/manifests.ts';
 import { REQUESTS_PER_SECOND } from '../leaking-programs/programs.ts';
-import { runOrThrow } from '../toolchain/run-command.ts';
+import { runCommand, runOrThrow } from '../toolchain/run-command.ts';
 
 const MIB = 2 ** 20;
 const VALUE_BYTES = 4_000;
@@ -43,11 +43,30 @@ export const valkey = (program: string): Server => ({
   graceSeconds: 30,
 });
 
+const STORE_IMAGE = 'valkey:1';
+
+/** Packs an image whose name shows that it is a data store. */
+export const valkeyImage = (): Promise<string> => storeImage([], STORE_IMAGE);
+
+/** Keeps every key, and has no volume. A snapshot takes 6 ms for each key, as on a slow disk. */
+export const valkeyStore = (program: string): Server => ({
+  ...valkey(program),
+  image: STORE_IMAGE,
+  command: [program, '--protected-mode', 'no', '--save', '', '--rdb-key-save-delay', '6000'],
+});
+
+export const valkeyCli = (program: string, host: string, ...command: readonly string[]) =>
+  runOrThrow(join(dirname(program), 'valkey-cli'), ['-e', '-h', host, ...command]);
+
+/** @returns 0 if Valkey does not answer */
+export const countKeys = async (program: string, host: string): Promise<number> =>
+  Number((await runCommand(join(dirname(program), 'valkey-cli'), ['-h', host, 'DBSIZE'])).stdout);
+
 /** Writes new keys: one of `batches` equal parts of what the cache holds. */
 export const writeBatch = (program: string, host: string, batch: number, batches: number) => {
   const keys = Math.round((CACHE_MIB * MIB) / VALUE_BYTES / batches);
   const script = `for i = 1, ${keys} do redis.call('SET', '${batch}:' .. i, string.rep('x', ${VALUE_BYTES})) end`;
-  return runOrThrow(join(dirname(program), 'valkey-cli'), ['-e', '-h', host, 'EVAL', script, '0']);
+  return valkeyCli(program, host, 'EVAL', script, '0');
 };
 
 /** Fills its heap in `seconds`, and is then at 85 % of its limit. The kernel never kills it. */
