@@ -41,8 +41,10 @@ const LEAK = LEAKING[0] as Program;
 const PACE = { lifeSeconds: 110, resolutionSeconds: 10, cacheShare: 0 };
 /** Without RSS a restart needs three minutes of samples, which twice the limit does not give the faster leak. */
 const SLOWER = { ...PACE, lifeSeconds: 170 };
-/** The cache is full after this many writes, which take two to three minutes. */
+/** The cache is full after this many writes. */
 const BATCHES = 50;
+/** Writes follow the clock, also on a busy machine: without RSS, growth of three minutes may get a request for a restart. */
+const BATCH_MS = 2_600;
 /** The store holds so many of those batches, which is two thirds of its limit. */
 const STORED_BATCHES = 33;
 const HEAP_SECONDS = 200;
@@ -209,15 +211,20 @@ describe.skipIf(skip !== undefined)('containers near their memory limit', () => 
       const cache = valkey(program);
       const host = await deploy(namespace, await storeObjects(namespace, cache, ''));
       await stage.shell(`kubectl rollout status deployment/${cache.name} -n ${namespace}`);
+      await until(namespace, 'Valkey answers', () =>
+        valkeyCli(program, host, 'PING').then(() => true),
+      );
+      const startedMs = Date.now();
       let batch = 0;
       const { status } = await until(namespace, 'the Incident is resolved', async () => {
-        await Promise.all([writeBatch(program, host, batch++, BATCHES), sleep(1_000)]);
+        const due = (Date.now() - startedMs) / BATCH_MS;
+        for (; batch < due; batch += 1) await writeBatch(program, host, batch, BATCHES);
         return (await incidentsIn(namespace)).find(({ status }) => status?.state === 'Resolved');
       });
       const limitBytes = cache.limitMib * 2 ** 20;
       expect((await usedBytes(namespace)) / limitBytes).toBeGreaterThan(0.94);
       expect(await stepsIn(namespace)).toEqual(['resize']);
-      expect(await actionsIn(namespace)).toHaveLength(1);
+      expect(await actionsIn(namespace)).toMatchObject([{ spec: { action: { resize: {} } } }]);
       expect(await brokenIn(namespace)).toEqual([]);
       expect(pagesAbout(namespace)).toEqual([]);
 
