@@ -4,6 +4,7 @@
  * disrupts nothing, so two samples are enough for it, and nothing here asks why the memory grows.
  */
 
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
@@ -40,6 +41,13 @@ export interface RunMemory extends MemorySource {
 /** The gauge that leaves out page cache; `null` if there is none. A process also counts the files that it has mapped. */
 export const residentOf = ({ quantity, gauge, resident }: MemorySource): GaugeView | null =>
   quantity === 'container.memory.rss' ? gauge : resident;
+
+/**
+ * How much of the template's limit a container is known to need. Page cache fills any room that is given, so with room
+ * only resident memory shows that.
+ */
+export const shareOfLimit = (memory: MemorySource, facts: ContainerFacts, limitBytes: number) =>
+  ((facts.originalLimitBytes ? residentOf(memory) : memory.gauge)?.newestValue ?? 0) / limitBytes;
 
 /** Continues the growth of `bytesPerMs` from the newest sample to the limit. */
 export const paceAt = (memory: RunMemory, bytesPerMs: number): Pace => {

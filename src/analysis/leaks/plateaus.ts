@@ -20,7 +20,7 @@ import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView, DetectorView } from '../core/view.ts';
-import { chooseMemorySource } from '../windows/memory-source.ts';
+import { chooseMemorySource, type MemorySource } from '../windows/memory-source.ts';
 import { isDue, measureOf } from './evaluation.ts';
 import type { FactsOfPlateau } from './full-heaps.ts';
 import {
@@ -32,6 +32,7 @@ import {
   presentLeftMs,
   steadyLeftMs,
 } from './measured-headroom.ts';
+import { shareOfLimit } from './near-limit.ts';
 import { isSeriesTooLong, seriesAfter } from './restart-series.ts';
 import { COUNTDOWN_STEP_MS } from './urgency.ts';
 
@@ -73,6 +74,8 @@ interface Run {
   isSteady: boolean;
   high: { readonly bytes: number; readonly atMs: UnixMs };
   topBytes: number;
+  /** The highest `shareOfLimit`. With room it is the newest, since earlier ones may count page cache. */
+  topShare: number;
   /** Until when its own memory last let it stay beside a replacement. */
   untilMs: UnixMs;
 }
@@ -127,21 +130,25 @@ const waitingLeftMs = (
     ?.presentMs ?? measureOf(evidence, 'lower80TimeToOomMs') - measureOf(evidence, 'horizonMs');
 
 /** A kill, growth beyond the plateau, or a failure on it overrules what was learned. */
-const refute = (template: Template, facts: FactsOfPlateau, usedBytes: number): void => {
+const refute = (template: Template, facts: FactsOfPlateau, memory?: MemorySource | null): void => {
   // A process that sized itself by a raised limit says nothing about pods with the template's limit.
-  const bytes = facts.startedWithRoom ? 0 : usedBytes;
+  const used = facts.startedWithRoom ? undefined : memory;
   const { limitBytes, plateauBytes = Infinity } = template;
-  template.hasReachedLimit ||= facts.lastTermination?.reason === 'OOMKilled' || bytes >= limitBytes;
+  const [bytes, share] = used
+    ? [used.gauge.newestValue, shareOfLimit(used, facts, limitBytes)]
+    : [0, 0];
+  template.hasReachedLimit ||= facts.lastTermination?.reason === 'OOMKilled' || share >= 1;
   const noiseBytes = Math.min(NOISE_SHARE * limitBytes, (limitBytes - plateauBytes) / 2);
-  if (template.hasReachedLimit || facts.failsOnPlateau || bytes > plateauBytes + noiseBytes)
+  const isBeyond = plateauBytes >= limitBytes || bytes > plateauBytes + noiseBytes;
+  if (template.hasReachedLimit || facts.failsOnPlateau || isBeyond)
     template.plateauBytes = undefined;
 };
 
-const noteRestart = ({ template, podCreatedAtMs, topBytes }: Run, nowMs: UnixMs): void => {
+const noteRestart = ({ template, podCreatedAtMs, topShare }: Run, nowMs: UnixMs): void => {
   template.wasRestarted = true;
   template.restartsInSeries = seriesAfter(template.restartsInSeries ?? 0, {
     lifeMs: nowMs - podCreatedAtMs,
-    topShare: topBytes / template.limitBytes,
+    topShare,
   });
 };
 
@@ -254,12 +261,7 @@ export class Plateaus implements BoundDetector {
     // Afterwards, so that one pod's plateau never hides another that grows beyond it.
     for (const container of containers.values()) {
       const template = this.#templateOf(container.facts);
-      if (template)
-        refute(
-          template,
-          container.facts,
-          chooseMemorySource(container, nowMs)?.gauge.newestValue ?? 0,
-        );
+      if (template) refute(template, container.facts, chooseMemorySource(container, nowMs));
     }
     const queue = this.#queue(containers, fresh, nowMs);
     return [...containers].flatMap(([key, container]) => {
@@ -280,7 +282,7 @@ export class Plateaus implements BoundDetector {
     for (const [key, run] of this.#runs) {
       const { template, restartCount, newest, near, untilMs } = run;
       const facts = containers.get(key)?.facts;
-      if (facts !== undefined) refute(template, facts, 0);
+      if (facts !== undefined) refute(template, facts);
       if (facts?.restartCount === restartCount && !facts.podLeaving) continue;
       this.#runs.delete(key);
       // An approved restart can be over before it is due, and between two evaluations.
@@ -311,6 +313,7 @@ export class Plateaus implements BoundDetector {
       isSteady: false,
       high: { bytes: 0, atMs: 0 },
       topBytes: 0,
+      topShare: 0,
       untilMs: Infinity,
     };
     this.#runs.set(keyOf(facts.ref), run);
@@ -323,7 +326,7 @@ export class Plateaus implements BoundDetector {
       this.#runs.get(keyOf(facts.ref)) ??
       (evidence?.firing ? this.#begin(facts, evidence) : undefined);
     if (run === undefined) return;
-    const gauge = chooseMemorySource(container, nowMs)?.gauge;
+    const memory = chooseMemorySource(container, nowMs);
     run.newest = evidence ?? run.newest;
     if (run.near === undefined && (isNear(run.newest) || isDetached(facts))) {
       run.near = run.newest;
@@ -331,7 +334,10 @@ export class Plateaus implements BoundDetector {
       run.template.isUneven ||= hasSkipped(container, run.near, nowMs);
     }
     run.template.isUneven ||= hasJumped(container, run.template.limitBytes, nowMs);
-    if (gauge && run.near && hasLeveledOff(run, run.near, facts, gauge))
+    if (!memory || !run.near) return;
+    const share = shareOfLimit(memory, facts, run.template.limitBytes);
+    run.topShare = facts.originalLimitBytes ? share : Math.max(run.topShare, share);
+    if (hasLeveledOff(run, run.near, facts, memory.gauge))
       run.template.plateauBytes = Math.max(run.template.plateauBytes ?? 0, run.topBytes);
   }
 
