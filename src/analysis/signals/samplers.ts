@@ -16,6 +16,8 @@ const KEPT_MS = 3_600_000;
 
 /** The part of the buffer for the tenants whose own volume is too high. */
 const SAMPLED_PART = 1 / 5;
+/** Making room takes a pass over the buffer, so small tenants are halved together until they make up this part. */
+const HALVED_PART = 1 / 8;
 /** Sampling ends only if this many times a tenant's traces would fit, so that it does not flap. */
 const HEADROOM = 1.2;
 
@@ -87,13 +89,22 @@ export class Samplers {
     return sampler;
   }
 
-  /** Halves the share of every tenant that holds at least half as much as the largest in the part that is full. */
+  /**
+   * Halves the share of the tenant that holds the most in the part that is full. Those that hold at least half as much
+   * follow only while that frees too little: a flood must not cost a busy neighbor its traces.
+   */
   halve(nowMs: UnixMs): void {
     const rivals = [...this.#all.values()].filter(
       ({ allowed }) => allowed < 1 || this.#held >= this.#capacity,
     );
-    const most = rivals.reduce((largest, { held }) => Math.max(largest, held), 0);
-    for (const each of rivals) if (2 * each.held >= most) this.#allow(each, each.collected / 2);
+    rivals.sort((a, b) => b.held - a.held);
+    const most = rivals[0]?.held ?? 0;
+    let wanted = HALVED_PART * rivals.reduce((sum, { held }) => sum + held, 0);
+    for (const each of rivals) {
+      if (wanted <= 0 || 2 * each.held < most) break;
+      this.#allow(each, each.collected / 2);
+      wanted -= each.held;
+    }
     this.#inherit(nowMs);
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { TraceSpan } from '../../../../src/analysis/signals/held-spans.ts';
 import { OpenTraces } from '../../../../src/analysis/signals/open-traces.ts';
 
@@ -44,4 +44,18 @@ it('takes a small sample of a namespace that sends too much, until all its trace
   expect(spans / 100 - 100).toSatisfy((rate: number) => rate > 10 && rate < 80);
   send(100, { shop: 100, lab: 120 });
   expect(send(40, { shop: 100, lab: 120 })).toEqual({ sampled: [''], spans: 40 * 220 });
+});
+
+it('follows every trace of a namespace that holds almost half the buffer when another floods it', () => {
+  const send = senderTo(new OpenTraces(1, 4_000));
+  send(20, { shop: 180 });
+  expect(send(1, { shop: 180, lab: 5_000 }).sampled).toEqual(['lab']);
+});
+
+it('makes room in few passes over the buffer when many namespaces hold alike', () => {
+  const open = new OpenTraces(1, 40_000);
+  const halve = vi.spyOn(open.samplers, 'halve');
+  const rates = Object.fromEntries(Array.from({ length: 400 }, (_, at) => [`team-${at}`, 20]));
+  senderTo(open)(20, rates);
+  expect(halve.mock.calls.length).toSatisfy((passes: number) => passes > 0 && passes < 60);
 });
