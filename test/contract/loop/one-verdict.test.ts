@@ -129,6 +129,13 @@ it.each<[string, Case]>([
   ['Mistimed', { params: { within: '1s' } }],
   ['SlowStart', { exits: true, hasJob: true }],
   ['SlowStart', { exits: true, params: { startupGrace: '5m' } }],
+  [
+    'MayBeStarting',
+    {
+      evidence: { fault: 'crashes', failsDuringStartup: { lastStartMs: 0, lastEndMs: 0 } },
+      params: { startupGrace: '5m' },
+    },
+  ],
   ['OtherFault', { evidence: { alternatives: ['down'], hasOtherFault: true } }],
   ['OtherChange', { isolated: 'cart' }],
   ['OtherChange', { isolated: 'stock' }],

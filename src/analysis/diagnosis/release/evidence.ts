@@ -256,7 +256,7 @@ export const releaseEvidence = (
     ...(isCold && { isCold }),
     ...overlapOf(suspected),
     ...(startupExits &&
-      (harmsRequests(suspected) ? { failsDuringStartup: true as const } : { startupExits })),
+      (harmsRequests(suspected) ? { failsDuringStartup: startupExits } : { startupExits })),
   };
   if (mayBeUnreported(suspected, leading)) {
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;

@@ -118,8 +118,8 @@ export interface ReleaseEvidence {
   readonly dependencies?: readonly WorkloadRef[];
   /** Requests are harmed and there are no traces, so any workload in the namespace may be a callee that explains it. */
   readonly hasUnknownCallees?: true;
-  /** The new pods exit before they are Ready, and requests fail meanwhile, so this is more than a slow start. */
-  readonly failsDuringStartup?: true;
+  /** Takes the place of `startupExits` if requests fail meanwhile, so that waiting for the new pods is not harmless. */
+  readonly failsDuringStartup?: NonNullable<ReleaseEvidence['startupExits']>;
   /** What was observed, as a clause. */
   readonly text: string;
   /** The new pods are only slow, and so young that they may still be warming up. */

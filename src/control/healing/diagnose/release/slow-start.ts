@@ -65,6 +65,18 @@ const harmlessExits = (facts: VerdictFacts) => {
   return isCurrentRelease && hasCapacity(plan, facts) ? { plan, exits } : null;
 };
 
+/**
+ * Returns the facts as if no request failed, unless the comparison rests on the new pods' own requests. A pod that is
+ * not Ready gets none, so other failures say nothing about its exits: a caller may just have a wrong address.
+ */
+const withoutOthersFailures = (facts: VerdictFacts): VerdictFacts => {
+  const { release } = facts;
+  const restsOnRequests = release?.fault === 'errors' || release?.fault === 'latency';
+  return release?.failsDuringStartup && !restsOnRequests
+    ? { ...facts, release: { ...release, startupExits: release.failsDuringStartup } }
+    : facts;
+};
+
 /** The longest time that the probes of a pod template give a container to start. */
 export const startupAllowanceMs = (template: unknown): number =>
   Math.max(0, ...listAt(template, 'spec', 'containers').map(startupMsOf));
@@ -73,11 +85,11 @@ const overlap = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((each) => b.includes(each));
 
 /**
- * Returns the test for a Job of the same release. Returns `null` if the verdict would not wait for a Job anyway, so
+ * Returns the test for a Job of the same release. Returns `null` if no Job could change the verdict, so
  * that the Jobs need not be read.
  */
 export const jobsOfRelease = (facts: VerdictFacts): ((job: JobFacts) => boolean) | null => {
-  const plan = harmlessExits(facts)?.plan;
+  const plan = harmlessExits(withoutOthersFailures(facts))?.plan;
   if (plan === undefined) return null;
   const traits = releaseTraits(plan.raw, plan.from.template);
   const previousImages = releaseTraits(plan.raw, plan.to.template).images;
@@ -160,12 +172,16 @@ export const slowStart = (facts: VerdictFacts): string | null => {
   return `its new pods have until ${timeText(graceEndMs)} to start without a crash (\`rollback.startupGrace\`)`;
 };
 
+/** Returns why the exits may still be a slow start, although requests fail meanwhile. */
+export const slowStartBesideFailures = (facts: VerdictFacts): string | null =>
+  facts.release?.failsDuringStartup ? slowStart(withoutOthersFailures(facts)) : null;
+
 /**
  * Returns a Job that succeeded after the new pods last tried to start. They may never try again, as on a lost node, so
  * their exits do not prove the release bad.
  */
 export const jobAfterLastAttempt = (facts: VerdictFacts): JobFacts | undefined => {
-  const lastStartMs = harmlessExits(facts)?.exits.lastStartMs ?? Infinity;
+  const lastStartMs = harmlessExits(withoutOthersFailures(facts))?.exits.lastStartMs ?? Infinity;
   return facts.jobs?.find(
     ({ endMs, isStopped }) => !isStopped && lastStartMs <= endMs && endMs <= facts.nowMs,
   );

@@ -22,7 +22,7 @@ import { lostLimit } from './lost-limit.ts';
 import { type ReleaseDecision, unrelatedWait, whyNotReady } from './not-ready.ts';
 import { afterRestart, couldBeCause } from './relevance.ts';
 import { planRollback, type RollbackPlan, undoOf } from './revisions.ts';
-import { jobAfterLastAttempt, slowStart } from './slow-start.ts';
+import { jobAfterLastAttempt, slowStart, slowStartBesideFailures } from './slow-start.ts';
 import { heldVolume, onlyOnNewNodes } from './surroundings.ts';
 import { whyMistimed } from './timing.ts';
 
@@ -125,6 +125,15 @@ const warmingUp = ({ release: comparison, plan, facts }: Input): string | null =
     : null;
 };
 
+/**
+ * Doubts a release that would be waited for if no requests failed. The failures are a reason not to wait, but no proof:
+ * enough pods serve, and those that exit have got no requests.
+ */
+const mayBeStarting = ({ facts, name }: Input): string | null => {
+  const reason = slowStartBesideFailures(facts);
+  return reason && `requests fail, but nothing shows that ${name} fails them, and ${reason}`;
+};
+
 /** Doubts the exits of new pods that have not tried to start again since a Job, such as a migration, succeeded. */
 const noAttemptSinceJob = ({ facts, name }: Input): string | null => {
   const job = jobAfterLastAttempt(facts);
@@ -223,6 +232,7 @@ const CHECKS = [
     reasonOf: (input) =>
       competingWith(input, [...input.release.alternatives, ...otherChanges(input.facts)]),
   },
+  { check: 'MayBeStarting', verdict: 'Suspect', reasonOf: mayBeStarting },
   { check: 'NoAttempt', verdict: 'Suspect', reasonOf: noAttemptSinceJob },
   { check: 'NoContrast', verdict: 'Suspect', reasonOf: noContrast },
 ] as const satisfies readonly CheckRow[];

@@ -249,16 +249,18 @@ const crashing = (facts: Json, longestRunMs: number, more: object = {}): void =>
     Object.assign(containers[0], { startedAtMs: null, restartCount: 3 });
 };
 
+const EXITS = { lastStartMs: DEPLOYED_MS, lastEndMs: NOW };
+
 /** Whether the new pods may have worked with their settings. */
 const HISTORIES: readonly { hasWorked: boolean; play: (facts: Json) => unknown }[] = [
   { hasWorked: false, play: () => {} },
   { hasWorked: false, play: (facts) => crashing(facts, 2_000, { hasBeenReady: true }) },
-  { hasWorked: false, play: (facts) => crashing(facts, 30_000, { failsDuringStartup: true }) },
+  { hasWorked: false, play: (facts) => crashing(facts, 30_000, { failsDuringStartup: EXITS }) },
   { hasWorked: true, play: ({ release }) => (release.requests = 'SomeSucceeded') },
   { hasWorked: true, play: ({ release }) => delete release.requests },
   { hasWorked: true, play: (facts) => crashing(facts, 2_000, { requests: 'SomeSucceeded' }) },
   { hasWorked: true, play: (facts) => crashing(facts, 30_000, { hasBeenReady: true }) },
-  { hasWorked: true, play: (facts) => crashing(facts, 90_000, { failsDuringStartup: true }) },
+  { hasWorked: true, play: (facts) => crashing(facts, 90_000, { failsDuringStartup: EXITS }) },
   { hasWorked: true, play: ({ revert }) => (revert.deploy = { count: 2 }) },
   { hasWorked: true, play: ({ peers }) => (peers[1].templateHash = 'restarted') },
   {

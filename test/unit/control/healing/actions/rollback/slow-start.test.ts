@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
+import { verdictOn } from '../../../../../../src/control/healing/diagnose/release/verdict.ts';
 import { jobFacts } from '../../../../../../src/kubernetes/objects/job-facts.ts';
 import { at } from '../../../../../../src/kubernetes/objects/raw-json.ts';
 import { exiting, released } from './released.ts';
@@ -20,6 +21,8 @@ interface Situation {
   readonly deadline?: number;
   readonly manager?: string;
   readonly metadata?: object;
+  readonly requestsFail?: boolean;
+  readonly fault?: 'errors';
   readonly job?: { image?: string; metadata?: object; spec?: object; status?: object };
 }
 
@@ -44,6 +47,8 @@ const factsOf = ({
   const containers = [
     { ...base.target.containers[0]!, startedAtMs: rest.runsSince ? ms(rest.runsSince) : null },
   ];
+  const { startupExits: _, ...release } = base.release!;
+  const exits = { lastStartMs: ms(exit - 3), lastEndMs: ms(exit) };
   const facts = {
     ...base,
     nowMs: ms(now),
@@ -53,7 +58,11 @@ const factsOf = ({
       ...base.peers.slice(0, rest.serving),
       { ...base.target, templateHash: IMAGE, ready: false, containers },
     ],
-    release: { ...base.release!, startupExits: { lastStartMs: ms(exit - 3), lastEndMs: ms(exit) } },
+    release: {
+      ...release,
+      ...(rest.requestsFail ? { failsDuringStartup: exits } : { startupExits: exits }),
+      ...(rest.fault && { fault: rest.fault }),
+    },
   };
   const read =
     job &&
@@ -117,6 +126,18 @@ describe('pods that exit before they are Ready', () => {
     [{ grace: '5m' }, false],
   ])('%j: a request for approval waits %s', (situation, expected) => {
     expect(waits({ ...factsOf(situation), needsApproval: true })).toBe(expected);
+  });
+
+  it.each<[Situation, string]>([
+    [{ grace: '5m' }, 'Suspect'],
+    [{ job: {} }, 'Suspect'],
+    [{ job: done(899), exit: 340, now: 900 }, 'Suspect'],
+    [{}, 'Cause'],
+    [{ grace: '5m', exit: 339, now: 340 }, 'Cause'],
+    [{ grace: '5m', serving: 2 }, 'Cause'],
+    [{ grace: '5m', fault: 'errors' }, 'Cause'],
+  ])('%j: while requests fail, the verdict is %s', (situation, expected) => {
+    expect(verdictOn(factsOf({ ...situation, requestsFail: true })).verdict).toBe(expected);
   });
 });
 
