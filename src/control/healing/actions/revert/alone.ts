@@ -131,8 +131,11 @@ const whyNoContrast = (facts: RevertInput): Clause | null => {
   const coincidence = mayBeCoincidence(facts, release);
   if (coincidence) return because('NoContrast', coincidence);
   // New pods that exit before they are Ready may be waiting for a dependency. While other pods serve, they get time.
+  // They get no requests, so failing ones count against them only if the comparison rests on those.
+  const restsOnRequests = release.fault === 'errors' || release.fault === 'latency';
+  const exitsAtStart = release.startupExits || (release.failsDuringStartup && !restsOnRequests);
   const isWithinStartupGrace =
-    release.startupExits !== undefined && peers.some(serves) && nowMs < fromMs + STARTUP_GRACE_MS;
+    exitsAtStart && peers.some(serves) && nowMs < fromMs + STARTUP_GRACE_MS;
   if (isWithinStartupGrace || release.isCold === true)
     return because('NoContrast', 'the new pods may still be starting');
   return null;

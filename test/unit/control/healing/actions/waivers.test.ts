@@ -309,6 +309,18 @@ it.each([
 });
 
 it.each([
+  ['others serve', true],
+  ['none serves', false],
+])('gives pods that exit at the start time while requests fail and %s', async (_, isServed) => {
+  const added = edit('ConfigMap', ['data', 'URL'], 'a', 'b');
+  const { reasons } = await waivedRevertOf(added, (facts) => {
+    crashing(facts, 2_000, { failsDuringStartup: EXITS });
+    for (const peer of facts.peers) peer.ready = isServed;
+  });
+  expect(reasons.includes('NoContrast')).toBe(isServed);
+});
+
+it.each([
   [['TrialRestart'], 'record'],
   [undefined, 'wait'],
 ])('stops a trial whose new pod has another image if it has waived %j', (waived, kind) => {
