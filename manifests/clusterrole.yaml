@@ -18,7 +18,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list, watch]
-  # What changed before an Incident. The raiseLimit action.
+  # What changed before an Incident. The raiseLimit action. The resize action.
   - apiGroups: [""]
     resources: [limitranges]
     verbs: [list, watch]
@@ -38,7 +38,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/resize]
     verbs: [patch]
-  # What changed before an Incident. The raiseLimit action.
+  # What changed before an Incident. The raiseLimit action. The resize action.
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [list, watch]
