@@ -53,9 +53,8 @@ it('replaces a pod without a page after the operator has restarted twice in a ro
     ['operator-restart', 'with-baselines', 835],
   ]);
   expect(recorder.actions).toMatchObject([{ isAutomatic: true }]);
-  expect(Number(recorder.actions[0]?.record.spec.cause.measures['trendAgeMs'])).toBeGreaterThan(
-    3_600_000,
-  );
+  const undisturbed = await play({});
+  expect(recorder.actions[0]?.atS).toBeLessThanOrEqual(undisturbed.recorder.actions[0]!.atS);
 });
 
 it.each<Partial<Service>>([
