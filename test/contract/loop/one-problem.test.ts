@@ -66,6 +66,8 @@ describe('a leak in the program', () => {
 
   it('is healed again and again under one Incident, which needs a code fix from the first return on', async () => {
     open('Auto');
+    // Slower, so that a pod outlasts the restart of the operator below.
+    world.programLeak = () => 0.9;
     await until(() => status()?.needsCodeFixSince !== undefined);
     const { needsCodeFixSince } = status() ?? {};
     expect(states).toContain('Resolved Healed');
