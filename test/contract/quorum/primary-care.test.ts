@@ -79,8 +79,7 @@ describe('db-0 leaks', () => {
     const quorum = { system: 'sentinel', allowWithoutFailover: true };
     world.edit({ targets: [{ name: 'db', kind: 'StatefulSet', resourceName: 'db', quorum }] });
     database.reports = { cannotFailOver: 'TILT' };
-    await world.run(125);
-    expect(JSON.stringify(leak())).toContain('could not be replaced');
+    await until(() => JSON.stringify(leak() ?? {}).includes('could not be replaced'));
     database.split(1);
     database.heal();
     database.member(2).reports = { applied: 0n };
