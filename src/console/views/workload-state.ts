@@ -203,14 +203,23 @@ export const hasTelemetry = ({ signals }: WatchedCoverage): boolean =>
 export const isSeenByClients = ({ isBackend, signals }: WatchedCoverage): boolean =>
   isBackend === true && Object.values(signals).every(({ newestMs }) => newestMs === null);
 
+/** Memory that is evaluated although the workload has never sent any can only come from metrics-server. */
+export const hasOnlyMetricsServer = ({ lacksRss, signals }: WatchedCoverage): boolean =>
+  lacksRss === true && signals.resources.newestMs === null;
+
+const silenceText = (coverage: WatchedCoverage): string => {
+  if (Object.values(coverage.signals).some(({ state }) => state === 'Stale'))
+    return 'Telemetry has stopped';
+  return hasOnlyMetricsServer(coverage)
+    ? 'Memory comes from metrics-server; to see errors and latency, send traces or connect Prometheus'
+    : 'No telemetry';
+};
+
 const ofCoverage = ({ coverage, isCertain }: StateFacts): WorkloadState => {
   if (coverage === null) return claim('Unknown', 'The operator reports nothing about it');
-  const { signals, triggers } = coverage;
+  const { triggers } = coverage;
   if (isSeenByClients(coverage)) return claim('Unknown', 'Observed only through its clients');
-  if (!hasTelemetry(coverage)) {
-    const hasStopped = Object.values(signals).some(({ state }) => state === 'Stale');
-    return claim('Unknown', hasStopped ? 'Telemetry has stopped' : 'No telemetry');
-  }
+  if (!hasTelemetry(coverage)) return claim('Unknown', silenceText(coverage));
   if (triggers === undefined || !isCertain)
     return claim('Unknown', "Homeostat's objects are unreadable or out of date");
   const { total, evaluated } = triggers;

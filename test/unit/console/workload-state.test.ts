@@ -114,6 +114,23 @@ describe('the state of a workload', () => {
     },
   );
 
+  it('names metrics-server where that is the only source, and stays Unknown', () => {
+    const none = { state: 'Absent', pods: 0, newestMs: null } as const;
+    const signals = { traces: none, red: none, resources: none, logs: none };
+    const silent = { ...covered(), signals };
+    const stopped = { ...signals, resources: { state: 'Stale', pods: 0, newestMs: 1 } } as const;
+    const rows: readonly WatchedCoverage[] = [
+      { ...silent, lacksRss: true },
+      silent,
+      { ...silent, lacksRss: true, signals: stopped },
+    ];
+    expect(rows.map((each) => stateOf({}, each))).toMatchObject([
+      { state: 'Unknown', reason: expect.stringContaining('metrics-server') },
+      { state: 'Unknown', reason: 'No telemetry' },
+      { state: 'Unknown', reason: 'Telemetry has stopped' },
+    ]);
+  });
+
   it('has the nearest prediction, whichever source decides the state', () => {
     const leak = { detector: 'MemoryLeak', isFiring: false, exhaustedInMs: 600_000 };
     const volume = { detector: 'VolumeFilling', isFiring: true, exhaustedInMs: 300_000 };
