@@ -3,7 +3,7 @@
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { durationMs } from '../../base/domain/text/duration.ts';
 import { type ActivityRow, type Story, storyOf } from '../../console/timeline/story.ts';
-import { NO_WORKLOAD, selectsNothing } from '../../console/views/policy-state.ts';
+import { noWorkloadText, selectsNothing } from '../../console/views/policy-state.ts';
 import { observationsOf } from '../../control/incidents/text/investigation.ts';
 import { withClockTimes } from '../../control/incidents/text/time.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
@@ -135,7 +135,7 @@ const policiesNow = async (cluster: Cluster, incidents: readonly KubeObject[]) =
       }),
     ...own.items
       .filter(selectsNothing)
-      .map(({ metadata }) => `HealingPolicy ${metadata.name} ${NO_WORKLOAD}`),
+      .map((each) => `HealingPolicy ${each.metadata.name} ${noWorkloadText(each)}`),
   ];
 };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a policy is doing, for `kubectl homeostat status` and the console alike. Raw JSON, so any version can be read. */
+import { selectorText } from '../../base/domain/cluster/label-selector.ts';
 import { FREEZE } from '../../base/domain/cluster/marks.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
@@ -28,7 +29,17 @@ export const selectsNothing = (policy: KubeObject): boolean =>
   textAt(conditionOf(policy, 'Ready'), 'status') === 'True' &&
   textAt(conditionOf(policy, 'Overridden'), 'status') !== 'True';
 
-export const NO_WORKLOAD = 'selects no workload: check the names and labels in `spec.targets`';
+const takesAll = (target: unknown): boolean =>
+  textAt(target, 'resourceName') === '' && selectorText(at(target, 'selector') ?? {}) === '';
+
+/** Says why a policy selects nothing. Targets without a name or a label cannot be mistyped. */
+export const noWorkloadText = (policy: KubeObject): string => {
+  const targets = listAt(policy, 'spec', 'targets');
+  if (targets.length === 0 || !targets.every(takesAll))
+    return 'selects no workload: check the names and labels in `spec.targets`';
+  const place = policy.metadata.namespace ? 'its namespace has' : 'its namespaces have';
+  return `selects no workload yet: ${place} none of the kinds that it watches. New ones are watched once you deploy them`;
+};
 
 /** What keeps a policy from working, in a sentence; empty: it is active. */
 export const problemOf = (policy: KubeObject): string => {
@@ -42,7 +53,7 @@ export const problemOf = (policy: KubeObject): string => {
   }
   if (textAt(ready, 'status') !== 'True' || textAt(ready, 'reason') === 'NoNamespace')
     return textAt(ready, 'message');
-  if (selectsNothing(policy)) return NO_WORKLOAD;
+  if (selectsNothing(policy)) return noWorkloadText(policy);
   const windows = listAt(policy, 'status', 'windows');
   const isOpen = windows.length === 0 || windows.some((each) => textAt(each, 'state') !== 'Closed');
   if (isOpen) return '';

@@ -128,6 +128,21 @@ describe('status of policies', () => {
     expect(out).toContain(said);
   });
 
+  it.each([
+    [{ selector: {} }, false],
+    [{ selector: { matchLabels: { app: 'wbe' } } }, true],
+    [{ resourceName: 'wbe' }, true],
+  ])('blames the target %j for selecting nothing: %s', async (target, isBlamed) => {
+    const conditions = [{ ...watching, status: 'True' }];
+    const status = { conditions, targets: { workloads: 0, pods: 0 } };
+    const spec = { targets: [{ kind: 'Job', selector: {} }, target] };
+    const held = { in: 'healingpolicies', object: { ...policy.object, spec, status } };
+    const transport = new CannedTransport([held]);
+    const { out } = await say(transport, ['status', '-n', 'shop'], { columns: null });
+    expect(out).toContain('selects no workload');
+    expect(out.includes('spec.targets')).toBe(isBlamed);
+  });
+
   it('says until when the windows of one are closed', async () => {
     const closed = { action: 'restart', state: 'Closed', opensAt: '2026-03-02T21:00:00.000Z' };
     const told = async (...windows: readonly object[]): Promise<string> => {
