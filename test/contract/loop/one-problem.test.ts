@@ -64,21 +64,30 @@ describe('a leak in the program', () => {
     expect(occurrences.oomKills).toBe(1);
   });
 
-  it('is healed again and again under one Incident, which needs a code fix from the first return on', async () => {
-    open('Auto');
-    // Slower, so that a pod outlasts the restart of the operator below.
-    world.programLeak = () => 0.9;
-    await until(() => status()?.needsCodeFixSince !== undefined);
-    const { needsCodeFixSince } = status() ?? {};
-    expect(states).toContain('Resolved Healed');
-    states = [];
-    await world.restart();
-    await until(() => status()?.occurrences.replacements === 3);
-    expect(world.evicted()).toHaveLength(3);
-    expect(world.all('incidents')).toHaveLength(1);
-    expect(states.filter((state) => state.startsWith('Resolved'))).toEqual([]);
-    expect(status()).toMatchObject({ needsCodeFixSince, occurrences: { oomKills: 0 } });
-  });
+  // The next operator has no checkpoint here, so it needs 18 s to lead and 36 s of samples for a verdict. At the faster
+  // rate the pod has 53 s left, and is saved only by a HealingAction that the first operator has recorded.
+  it.each([
+    { when: 'after', mibPerSecond: 1.2, recorded: 2 },
+    { when: 'before', mibPerSecond: 0.9, recorded: 1 },
+  ])(
+    'is healed again and again under one Incident, which needs a code fix from the first return on, if the operator dies $when it records the second restart',
+    async ({ mibPerSecond, recorded }) => {
+      open('Auto');
+      world.programLeak = () => mibPerSecond;
+      await until(() => status()?.needsCodeFixSince !== undefined);
+      const { needsCodeFixSince } = status() ?? {};
+      // The Incident is written first, while the restart still waits for the pod's logs.
+      await until(() => world.all('healingactions').length === recorded);
+      expect(states).toContain('Resolved Healed');
+      states = [];
+      await world.restart();
+      await until(() => status()?.occurrences.replacements === 3);
+      expect(world.evicted()).toHaveLength(3);
+      expect(world.all('incidents')).toHaveLength(1);
+      expect(states.filter((state) => state.startsWith('Resolved'))).toEqual([]);
+      expect(status()).toMatchObject({ needsCodeFixSince, occurrences: { oomKills: 0 } });
+    },
+  );
 
   it('is counted and shown although each pod is evicted before the next report', async () => {
     const policy = { targets: [{ name: 'web', kind: 'StatefulSet', resourceName: 'web' }] };

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { IS_LONG } from '../../length.ts';
 import { drawSlowLeak } from '../../soak/draw-slow-leak.ts';
-import type { Service } from '../../soak/episode.ts';
+import { type Service, START_MS } from '../../soak/episode.ts';
 import { examine, failuresOf } from '../../soak/examine.ts';
 import { SLOW_LEAK_ORACLES } from '../../soak/oracles/slow-leaks.ts';
 import { storyOf } from '../../soak/story.ts';
@@ -55,6 +55,23 @@ it('replaces a pod without a page after the operator has restarted twice in a ro
   expect(recorder.actions).toMatchObject([{ isAutomatic: true }]);
   const undisturbed = await play({});
   expect(recorder.actions[0]?.atS).toBeLessThanOrEqual(undisturbed.recorder.actions[0]!.atS);
+});
+
+it('keeps hours of history when the operator restarts twice in a row', async () => {
+  // The second operator has too few samples of its own, and must pass on what it has loaded. Confirmations start anew,
+  // so the restarts come early: near the limit, the window of 20 minutes is confirmed first and is the one reported.
+  const lastBeforeKillS = 1_735;
+  const { recorder } = await play({}, [
+    ['operator-restart', 'with-baselines', 1_800],
+    ['operator-restart', 'with-baselines', lastBeforeKillS],
+  ]);
+  const restartedS = LIFE_S - lastBeforeKillS;
+  // An Incident keeps the evidence of earlier operators, which proves nothing here.
+  const trendAgesMs = recorder.incidents
+    .flatMap(({ object }) => object.status?.evidence ?? [])
+    .filter(({ observedAt }) => Date.parse(observedAt) > START_MS + 1_000 * restartedS)
+    .map(({ measures }) => Number(measures?.['trendAgeMs'] ?? 0));
+  expect(Math.max(0, ...trendAgesMs)).toBeGreaterThan(6_000_000);
 });
 
 it.each<Partial<Service>>([
