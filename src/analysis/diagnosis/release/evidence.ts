@@ -104,21 +104,43 @@ const mayBeUnreported = (suspected: SuspectedRelease, leading: readonly Finding[
   return waitsForCalls || neighbors.some(({ isCalled }) => isCalled === 'unknown');
 };
 
+/** Whether a new pod has served enough requests to show the fault. */
+const hasServedEnough = ({ facts, comparison }: SuspectedRelease, podUid: string): boolean =>
+  (facts.requests?.pods.get(podUid)?.calls ?? 0) * comparison.share >= EXPECTED;
+
+const isContrastOfRequests = ({ kind, fault }: Comparison): boolean =>
+  KINDS[kind] === 'Contrast' && fault !== 'crashes';
+
+/**
+ * Whether every new pod that showed the fault has been deleted. The checks for one bad pod or node need those pods, so
+ * the contrast counts again only when their replacements show it.
+ */
+const restsOnDeletedPods = (suspected: SuspectedRelease): boolean => {
+  const { containers, history, rollout } = suspected.facts;
+  const wasDeleted = history.losses.some(
+    ({ how, template, podUid }) =>
+      how === 'Removed' && template === rollout.template && hasServedEnough(suspected, podUid),
+  );
+  return (
+    isContrastOfRequests(suspected.comparison) &&
+    wasDeleted &&
+    !containers.some(({ ref }) => hasServedEnough(suspected, ref.pod.uid))
+  );
+};
+
 /** While the new pods serve on one node only, that node may be at fault. A pod that is starting on another will show. */
-const awaitsSecondNode = ({ facts, comparison }: SuspectedRelease): boolean => {
+const awaitsSecondNode = (suspected: SuspectedRelease): boolean => {
+  const { facts, comparison } = suspected;
   const { containers, rollout, history, nowMs } = facts;
   const own = containers.filter(({ templateHash }) => templateHash === rollout.template);
   const nodesOf = (pods: typeof own) =>
     new Set(pods.flatMap(({ ref }) => history.nodeOf(ref.pod.uid) ?? []));
-  const served = own.filter(
-    ({ ref }) => (facts.requests?.pods.get(ref.pod.uid)?.calls ?? 0) * comparison.share >= EXPECTED,
-  );
+  const served = own.filter(({ ref }) => hasServedEnough(suspected, ref.pod.uid));
   const coming = own.filter(
     ({ podReady, podTrouble }) => podReady || podTrouble?.state === 'Starting',
   );
   return (
-    KINDS[comparison.kind] === 'Contrast' &&
-    comparison.fault !== 'crashes' &&
+    isContrastOfRequests(comparison) &&
     nowMs - comparison.fromMs < PENDING_MS &&
     nodesOf(served).size < 2 &&
     nodesOf(coming).size > 1
@@ -262,12 +284,14 @@ export const releaseEvidence = (
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;
     return { ...found, kind: 'Pending', text };
   }
-  if (mayBeWarmUp(suspected)) {
-    const kind = facts.nowMs - comparison.fromMs < PENDING_MS ? 'Pending' : 'None';
-    return { ...found, kind, text: `${found.text}, but so far only for some seconds` };
-  }
-  if (awaitsSecondNode(suspected))
-    return { ...found, kind: 'Pending', text: `${found.text}, but so far on one node only` };
+  const doubted = (why: string): ReleaseEvidence => ({
+    ...found,
+    kind: facts.nowMs - comparison.fromMs < PENDING_MS ? 'Pending' : 'None',
+    text: `${found.text}, but ${why}`,
+  });
+  if (mayBeWarmUp(suspected)) return doubted('so far only for some seconds');
+  if (restsOnDeletedPods(suspected)) return doubted('only in pods that have been deleted since');
+  if (awaitsSecondNode(suspected)) return doubted('so far on one node only');
   const isOverdue = comparison.kind === 'pending' && facts.nowMs - comparison.fromMs >= PENDING_MS;
   return { ...found, kind: isOverdue ? 'None' : KINDS[comparison.kind] };
 };

@@ -22,6 +22,7 @@ import { restsOnResponses } from '../../../../base/domain/evidence/outage.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';
+import { exitsAtStart } from '../../diagnose/release/slow-start.ts';
 import { whyMistimedSince } from '../../diagnose/release/timing.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
@@ -131,11 +132,8 @@ const whyNoContrast = (facts: RevertInput): Clause | null => {
   const coincidence = mayBeCoincidence(facts, release);
   if (coincidence) return because('NoContrast', coincidence);
   // New pods that exit before they are Ready may be waiting for a dependency. While other pods serve, they get time.
-  // They get no requests, so failing ones count against them only if the comparison rests on those.
-  const restsOnRequests = release.fault === 'errors' || release.fault === 'latency';
-  const exitsAtStart = release.startupExits || (release.failsDuringStartup && !restsOnRequests);
   const isWithinStartupGrace =
-    exitsAtStart && peers.some(serves) && nowMs < fromMs + STARTUP_GRACE_MS;
+    exitsAtStart(release) && peers.some(serves) && nowMs < fromMs + STARTUP_GRACE_MS;
   if (isWithinStartupGrace || release.isCold === true)
     return because('NoContrast', 'the new pods may still be starting');
   return null;

@@ -7,6 +7,7 @@
 
 import { isNotReadyYet, type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
 import { buildOf, JOB_LEAD_MS } from '../../../../base/domain/diagnosis/migration.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
@@ -66,15 +67,19 @@ const harmlessExits = (facts: VerdictFacts) => {
 };
 
 /**
- * Returns the facts as if no request failed, unless the comparison rests on the new pods' own requests. A pod that is
- * not Ready gets none, so other failures say nothing about its exits: a caller may just have a wrong address.
+ * Returns the exits of new pods that have not been Ready, unless the comparison rests on the new pods' own requests. A pod
+ * that is not Ready gets none, so other failures say nothing about its exits: a caller may just have a wrong address.
  */
+export const exitsAtStart = (release: ReleaseEvidence): ReleaseEvidence['startupExits'] => {
+  const restsOnRequests = release.fault === 'errors' || release.fault === 'latency';
+  return release.startupExits ?? (restsOnRequests ? undefined : release.failsDuringStartup);
+};
+
+/** Returns the facts as if no requests failed but those of the new pods. */
 const withoutOthersFailures = (facts: VerdictFacts): VerdictFacts => {
   const { release } = facts;
-  const restsOnRequests = release?.fault === 'errors' || release?.fault === 'latency';
-  return release?.failsDuringStartup && !restsOnRequests
-    ? { ...facts, release: { ...release, startupExits: release.failsDuringStartup } }
-    : facts;
+  const startupExits = release && exitsAtStart(release);
+  return startupExits ? { ...facts, release: { ...release, startupExits } } : facts;
 };
 
 /** The longest time that the probes of a pod template give a container to start. */
