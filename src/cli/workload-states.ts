@@ -4,13 +4,13 @@
 import { EXHAUSTION } from '../base/domain/evidence/exhaustion.ts';
 import type { UnixMs } from '../base/domain/runtime/clock.ts';
 import type { WatchedCoverage } from '../base/domain/telemetry/coverage.ts';
-import { humanDuration } from '../base/domain/text/duration.ts';
 import type { WorkloadId } from '../console/model/parts.ts';
 import type { StateName, WorkloadState } from '../console/model/workload-state.ts';
 import { isUnresolved, PARSERS } from '../console/views/objects.ts';
 import { worstStateFirst } from '../console/views/workload-state.ts';
 import { isWatched, statesFrom } from '../console/views/workloads.ts';
 import { isFailure } from '../control/incidents/text/facts.ts';
+import { spanText } from '../control/incidents/text/time.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import { countAt, listAt, textAt } from '../kubernetes/objects/raw-json.ts';
 import type { Cluster, Reading } from './cluster.ts';
@@ -126,7 +126,7 @@ export const printStates = (
         namespace,
         name,
         { [STYLES[state]]: state },
-        worsens === null ? '-' : `${worsens.what} in ${humanDuration(1_000 * worsens.inSeconds)}`,
+        worsens === null ? '-' : `${worsens.what} in ${spanText(1_000 * worsens.inSeconds)}`,
         failsRequests ? `${reason}: requests are failing` : reason,
       ]),
     );

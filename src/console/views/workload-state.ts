@@ -15,7 +15,7 @@ import type { TriggerFinding, WatchedCoverage } from '../../base/domain/telemetr
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { shownDoubt } from '../../control/incidents/text/diagnosis.ts';
 import { detectorOf, factsOf, isOnlyNearLimit } from '../../control/incidents/text/facts.ts';
-import { isEstimateVoid } from '../../control/incidents/text/problem.ts';
+import { freshLimits, isEstimateVoid } from '../../control/incidents/text/problem.ts';
 import { inWords } from '../../control/incidents/text/words.ts';
 import { type StateName, WORKLOAD_STATES, type WorkloadState } from '../model/workload-state.ts';
 import type { Involvement } from './involvement.ts';
@@ -96,11 +96,11 @@ const severityOf = (incident: AnyIncident): StateName => {
 const exhaustion = (detector: string, inMs: number | undefined): WorkloadState['worsens'] => {
   const what = EXHAUSTION.get(detector)?.what;
   return what !== undefined && inMs !== undefined && inMs >= 0 && Number.isFinite(inMs)
-    ? { what, inSeconds: Math.round(inMs / 1_000) }
+    ? { what, inSeconds: Math.floor(inMs / 1_000) }
     : null;
 };
 
-/** The prediction that an Incident has stored, for when the operator cannot be asked for a newer one. */
+/** The prediction that an Incident has stored. */
 const storedExhaustion = (
   incident: AnyIncident,
   { actions, nowMs }: StateFacts,
@@ -110,6 +110,24 @@ const storedExhaustion = (
   const inMs = Number(evidence?.measures[EXHAUSTION.get(detector)?.measure ?? '']);
   const stored = exhaustion(detector, Date.parse(evidence?.observedAt ?? '') + inMs - nowMs);
   return stored === null || isEstimateVoid(factsOf(incident, actions)) ? null : stored;
+};
+
+/** A trigger's prediction below this share of the Incident's is news, such as a faster leak in another pod. */
+const MUCH_SOONER = 0.75;
+
+/**
+ * An Incident and its trigger predict the same event from different evaluations, so the Incident's figure is shown.
+ * Just after a resize there is none, because the trigger's may still assume the old limit.
+ */
+const sharedExhaustion = (
+  incident: AnyIncident,
+  live: WorkloadState['worsens'],
+  facts: StateFacts,
+): WorkloadState['worsens'] => {
+  if (live === null) return null;
+  const stored = storedExhaustion(incident, facts);
+  if (stored !== null) return live.inSeconds < MUCH_SOONER * stored.inSeconds ? live : stored;
+  return freshLimits(factsOf(incident, facts.actions), facts.nowMs).length > 0 ? null : live;
 };
 
 const NEAR_THE_LIMIT = 'Memory near the limit';
@@ -177,7 +195,8 @@ const ofTriggers = (facts: StateFacts): readonly WorkloadState[] => {
     const state = isMitigated || reported ? 'AtRisk' : stateOfFinding(finding);
     const isNear = reported && isOnlyNearLimit(reported.incident);
     const reason = isNear ? NEAR_THE_LIMIT : inWords(detector);
-    return claim(state, reason, exhaustion(detector, exhaustedInMs));
+    const live = exhaustion(detector, exhaustedInMs);
+    return claim(state, reason, reported ? sharedExhaustion(reported.incident, live, facts) : live);
   });
 };
 

@@ -161,6 +161,52 @@ describe('the state of a workload', () => {
     expect(stateOf({ ...leak, actions: [restart] }, null).worsens).toBeNull();
   });
 
+  describe('with a leak that both an Incident and its trigger predict', () => {
+    const ago = (seconds: number) => new Date(Date.parse(NOW) - 1_000 * seconds).toISOString();
+    const measures = {
+      ttoMedianTimeToOomMs: '600000',
+      slopeBytesPerSecond: '9',
+      limitBytes: `${2 ** 28}`,
+    };
+    const leak = (ageS: number) =>
+      incident('MemoryLeak', { evidence: [{ observedAt: ago(ageS), measures }] });
+    const live = (seconds: number) =>
+      covered({ detector: 'MemoryLeak', isFiring: true, exhaustedInMs: 1_000 * seconds });
+    const resize = (ageS: number, phase = 'Succeeded') => {
+      const { metadata, spec } = records.incident;
+      return {
+        metadata,
+        spec: {
+          ...records.healingAction.spec,
+          incidentRef: metadata,
+          target: spec.subject.pod,
+          action: { resize: {} },
+          intents: [{ body: JSON.stringify({ from: '256Mi', to: '512Mi' }) }],
+        },
+        status: { phase, actedAt: ago(ageS) },
+      };
+    };
+
+    it.each([
+      [590, 540],
+      [500, 540],
+      [200, 200],
+    ])('takes %i s of the trigger and 540 s of the Incident as %i s', (seconds, shown) => {
+      expect(stateOf(leak(60), live(seconds)).worsens?.inSeconds).toBe(shown);
+    });
+
+    it.each([
+      ['predicted before the resize', 40, resize(30), undefined],
+      ['predicted with the old limit just after it', 28, resize(30), undefined],
+      ['the trigger has seen the new limit', 128, resize(130), 700],
+      ['the resize has failed', 40, resize(30, 'Failed'), 700],
+    ])('drops the forecast for the old limit: %s', (_, ageS, action, shown) => {
+      expect(stateOf({ ...leak(ageS), actions: [action] }, live(700)).worsens?.inSeconds).toBe(
+        shown,
+      );
+    });
+  });
+
   it('counts down the prediction of an Incident without the operator, and drops one that has passed', () => {
     const predicted = (ms: number) => {
       const evidence = [
@@ -216,5 +262,7 @@ it('gives `status` the watched workloads of its namespace from the operator', as
   });
   const page = new Page({ width: 100, isColoured: false });
   printStates(page, states, false);
-  expect(page.toString()).toMatch(/1 AtRisk, 1 Healthy\n.*\n.*AtRisk +out of memory in 10m.*\n$/);
+  expect(page.toString()).toMatch(
+    /1 AtRisk, 1 Healthy\n.*\n.*AtRisk +out of memory in about 10 minutes.*\n$/,
+  );
 });

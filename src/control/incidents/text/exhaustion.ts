@@ -20,6 +20,8 @@ export interface Exhaustion {
   readonly observedMs: UnixMs;
   /** NaN if there is no estimate. */
   readonly endMs: UnixMs;
+  /** The memory limit that the estimate assumes. */
+  readonly limitBytes?: number;
 }
 
 const MIB = 1_048_576;
@@ -47,6 +49,7 @@ export const exhaustionOf = (
     end: 'run out of memory',
     observedMs,
     endMs: observedMs + value('ttoMedianTimeToOomMs'),
+    limitBytes: value('limitBytes'),
   };
 };
 

@@ -2,8 +2,10 @@
 /** The first line about an Incident: its impact. */
 
 import { isReplacement } from '../../../base/domain/actions/action-traits.ts';
+import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { counted } from '../../../base/domain/text/format.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import { resizeIn } from '../../../kubernetes/objects/resizes.ts';
 import { isApplied } from './action.ts';
 import type { EvidenceRow } from './diagnosis.ts';
 import { type Exhaustion, exhaustionOf } from './exhaustion.ts';
@@ -53,6 +55,17 @@ const isPodReplaced = (facts: IncidentFacts): boolean =>
       ),
   );
 
+/** After a resize, the kubelet must apply the new limit, and the trigger must be evaluated again. */
+const OLD_LIMIT_MS = 120_000;
+
+/** Lists the new limits of the Incident's pod that an estimate made at this time may not have known. */
+export const freshLimits = (facts: IncidentFacts, atMs: UnixMs): readonly number[] =>
+  facts.actions
+    .filter((each) => isApplied(each) && phaseOf(each) !== 'Failed')
+    .filter(({ spec }) => spec.target.uid === placeOf(facts)?.pod.uid)
+    .filter(({ status }) => atMs - Date.parse(status?.actedAt ?? '') < OLD_LIMIT_MS)
+    .flatMap((each) => resizeIn(each)?.toBytes ?? []);
+
 /** Returns whether an Incident has an estimate that has ended: with the Incident, or with the container that it was made for. */
 export const isEstimateVoid = (facts: IncidentFacts): boolean => {
   const { status, actions } = facts;
@@ -66,6 +79,7 @@ export const isEstimateVoid = (facts: IncidentFacts): boolean => {
     status.state === 'Resolved' ||
     UNCONFIRMED.includes(status.reason) ||
     (isLeak(facts) && isPodReplaced(facts)) ||
+    freshLimits(facts, running.observedMs).some((bytes) => bytes > (running.limitBytes ?? bytes)) ||
     changes.some((time) => Date.parse(time ?? '') >= running.observedMs)
   );
 };

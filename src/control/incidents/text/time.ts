@@ -38,7 +38,7 @@ export const clockText = (
 };
 
 /** Such as `about 4 minutes`. Minutes are rounded down, because the reader relies on having them. */
-const spanText = (ms: number): string => {
+export const spanText = (ms: number): string => {
   if (ms < MINUTE_MS) return 'less than a minute';
   if (ms < 2 * HOUR_MS) return `about ${counted(Math.floor(ms / MINUTE_MS), 'minute')}`;
   const hours = Math.round(ms / HOUR_MS);
