@@ -4,14 +4,17 @@
  * Also repeats warnings about ignored telemetry. The facts come from the statuses of the policies.
  */
 import { TELEMETRY_IGNORED } from '../../base/domain/telemetry/cluster-labels.ts';
-import { LISTEN_MS } from '../../base/domain/telemetry/coverage.ts';
+import { LISTEN_MS, type WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import { counted } from '../../base/domain/text/format.ts';
 import { selectsNothing } from '../../console/views/policy-state.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
+import { askOneReplica } from '../operator-pages.ts';
 import type { Check, CheckContext, Finding } from './check.ts';
+import { metricsServer } from './metrics-server.ts';
 import { nameList } from './name-list.ts';
 
 const MAX_WARNINGS = 5;
@@ -41,8 +44,40 @@ export const collectorCommand = async (context: CheckContext): Promise<string> =
 
 const tooEarly = (kind: string): Finding => ({
   state: 'unknown',
-  says: `cannot check for memory metrics yet: the operator must first watch the workloads of a ${kind} for ${counted(LISTEN_MS / 60_000, 'minute')}`,
+  says: `cannot check for memory metrics yet: the operator must first watch the workloads of a ${kind} for ${counted(LISTEN_MS / 60_000, 'minute')}. The wait starts with a workload's first pod, and starts again when the operator restarts or all pods of the workload are replaced`,
 });
+
+const hasMetricsServer = async (context: CheckContext): Promise<boolean> => {
+  try {
+    return (await metricsServer(context)).every(({ state }) => state === 'fine');
+  } catch (error) {
+    if (error instanceof ApiError) return false;
+    throw error;
+  }
+};
+
+/** Says what works without memory metrics, and how to send them. @param whose such as `shop/Deployment/web` */
+const missingMemory = async (whose: string, context: CheckContext): Promise<Finding> => {
+  const meanwhile = (await hasMetricsServer(context))
+    ? 'Leaks are already found through metrics-server, but a restart for one needs approval, even in mode Auto. '
+    : '';
+  return {
+    state: 'problem',
+    says: `no memory metrics arrive from Prometheus or a Collector for ${whose}. ${meanwhile}To send them, connect Prometheus, or run a Collector on each node`,
+    mend: [await collectorCommand(context)],
+  };
+};
+
+/** Lists the watched workloads without memory metrics; empty if the operator cannot be asked. */
+const silentWorkloads = async ({ cluster, operator }: CheckContext): Promise<readonly string[]> => {
+  const query = { path: '/telemetry/coverage?limit=5000', leader: '' };
+  const { page } = await askOneReplica(cluster, operator, query);
+  return (listAt(page, 'workloads') as readonly WatchedCoverage[])
+    .filter(({ triggers }) => (triggers?.total ?? 0) > 0)
+    .filter(({ signals }) => ['Absent', 'Stale'].includes(signals.resources.state))
+    .map(({ workload: { namespace, kind, name } }) => `${namespace}/${kind}/${name}`)
+    .toSorted();
+};
 
 /** A ClusterHealingPolicy has no row for each workload: its status has a count of namespaces, and a condition. */
 const clusterPolicyFindings = async (
@@ -59,8 +94,12 @@ const clusterPolicyFindings = async (
   const silent = policies.filter((each) => Number(missingCount(each)) > 0);
   if (silent.length > 0) {
     const names = silent.map(({ metadata }) => metadata.name).join(', ');
-    const says = `memory metrics are missing under ClusterHealingPolicy ${names}; its TelemetryCovered condition says where. A Collector on each node can send them for all containers`;
-    return [{ state: 'problem', says, mend: [await collectorCommand(context)] }];
+    const workloads = await silentWorkloads(context);
+    const whose =
+      workloads.length > 0
+        ? nameList(workloads)
+        : `some workloads of ClusterHealingPolicy ${names} (\`kubectl describe clusterhealingpolicy\` names them under TelemetryCovered)`;
+    return [await missingMemory(whose, context)];
   }
   return policies.some((each) => missingCount(each) === 0 && isEvaluated(each))
     ? [{ state: 'fine', says: 'no ClusterHealingPolicy is missing memory metrics' }]
@@ -84,10 +123,7 @@ const namespacedPolicyFindings = async (
   const absent = workloadsIn('Absent');
   const stale = workloadsIn('Stale');
   const findings: Finding[] = [];
-  if (absent.length > 0) {
-    const says = `no memory metrics were ever received from ${nameList(absent)}. A Collector on each node can send them for all containers`;
-    findings.push({ state: 'problem', says, mend: [await collectorCommand(context)] });
-  }
+  if (absent.length > 0) findings.push(await missingMemory(nameList(absent), context));
   if (stale.length > 0) {
     const says = `memory metrics are no longer received from ${nameList(stale)}. If a Collector sends them, check its logs`;
     const command = 'kubectl logs -n telemetry -l app.kubernetes.io/name=node-collector --tail=20';

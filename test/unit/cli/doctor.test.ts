@@ -159,6 +159,7 @@ describe('doctor', () => {
     ['False', 0, '✓ no ClusterHealingPolicy is missing memory metrics'],
     ['False', undefined, 'ClusterHealingPolicy for 3 minutes'],
     ['Unknown', 0, 'ClusterHealingPolicy for 3 minutes'],
+    ['Unknown', 0, 'starts again when the operator restarts'],
   ])(
     'hears a ClusterHealingPolicy whose coverage is %s: %s',
     async (status, namespacesMissingMemory, said) => {
@@ -168,6 +169,43 @@ describe('doctor', () => {
       const { out } = await say(transport, ['doctor'], { columns: null });
       expect(out).toContain(said);
       expect(out).not.toContain('no telemetry is expected');
+    },
+  );
+
+  it.each([true, false])(
+    'names the workloads without memory metrics, and what works with metrics-server: %s',
+    async (isServed) => {
+      const row = (name: string, state: string, total: number) => ({
+        workload: { namespace: 'shop', kind: 'Deployment', name },
+        signals: { resources: { state } },
+        triggers: { total },
+      });
+      const workloads = [
+        row('web', 'Absent', 1),
+        row('pay', 'Present', 1),
+        row('own', 'Absent', 0),
+      ];
+      const policy = { metadata: { name: 'all' }, status: { namespacesMissingMemory: 1 } };
+      const pod = {
+        metadata: { name: 'a', namespace: 'homeostat-system' },
+        status: { phase: 'Running' },
+      };
+      const transport = new CannedTransport(
+        [
+          { in: 'clusterhealingpolicies', object: policy },
+          { in: 'pods', object: pod },
+        ],
+        isServed ? [] : [{ path: /metrics\.k8s\.io/, code: 404, message: 'not found' }],
+      );
+      const forward = async () => ({ status: 200, body: JSON.stringify({ workloads }) });
+      Object.assign(transport, { forward });
+      const { code, out } = await say(transport, ['doctor', '-ojson']);
+      const found = (JSON.parse(out) as readonly Finding[]).find(({ mend }) =>
+        mend?.some((each) => each.includes('manifests collector')),
+      );
+      expect([code, found?.state]).toEqual([1, 'problem']);
+      expect(found?.says.match(/shop\/[\w/]+/g)).toEqual(['shop/Deployment/web']);
+      expect(found?.says.includes('metrics-server')).toBe(isServed);
     },
   );
 
