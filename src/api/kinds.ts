@@ -195,7 +195,8 @@ const healingAction = ({ actions }: PolicyChoices): Kind => ({
       name: 'Mode',
       type: 'string',
       jsonPath: '.spec.mode',
-      description: 'Whether the action is carried out or only a dry run.',
+      description:
+        'Mode of this action, not of its policy. Approve under a policy in Auto: its step asks, or `spec.approvalReason` says why.',
     },
     {
       name: 'Phase',

@@ -13,7 +13,7 @@ import { lengthText } from '../control/incidents/text/time.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import type { ApprovalRequest } from '../kubernetes/objects/approval-request.ts';
 import { textAt } from '../kubernetes/objects/raw-json.ts';
-import { handlingPolicy, type PolicyObjects } from './handling-policy.ts';
+import { handlingPolicy, type PolicyObjects, whyAutoAsks } from './handling-policy.ts';
 import type { Page } from './page.ts';
 import type { Asked } from './subcommand.ts';
 import { printSummary, withLog } from './summary.ts';
@@ -88,12 +88,15 @@ export const printOpenIncidents = (
   if (!isFull) page.line({ faint: 'For their causes and what to do: -o wide' });
 };
 
-/** Prints what each pending HealingAction would write, and its warnings. */
+/** Prints why each pending HealingAction asks in mode Auto, what it would write, and its warnings. */
 export const printWarnings = (
   page: Page,
   waiting: readonly KubeObject[],
+  objects: PolicyObjects,
   { program, now }: Pick<Asked, 'program' | 'now'>,
 ): void => {
+  for (const text of waiting.map((each) => whyAutoAsks(each, objects)).filter(Boolean))
+    page.beside(0, [], text);
   for (const action of waiting.flatMap(PARSERS.actions)) {
     const [request] = pendingRequests({ actions: [action], holds: [], groups: [] }, program, {
       nowMs: now,

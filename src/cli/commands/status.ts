@@ -170,8 +170,8 @@ export const status: Subcommand = {
             .toSorted((a, b) => dueMs(a) - dueMs(b))
             .map((each) => requestRow({ ...each, what: requestTitle(each, waiting) }, asked)),
         );
-        printWarnings(page, waiting, asked);
         const objects = { actions: history.items, policies: all, namespaces: namespaces.items };
+        printWarnings(page, waiting, objects, asked);
         printOpenIncidents(page, { open, isWide, ...objects }, asked);
         printStates(page, states, isWide);
         printEarlyLeaks(page, states, open, asked.program);

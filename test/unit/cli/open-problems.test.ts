@@ -62,6 +62,36 @@ describe.each(['status', 'why web'])('%s', (line) => {
   });
 });
 
+it.each([
+  ['Auto', undefined, 'may be page cache', /although ClusterHealingPolicy all .*SingleSource/],
+  ['Auto', 'Approve', undefined, /although ClusterHealingPolicy all .*step back sets/],
+  ['Approve', undefined, 'may be page cache', null],
+])(
+  '`status` explains a request in mode %s with a step in mode %s',
+  async (mode, own, why, said) => {
+    const policy = {
+      metadata: { name: 'all', uid: 'all' },
+      spec: { mode, actions: [{ name: 'back', mode: own }] },
+    };
+    const spec = {
+      ...records.healingAction.spec,
+      policyRef,
+      mode: 'Approve',
+      step: { index: 0, name: 'back', attempt: 1 },
+      approvalReason: why,
+      approvalCase: why && { reasons: ['SingleSource'], clauses: [{ text: why }] },
+    };
+    const out = await run('status', [
+      action(spec, { phase: 'AwaitingApproval', approval: { deadline: '2026-03-02T04:00:00Z' } }),
+      { in: 'clusterhealingpolicies', object: policy },
+      { in: 'namespaces', object: { metadata: { name: 'shop' } } },
+    ]);
+    expect(out).toContain('Waiting for approval');
+    if (said) expect(out).toMatch(said);
+    else expect(out).not.toContain('although');
+  },
+);
+
 describe('why', () => {
   it.each([
     ['leak', null, true],

@@ -39,7 +39,7 @@ spec:
         - name: Mode
           type: string
           jsonPath: .spec.mode
-          description: Whether the action is carried out or only a dry run.
+          description: "Mode of this action, not of its policy. Approve under a policy in Auto: its step asks, or `spec.approvalReason` says why."
         - name: Phase
           type: string
           jsonPath: .status.phase
