@@ -349,7 +349,7 @@ export const incidentStatusSchema = z.object({
     .describe('Where the problem shows now. `spec.subject` keeps where it first showed.'),
   needsCodeFixSince: timeSchema
     .optional()
-    .describe('When the problem first returned after Homeostat had cured it.'),
+    .describe('When the problem first returned after an action of Homeostat had helped.'),
   blockedUntil: timeSchema
     .optional()
     .describe('When the refusal in `reason` ends at the latest, if that is known.'),

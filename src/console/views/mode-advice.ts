@@ -95,7 +95,7 @@ const verdictOn = ({ mode, rows, waived }: Step, obstacle: string | undefined) =
   if (total === 0)
     return no(
       approved > 0 && helped > automatic
-        ? 'its fixes would have asked in mode Auto too, for the `approvalReason` of each request'
+        ? 'its fixes would have needed approval in mode Auto too, because none was known to be safe'
         : 'no approved fix has helped yet',
     );
   const record = `${good} of ${counted(total, 'action')} that Auto would run alone helped after approval`;

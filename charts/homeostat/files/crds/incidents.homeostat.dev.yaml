@@ -929,7 +929,7 @@ spec:
                   maxLength: 40
                   pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                   format: date-time
-                  description: When the problem first returned after Homeostat had cured it.
+                  description: When the problem first returned after an action of Homeostat had helped.
                 blockedUntil:
                   type: string
                   maxLength: 40

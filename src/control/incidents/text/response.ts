@@ -99,6 +99,17 @@ const isOnlyEvidence = (facts: IncidentFacts): boolean => {
   );
 };
 
+const ENDINGS: Readonly<Record<string, string>> = {
+  Succeeded: 'succeeded',
+  Failed: 'failed',
+  Inconclusive: 'is done, but it is not known whether it helped',
+  Undone: 'was undone',
+  Blocked: 'was blocked by a safety check',
+  Rejected: 'was rejected',
+  Expired: 'was not carried out, because its request expired',
+  Simulated: 'was only a dry run',
+};
+
 /** The message of the Incident, without what its cause says already. */
 const reasonText = (facts: IncidentFacts): string => {
   const { status, actions } = facts;
@@ -115,7 +126,7 @@ const reasonText = (facts: IncidentFacts): string => {
     reason !== 'Planned' &&
     OPEN_PHASES.some((phase) => phase === reason)
   )
-    return `the ${actionText(last)} has ended`;
+    return `the ${actionText(last)} ${ENDINGS[phaseOf(last)] ?? 'is no longer in progress'}`;
   if (quorum !== undefined) return quorum.progress ?? message;
   if (isOnlyEvidence(facts)) return '';
   if (reason === 'PartlyRecovered' && status.harm?.remaining)

@@ -87,7 +87,7 @@ export const timelineOf = (facts: IncidentFacts): readonly TimelineEntry[] => {
     [openedAt, 'Homeostat detected the problem'],
     ...ofKills(facts),
     ...actions.flatMap((each) => ofAction(each, facts)),
-    [status.needsCodeFixSince, 'The problem came back after Homeostat had cured it'],
+    [status.needsCodeFixSince, 'The problem came back after a fix by Homeostat'],
     [closedAt, stateText(status)],
   ];
   const entries = [

@@ -95,7 +95,7 @@ const codeStep = (facts: IncidentFacts): Step | null => {
     };
   if (facts.status.needsCodeFixSince !== undefined)
     return {
-      text: `the code needs a fix: the ${isLeak(facts) ? 'leak' : 'problem'} came back after Homeostat had cured it`,
+      text: `the code needs a fix: the ${isLeak(facts) ? 'leak' : 'problem'} came back, so Homeostat's action helped only for a while`,
     };
   return isLeak(facts) ? { text: 'look for the leak: a new pod only gains time' } : null;
 };

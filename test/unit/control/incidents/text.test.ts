@@ -122,6 +122,27 @@ it.each([
   },
 );
 
+it.each([
+  ['Succeeded', 'succeeded'],
+  ['Failed', 'failed'],
+  ['Rejected', 'was rejected'],
+])('says how an action has ended before its Incident has followed: %s', (phase, said) => {
+  const restart = {
+    metadata: { name: 'restart-1', namespace: 'shop', uid: 'u', creationTimestamp: at(98) },
+    spec: SPEC,
+    status: { phase },
+  } as HealingAction;
+  const { response } = read(leak({ state: 'Mitigating', reason: 'Settling' }, [restart]), 101);
+  expect(response).toContain(`pod ${SPEC.target.name} ${said}`);
+});
+
+it('says that an action helped only for a while if the leak came back', () => {
+  const occurrences = { ...COUNTS, oomKills: 1, lastSeenAt: at(100) };
+  const facts = leak({ needsCodeFixSince: at(90), occurrences });
+  expect(read(facts, 101).todo).toContain('helped only for a while');
+  expect(timelineOf(facts).map(({ atMs }) => atMs)).toContain(Date.parse(at(90)));
+});
+
 it('says when a refusal ends, and when a replacement came after the kill', () => {
   const late = { replacements: 1, replacementsAfterKill: 1, oomKills: 1, lastSeenAt: at(100) };
   const facts = leak({

@@ -194,7 +194,7 @@ export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult 
   }
   const lasts =
     leftMs !== null && Number.isFinite(leftMs) ? `, enough for ${humanDuration(leftMs)}` : '';
-  const compared = `${wholeMib(headroom.now)} of memory left${lasts}; the old pod started with ${wholeMib(headroom.before)} left`;
+  const compared = `${wholeMib(headroom.now)} of memory left below its limit${lasts}; before its memory grew, the old pod had ${wholeMib(headroom.before)} left`;
   return headroom.now + headroom.leakedAgain >= MIN_HEADROOM * headroom.before
     ? end('Succeeded', 'Effective', `the new pod stayed Ready and has ${compared}`, leftMs)
     : end('Failed', 'Ineffective', `the replacement has only ${compared}`, leftMs);
