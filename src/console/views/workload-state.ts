@@ -223,7 +223,7 @@ export const isSeenByClients = ({ isBackend, signals }: WatchedCoverage): boolea
   isBackend === true && Object.values(signals).every(({ newestMs }) => newestMs === null);
 
 /** Memory that is evaluated although the workload has never sent any can only come from metrics-server. */
-export const hasOnlyMetricsServer = ({ lacksRss, signals }: WatchedCoverage): boolean =>
+const hasOnlyMetricsServer = ({ lacksRss, signals }: WatchedCoverage): boolean =>
   lacksRss === true && signals.resources.newestMs === null;
 
 const silenceText = (coverage: WatchedCoverage): string => {
