@@ -8,6 +8,7 @@
 import type { ContainerDecision } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
+import type { TroublesOf } from '../../base/domain/diagnosis/clue.ts';
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import type { MonoMs } from '../../base/domain/runtime/clock.ts';
 import type { NamespaceQueue } from '../../base/domain/runtime/namespace-queue.ts';
@@ -17,6 +18,7 @@ import { mergedInto } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
 import type { HealingParts } from './controller.ts';
 import { Investigator } from './detect/investigate/investigator.ts';
+import { Troubles } from './detect/investigate/troubles.ts';
 import { withCorroboratedShifts } from './detect/stopped-responses/corroboration.ts';
 import { firingSymptoms } from './detect/symptoms.ts';
 import { isAboutToResolve, newOccurrenceOf, type Update } from './diagnose/grouping/update.ts';
@@ -44,6 +46,7 @@ export class RootCauseController {
 
   // The stages.
   readonly #investigator: Investigator;
+  readonly #troubles: Troubles;
   readonly #diagnosis: DiagnosisPass;
   readonly #proposals: Proposals;
   readonly #reporter: IncidentReporter;
@@ -61,6 +64,7 @@ export class RootCauseController {
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
     const crashLogs = new CrashLogs(ports);
     this.#investigator = new Investigator(ports, (uid) => crashLogs.lineWithData(uid));
+    this.#troubles = new Troubles(ports);
     const { cluesOf } = this.#investigator;
     this.#diagnosis = new DiagnosisPass(ports, options, { ...parts, cluesOf });
     this.#proposals = new Proposals(ports, options, parts.versions);
@@ -103,6 +107,7 @@ export class RootCauseController {
     // Detect. The investigator reads logs and probes in the background.
     const firing = firingSymptoms(this.#parts.evidenceStore, watched);
     this.#investigator.follow(firing);
+    this.#troubles.follow(firing);
     const symptoms = withCorroboratedShifts(firing, this.#ports.state, this.#investigator.cluesOf);
 
     // Diagnose, part 1: group the symptoms into Incidents.
@@ -230,6 +235,8 @@ export class RootCauseController {
 
   readonly cluesOf: Investigator['cluesOf'] = (workload, onsetMs) =>
     this.#investigator.cluesOf(workload, onsetMs);
+
+  readonly troublesOf: TroublesOf = (workload, onsetMs) => this.#troubles.of(workload, onsetMs);
 
   findingsOf(namespace: string, name: string): Findings | undefined {
     const incidents = this.#ports.state.incidents(namespace);

@@ -167,6 +167,9 @@ export class Loop {
   readonly cluesOf: RootCauseController['cluesOf'] = (workload, onsetMs) =>
     this.#causes.cluesOf(workload, onsetMs);
 
+  readonly troublesOf: RootCauseController['troublesOf'] = (workload, onsetMs) =>
+    this.#causes.troublesOf(workload, onsetMs);
+
   readonly diagnosesIn = (namespace: string) =>
     this.#ports.state
       .incidents(namespace)

@@ -223,9 +223,12 @@ describe('a pod beside its spare', () => {
 });
 
 describe('growth beside a backend', () => {
+  const ALONE = { replicas: 1, approves: false };
+  const UNBOUNDED = [{ name: 'more', resize: { byPercent: 100 } }];
+
   it.each([
     { backend: 'sink', evictions: 0, reasons: ['DataAtRisk'], steps: [] },
-    { backend: 'sink', evictions: 0, reasons: ['DataAtRisk', 'OtherCause'], steps: ROOM.steps },
+    { backend: 'sink', evictions: 0, reasons: ['DataAtRisk', 'OtherCause'], steps: UNBOUNDED },
     { backend: 'other', evictions: 1, reasons: [], steps: [] },
   ])(
     'asks only if its own is down, when $backend is',
@@ -243,6 +246,29 @@ describe('growth beside a backend', () => {
       stage.cluster.edit(backend, { replicas: 0 }, 'kubectl-scale');
       expect(await until(450)).toMatchObject({ evictions });
       expect(reasonsOf(stage).sort()).toEqual(reasons);
+    },
+  );
+
+  it('gives room without approval, since the node bounds that, and asks for the restart', async () => {
+    const { stage, until } = await leakStage({ ...ROOM, ...ALONE, others: ['sink'] });
+    stage.cluster.edit('sink', { replicas: 0 }, 'kubectl-scale');
+    expect(await until(600)).toEqual({ evictions: 0, requests: 1, kills: 0 });
+    expect(reasonsOf(stage)).toEqual(['DataAtRisk']);
+  });
+
+  it.each([
+    { when: 'as the growth began', stopsS: 0, growsS: 0, evictions: 0, reasons: ['DataAtRisk'] },
+    { when: 'long before it', stopsS: 0, growsS: 2_400, evictions: 1, reasons: [] },
+    { when: 'near its end', stopsS: 340, growsS: 0, evictions: 1, reasons: [] },
+  ])(
+    'has $evictions evictions without known backends if a neighbor stopped $when',
+    async ({ stopsS, growsS, evictions, reasons }) => {
+      const shareAt = (ageS: number) => 0.2 + Math.max(0, ageS - growsS) / 600;
+      const { stage, until } = await leakStage({ ...ALONE, shareAt, others: ['sink'] });
+      if (stopsS > 0) await until(stopsS);
+      stage.cluster.edit('sink', { replicas: 0 }, 'kubectl-scale');
+      expect(await until(growsS + 450)).toMatchObject({ evictions });
+      expect(reasonsOf(stage)).toEqual(reasons);
     },
   );
 });

@@ -219,11 +219,27 @@ describe('the oracles catch', () => {
   });
 });
 
-it('asks before it touches a buffer whose backend is down in its spans alone', async () => {
-  const own = { backend: 'postgres', telemetry: 'traces', rps: 2 } as const;
-  const episode = episodeOf([eventOf('buffer-fills', '', 1.3, 600)], own);
-  const run = await examine({ ...episode, memory: 'leak', sampled: 1, approverS: null });
-  const { actions, resizes, requests } = run.recorder;
-  expect([actions.length, resizes.size], storyOf(run)).toEqual([0, 0]);
-  expect(requests.size).toBeGreaterThan(0);
+describe('a backend outside the cluster that is down', () => {
+  const play = (events: Event[], telemetry: Service['telemetry']) => {
+    const episode = episodeOf(events, { backend: 'postgres', telemetry, rps: 2, replicas: 2 });
+    return examine({ ...episode, seconds: 1_100, memory: 'leak', sampled: 1, approverS: null });
+  };
+
+  it.each([
+    ['traces', 'it cannot reach postgres.example.com'],
+    ['prometheus', 'its requests fail'],
+    ['ingress', 'its requests fail'],
+  ] as const)('gives a buffer room, and asks before its restart, with %s', async (source, sign) => {
+    const run = await play([eventOf('buffer-fills', '', 1.3, 600)], source);
+    const { removed, resizes } = run.recorder;
+    expect([removed.size, run.world.kills.length, resizes.size], storyOf(run)).toEqual([0, 0, 2]);
+    expect(storyOf(run)).toContain(`grows while ${sign}`);
+  });
+
+  it('does not hold back the restart of a leak that is much older', async () => {
+    const outage = { ...eventOf('buffer-fills', '', 0.3, 300), atS: 860 };
+    const run = await play([eventOf('leak', 'linear', 600), outage], 'prometheus');
+    expect(storyOf(run)).toContain('ErrorRate');
+    expect([run.recorder.removed.size, run.world.kills.length], storyOf(run)).toEqual([1, 0]);
+  });
 });

@@ -226,3 +226,17 @@ export interface Investigation {
 
 /** Returns what is known now, and starts the reads that are due. Call it in each pass while a symptom fires. */
 export type CluesOf = (workload: WorkloadRef, onsetMs: UnixMs) => Investigation;
+
+/** An indirect sign that a backend is down: a failure of its client, or the outage of a workload that may be one. */
+export interface Trouble {
+  readonly type: 'RequestsFail' | 'NotReady' | 'Down';
+  /** The client. For `Down`, the possible backend. */
+  readonly workload: WorkloadRef;
+  readonly sinceMs: UnixMs;
+  /** It is known to have lasted until this time. */
+  readonly untilMs: UnixMs;
+  /** It has ended within the last minutes. */
+  readonly isOver: boolean;
+}
+
+export type TroublesOf = (workload: WorkloadRef, onsetMs: UnixMs) => readonly Trouble[];

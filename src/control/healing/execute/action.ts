@@ -110,8 +110,8 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly cpu?: readonly CpuReading[];
   /** The recent OOM kills of the affected container, in any pod of the workload. */
   readonly oomKills?: readonly OomKill[];
-  /** For the restart or the resize of a growing pod: the names of the backends that its workload cannot reach. */
-  readonly unreachableBackends?: readonly string[];
+  /** For the restart or the resize of a growing pod: why its memory may be a buffer, as in "grows while …". */
+  readonly signOfBuffer?: string | undefined;
   /** Name of the affected container. */
   readonly container: string;
   readonly workload: WorkloadFacts;

@@ -13,7 +13,7 @@ import type { ApiReply, ClusterPort, Leadership } from '../../../base/domain/clu
 import type { GroupLookup } from '../../../base/domain/cluster/group-standing.ts';
 import type { NamespaceSettings } from '../../../base/domain/cluster/marks.ts';
 import type { Cause } from '../../../base/domain/diagnosis/cause.ts';
-import type { CluesOf } from '../../../base/domain/diagnosis/clue.ts';
+import type { CluesOf, TroublesOf } from '../../../base/domain/diagnosis/clue.ts';
 import type { Evidence, TriggerRef } from '../../../base/domain/evidence/evidence.ts';
 import type { Analysis } from '../../../base/domain/messages/analysis.ts';
 import type { Clock, UnixMs } from '../../../base/domain/runtime/clock.ts';
@@ -90,6 +90,8 @@ export interface ExecutionPorts {
   readonly findingsOf?: (namespace: string, incident: string) => Findings | undefined;
   /** What the logs and the backends of a workload show. Without it, no growth of memory is taken for a buffer. */
   readonly cluesOf?: CluesOf;
+  /** Without it, growth is taken for a buffer only if a clue or a span names the backend. */
+  readonly troublesOf?: TroublesOf;
   /** The reported causes of the unresolved Incidents of a namespace. */
   readonly diagnosesIn?: (namespace: string) => readonly NonNullable<Findings['reportedCause']>[];
   /** The uids of the workloads whose problems an Incident lists. */

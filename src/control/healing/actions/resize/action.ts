@@ -11,7 +11,7 @@ import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { growingBuffer } from '../../execute/shared/buffer.ts';
-import { boundReads } from './bounds.ts';
+import { boundReads, isBounded } from './bounds.ts';
 import { guards } from './guards.ts';
 import { settleResize, verifyResize } from './outcome.ts';
 import { preconditions } from './preconditions.ts';
@@ -45,7 +45,7 @@ export const resize: Action<'resize', ResizeParams> = {
   requires: { resource: 'pods/resize', kubernetes: '1.33' },
   guards,
   preconditions,
-  whyAsk: (facts) => [because('OtherCause', growingBuffer(facts))],
+  whyAsk: (facts) => (isBounded(facts.params) ? [] : [because('OtherCause', growingBuffer(facts))]),
   predict: (facts) => {
     const { peers, target, workload } = facts;
     const after = peers.map((pod) => (pod.uid === target.uid ? withRaisedLimit(pod, facts) : pod));

@@ -166,7 +166,7 @@ const stateOf = (ready: number, desired: number): DependencyClue['state'] => {
 };
 
 /** Describes the state of a backend's workload, and whether it was restarted or changed around the onset. */
-export const healthOf = ({ state, peers, onsetMs }: Inquiry, server: Consumer) => {
+export const healthOf = ({ state, peers, onsetMs }: Omit<Inquiry, 'reader'>, server: Consumer) => {
   const { workload, pods } = server;
   const live = pods.map(({ facts }) => facts).filter((each) => !hasEnded(each));
   const ready = live.filter((each) => each.ready).length;

@@ -207,11 +207,16 @@ export class Peers {
     return /[a-z]$/.test(host) && this.resolve(host)[0]?.state === 'Outside';
   }
 
+  /** Lists the workloads that have a Service, and are not in front of the client. */
+  callableBy(client: Consumer): readonly Consumer[] {
+    return this.#deeper(client, Math.max(DEPTH.service, this.#role(client).depth));
+  }
+
   /** Finds the workloads that read one of the client's Secrets or belong to its release, and are not in front of it. */
   sharing(client: Consumer): readonly Link[] {
-    const { sharables, depth } = this.#role(client);
+    const { sharables } = this.#role(client);
     if (sharables.size === 0) return [];
-    const behind = this.#deeper(client, Math.max(DEPTH.service, depth));
+    const behind = this.callableBy(client);
     return [...sharables].flatMap(([key, source]) => {
       const all = behind.filter((each) => this.#role(each).sharables.has(key));
       // If many workloads share it, only the data stores among them are likely backends.

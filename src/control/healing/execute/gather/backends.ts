@@ -1,32 +1,64 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the backends that a leaking workload cannot reach, from its settings, its logs, its spans and their pods. */
+/**
+ * Finds out whether a backend of a leaking workload may be down. Its settings, its logs and its spans can name one.
+ * Otherwise its own failures count, or an outage in its namespace.
+ */
 
 import { isReplacement, isStopgap } from '../../../../base/domain/actions/action-traits.ts';
 import { isLeakPlan, type Plan } from '../../../../base/domain/actions/healing.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
-import { unreachableIn, unreachableInSpans } from '../../diagnose/leaks/unreachable-backends.ts';
+import {
+  cameWithGrowth,
+  growthDuring,
+  namesAsBackend,
+  namesBackend,
+  unreachableIn,
+  unreachableInSpans,
+} from '../../diagnose/leaks/unreachable-backends.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 
-/** The kill may be near, so a node that does not return its logs delays the action only this long. */
+/** The kill may be near, so nodes that do not return their logs delay the action only this long. */
 const WAIT = { stepMs: 100, steps: 30 } as const;
 const MAX_NAMES = 3;
 
-export const gatherUnreachableBackends = async (
-  { cluesOf, clock, analysis }: Pick<ExecutionPorts, 'cluesOf' | 'clock' | 'analysis'>,
+/** Returns what the memory does, as in "grows while it cannot reach db"; `undefined` if nothing suggests a buffer. */
+export const gatherSignOfBuffer = async (
+  ports: Pick<ExecutionPorts, 'cluesOf' | 'troublesOf' | 'clock' | 'analysis'>,
   plan: Plan,
-): Promise<readonly string[]> => {
+): Promise<string | undefined> => {
+  const { cluesOf, troublesOf, clock, analysis } = ports;
   const { action } = plan.step;
   const treatsMemory = isLeakPlan(plan) && (isReplacement(action) || isStopgap(action));
-  if (cluesOf === undefined || !treatsMemory) return [];
-  const { workload } = plan.target;
-  const onsetMs = beganAtMs(plan.diagnosis.evidence);
-  for (let step = 0; step < WAIT.steps && cluesOf(workload, onsetMs).isPending; step += 1)
-    await clock.sleep(WAIT.stepMs);
-  const own = cluesOf(workload, onsetMs).clues.filter((each) => each.workload.uid === workload.uid);
+  if (cluesOf === undefined || !treatsMemory) return undefined;
+  const [{ workload }, { evidence }] = [plan.target, plan.diagnosis];
+  const onsetMs = beganAtMs(evidence);
+  let steps = 0;
+  const ownCluesOf = async (subject: WorkloadRef) => {
+    for (; steps < WAIT.steps && cluesOf(subject, onsetMs).isPending; steps += 1)
+      await clock.sleep(WAIT.stepMs);
+    return cluesOf(subject, onsetMs).clues.filter((each) => each.workload.uid === subject.uid);
+  };
+
+  const own = await ownCluesOf(workload);
   // If the analysis does not answer, the action lacks its evidence too, and is refused for that.
   const ranking = await analysis
     .query({ kind: 'disturbances', nowMs: clock.wallMs() })
     .catch(() => null);
   const called = ranking?.disturbances.flatMap((each) => unreachableInSpans(each, workload)) ?? [];
-  return [...new Set([...own.flatMap(unreachableIn), ...called])].slice(0, MAX_NAMES);
+  const names = [...new Set([...own.flatMap(unreachableIn), ...called])].slice(0, MAX_NAMES);
+  if (names.length > 0) return `grows while it cannot reach ${names.join(' and ')}`;
+
+  const mayBeBackend = async (other: WorkloadRef): Promise<boolean> => {
+    if (own.some((each) => namesAsBackend(each, other))) return true;
+    if (own.some(namesBackend)) return false;
+    // If its settings name the workload, the calls go the other way.
+    return !(await ownCluesOf(other)).some((each) => namesAsBackend(each, workload));
+  };
+  for (const trouble of troublesOf?.(workload, onsetMs) ?? []) {
+    if (!cameWithGrowth(trouble, evidence, clock.wallMs())) continue;
+    if (trouble.type !== 'Down' || (await mayBeBackend(trouble.workload)))
+      return growthDuring(trouble);
+  }
+  return undefined;
 };

@@ -54,7 +54,7 @@ import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
 import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
 import { gatherApproval } from './approval.ts';
-import { gatherUnreachableBackends } from './backends.ts';
+import { gatherSignOfBuffer } from './backends.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
@@ -393,7 +393,7 @@ const gatherOne = async (
 ): Promise<GatheredPlan> => {
   const { plan, recordName, action } = request;
   // This may wait for logs, so it comes before the facts that must be fresh.
-  const unreachableBackends = await gatherUnreachableBackends(ports, plan);
+  const signOfBuffer = await gatherSignOfBuffer(ports, plan);
   const [{ rawTarget, surroundings, records, ...read }, revertFacts] = await Promise.all([
     readAll(request, ports, options),
     action?.withValues && readRevertFacts(ports, options, request),
@@ -405,7 +405,7 @@ const gatherOne = async (
   const common = gatherActionFacts(request, { ...read, rawTarget, surroundings, records, nowMs });
   const context = {
     argocd: options.argocd,
-    unreachableBackends,
+    signOfBuffer,
     // Prefer the group that the guard `quorum` sees. If that is unknown, the guard refuses anyway.
     isQuorumGroup:
       (read.invariantInputs.kind === 'known'

@@ -2,10 +2,10 @@
 /** Memory that grows while a backend is down may be data that waits to be sent. Each check says why an action asks. */
 import type { ActionFacts } from '../action.ts';
 
-const asBuffer = ({ unreachableBackends = [], target }: ActionFacts, risk: string) =>
-  unreachableBackends.length === 0
+const asBuffer = ({ signOfBuffer, target }: ActionFacts, risk: string) =>
+  signOfBuffer === undefined
     ? null
-    : `the memory of pod ${target.name} grows while it cannot reach ${unreachableBackends.join(' and ')}, so it may be a buffer of unsent data. ${risk}`;
+    : `the memory of pod ${target.name} ${signOfBuffer}, so it may be a buffer of unsent data. ${risk}`;
 
 export const bufferAtRisk = (facts: ActionFacts): string | null =>
   asBuffer(
@@ -13,7 +13,7 @@ export const bufferAtRisk = (facts: ActionFacts): string | null =>
     'A restart loses that data, as an OOM kill would, and a higher limit keeps it: restore the backend first if you can',
   );
 
-/** All clients of a backend grow at once and without end, which is not known to be safe for their nodes. */
+/** All clients of a backend grow at once and without end, so a resize that does not count their nodes' memory asks. */
 export const growingBuffer = (facts: ActionFacts): string | null =>
   asBuffer(
     facts,
