@@ -104,47 +104,39 @@ const mayBeUnreported = (suspected: SuspectedRelease, leading: readonly Finding[
   return waitsForCalls || neighbors.some(({ isCalled }) => isCalled === 'unknown');
 };
 
-/** Whether a new pod has served enough requests to show the fault. */
-const hasServedEnough = ({ facts, comparison }: SuspectedRelease, podUid: string): boolean =>
-  (facts.requests?.pods.get(podUid)?.calls ?? 0) * comparison.share >= EXPECTED;
-
-const isContrastOfRequests = ({ kind, fault }: Comparison): boolean =>
-  KINDS[kind] === 'Contrast' && fault !== 'crashes';
+/** An ingress does not count by pod, so it makes no difference to its counts which pods exist. */
+const wasPodDeletedSince = ({ facts, comparison }: SuspectedRelease): boolean =>
+  !facts.isCountedByIngress &&
+  facts.history.losses.some(
+    ({ how, template, atMs }) =>
+      how === 'Removed' && template === facts.rollout.template && atMs >= comparison.fromMs,
+  );
 
 /**
- * Whether every new pod that showed the fault has been deleted. The checks for one bad pod or node need those pods, so
- * the contrast counts again only when their replacements show it.
+ * Says why a contrast of requests may come from one node or pod; `null` if it does not. While the new pods serve on one
+ * node only, a pod that is starting on another will show. That wait ends, unless pods were deleted: the contrast may then
+ * be theirs, and the pods that exist now must show it themselves.
  */
-const restsOnDeletedPods = (suspected: SuspectedRelease): boolean => {
-  const { containers, history, rollout } = suspected.facts;
-  const wasDeleted = history.losses.some(
-    ({ how, template, podUid }) =>
-      how === 'Removed' && template === rollout.template && hasServedEnough(suspected, podUid),
-  );
-  return (
-    isContrastOfRequests(suspected.comparison) &&
-    wasDeleted &&
-    !containers.some(({ ref }) => hasServedEnough(suspected, ref.pod.uid))
-  );
-};
-
-/** While the new pods serve on one node only, that node may be at fault. A pod that is starting on another will show. */
-const awaitsSecondNode = (suspected: SuspectedRelease): boolean => {
+const whyOnlyInOnePlace = (suspected: SuspectedRelease): string | null => {
   const { facts, comparison } = suspected;
   const { containers, rollout, history, nowMs } = facts;
+  if (KINDS[comparison.kind] !== 'Contrast' || comparison.fault === 'crashes') return null;
   const own = containers.filter(({ templateHash }) => templateHash === rollout.template);
   const nodesOf = (pods: typeof own) =>
     new Set(pods.flatMap(({ ref }) => history.nodeOf(ref.pod.uid) ?? []));
-  const served = own.filter(({ ref }) => hasServedEnough(suspected, ref.pod.uid));
+  const served = own.filter(
+    ({ ref }) => (facts.requests?.pods.get(ref.pod.uid)?.calls ?? 0) * comparison.share >= EXPECTED,
+  );
   const coming = own.filter(
     ({ podReady, podTrouble }) => podReady || podTrouble?.state === 'Starting',
   );
-  return (
-    isContrastOfRequests(comparison) &&
-    nowMs - comparison.fromMs < PENDING_MS &&
-    nodesOf(served).size < 2 &&
-    nodesOf(coming).size > 1
-  );
+  const wasDeleted = wasPodDeletedSince(suspected);
+  if (wasDeleted && served.length === 0)
+    return 'pods have been deleted since, and the present ones have served too few requests';
+  const waits = wasDeleted || nowMs - comparison.fromMs < PENDING_MS;
+  return waits && nodesOf(served).size < 2 && nodesOf(coming).size > 1
+    ? 'so far on one node only'
+    : null;
 };
 
 /** The alarm fires early for a new release, which must not make its undo automatic in more cases. */
@@ -290,8 +282,8 @@ export const releaseEvidence = (
     text: `${found.text}, but ${why}`,
   });
   if (mayBeWarmUp(suspected)) return doubted('so far only for some seconds');
-  if (restsOnDeletedPods(suspected)) return doubted('only in pods that have been deleted since');
-  if (awaitsSecondNode(suspected)) return doubted('so far on one node only');
+  const onePlace = whyOnlyInOnePlace(suspected);
+  if (onePlace !== null) return doubted(onePlace);
   const isOverdue = comparison.kind === 'pending' && facts.nowMs - comparison.fromMs >= PENDING_MS;
   return { ...found, kind: isOverdue ? 'None' : KINDS[comparison.kind] };
 };
