@@ -40,6 +40,8 @@ export interface Arrival {
   readonly lastStartedMs: UnixMs;
   /** The shortest time from the start of a container until its pod was Ready. */
   readonly startMs: number;
+  /** The longest that a pod had run without an exit when it was deleted, other than by a rollout. */
+  readonly deletedAfterMs?: number;
 }
 
 interface Pod {
@@ -182,8 +184,17 @@ export class PodHistory {
     const isPrevious = template !== (current ?? template);
     if (isPrevious && template !== '') this.previousServedMs = nowMs;
     if (how === 'Removed' && isPrevious) return;
+    if (how === 'Removed') this.#noteDeletion(template, containers, nowMs);
     const loss = { podUid: was.ref.pod.uid, template, nodeName, atMs: nowMs, how };
     this.losses = [...this.losses, loss].slice(-KEPT.losses);
+  }
+
+  #noteDeletion(template: string, containers: readonly ContainerFacts[], nowMs: UnixMs): void {
+    const known = this.arrivals.get(template);
+    if (known === undefined) return;
+    const ranMs = nowMs - Math.max(...containers.map(({ startedAtMs }) => startedAtMs ?? nowMs));
+    const deletedAfterMs = Math.max(ranMs, known.deletedAfterMs ?? 0);
+    this.arrivals.set(template, { ...known, deletedAfterMs });
   }
 
   #arrive(
@@ -193,6 +204,7 @@ export class PodHistory {
     const readyMs = readyAfterMs === undefined ? nowMs : podCreatedAtMs + readyAfterMs;
     const known = this.arrivals.get(templateHash);
     this.arrivals.set(templateHash, {
+      ...known,
       firstReadyMs: Math.min(readyMs, known?.firstReadyMs ?? Infinity),
       lastStartedMs: Math.max(startedAtMs ?? 0, known?.lastStartedMs ?? 0),
       startMs: Math.min(readyMs - (startedAtMs ?? podCreatedAtMs), known?.startMs ?? Infinity),

@@ -135,6 +135,13 @@ const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
         `new pods exit before they are Ready, but so did ${recovered.ref.pod.name}, which has kept running since`,
       )
     );
+  // A deleted pod refutes that every run is short, just as one that still runs.
+  const deletedAfterMs = history.arrivals.get(rollout.template)?.deletedAfterMs ?? 0;
+  if (deletedAfterMs > longestMs)
+    return found(
+      'unclear',
+      `new pods crash, but one of the same release ran for ${seconds(deletedAfterMs)} until it was deleted`,
+    );
   // Exits while a pod waited to start do not make the end of its first real run a repeated crash.
   const ranMs = Math.max(first.lengthMs, firstServingRun(runs)?.lengthMs ?? 0);
   if (ranMs > Math.min(longestMs, FIRST_RUN_MS))

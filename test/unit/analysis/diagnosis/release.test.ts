@@ -134,6 +134,12 @@ describe('a release whose pods crash', () => {
     expect(verdictOn(single().run(60).crash('c', 3))).toBe('None');
   });
 
+  it('is not blamed if a pod ran much longer until it was deleted', () => {
+    const verdictAfter = (seconds: number) =>
+      verdictOn(single().run(seconds).remove('c').run(200).put('d', V2).run(5).crash('d', 3));
+    expect([verdictAfter(5), verdictAfter(240)]).toEqual(['Contrast', 'None']);
+  });
+
   it('is blamed if the previous pods exited only at their start, and have run since', () => {
     const web = settled('RolloutRegression').put('e').run(5).crash('e', 3).run(180);
     web.put('c', V2).remove('a', 'b', 'e');
