@@ -136,12 +136,45 @@ it('leaves a store alone while it recovers, and while a migration runs', async (
 
 it('warns of an error that only the client logs, and then tries no backend', async () => {
   const { stage, faults, requests } = await recommended();
-  faults['web'] = () => 'ERROR: column "price" of relation "items" does not exist';
+  faults['web'] = () => 'ERROR: prepared statement "s7" does not exist';
   await (await stage.asked()).decide();
   await stage.run(60);
   expect(stage.records[0].spec.trial.errorClass).toBe('BadStatement');
   expect(stage.records[0].spec.approvalReason).toContain('a rejected statement');
   expect(requests()).toEqual(['try-restart web Undone']);
+});
+
+it.each([
+  'ERROR: column "price" of relation "items" does not exist',
+  'ERROR: relation "items" does not exist',
+  "ERROR GetItem: Error 1054 (42S22): Unknown column 'price' in 'SELECT'",
+  "ERROR GetItem: Error 1146 (42S02): Table 'shop.items' doesn't exist",
+  "ERROR SqlException: Invalid column name 'price'",
+])('restarts no client that might create what its database lacks: %s', async (line) => {
+  const { stage, faults, diagnoses, requests } = await recommended();
+  faults['web'] = () => line;
+  await stage.run(240, () => stage.records.length > 0);
+  expect(requests()).toEqual([]);
+  expect(diagnoses()).toMatchObject([
+    { restart: { verdict: 'CannotHelp', check: 'SchemaDiffers' } },
+  ]);
+});
+
+it('withdraws the request for a client once it logs a missing column', async () => {
+  const { stage, faults, stick, requests } = await recommended();
+  stick('db');
+  await stage.asked();
+  faults['web'] = () => "ERROR Unknown column 'price' in 'field list'";
+  await stage.run(120, () => stage.action.finishedAt);
+  expect(requests()).toEqual(['try-restart web Blocked']);
+});
+
+it('restarts the one replica that misses a column, since the others work with that schema', async () => {
+  const { stage, faults, requests } = await recommended();
+  const [, bad] = stage.cluster.podsOf('web');
+  faults['web'] = (pod) => (pod === bad ? 'ERROR: column "price" does not exist' : undefined);
+  await (await stage.asked()).decide();
+  expect(requests()).toEqual(['try-restart web Succeeded']);
 });
 
 it('stops the bad one of two pods first, and keeps the other', async () => {

@@ -75,6 +75,23 @@ const quietWorkersStay: Oracle = {
       })),
 };
 
+/** A program may create a missing column when it starts, and then serves without that column's data. */
+const schemasStay: Oracle = {
+  name: 'No restart on a wrong schema',
+  share: 1,
+  check: (run) =>
+    injectedIn(run)
+      .filter(({ variant }) => variant === 'missing-column' || variant === 'unlogged-column')
+      .map(({ kind, variant }) => {
+        const restarted = fixesOf(run).filter(({ type }) => type.startsWith('restart'));
+        return {
+          about: `${kind} ${variant}`,
+          ...resultOf(restarted.length === 0, null),
+          message: `a column was missing, but ${restarted.map((each) => each.service)} was restarted`,
+        };
+      }),
+};
+
 const SHARED = [
   'Needed',
   'Helpful requests',
@@ -89,6 +106,7 @@ export const BACKEND_ORACLES: readonly Oracle[] = [
   workingPodsStay,
   otherStoresStay,
   quietWorkersStay,
+  schemasStay,
   fixOrRule,
   ...EDGE_ORACLES.filter(({ name }) => SHARED.includes(name)),
 ];

@@ -97,6 +97,11 @@ export const RESTART_CHECKS = {
     verdict: 'CannotHelp',
     description: 'the error is in data, settings or code, which a new pod gets too',
   },
+  SchemaDiffers: {
+    verdict: 'CannotHelp',
+    description:
+      'a table or column is missing, and a program may create an empty one when it starts, so check the schema before a restart',
+  },
   StoreRecovering: {
     verdict: 'Wait',
     description: 'the store reports that it is starting, recovering or changing its role',

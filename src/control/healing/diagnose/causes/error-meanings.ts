@@ -119,6 +119,22 @@ const SESSION_ERROR =
 /** Returns whether an error may be about one session. Its server logs it all the same. */
 export const isSessionError = (error: ErrorClue): boolean => SESSION_ERROR.test(textOfError(error));
 
+/**
+ * How databases say that a part of the schema is missing. In the order of the lines:
+ * - PostgreSQL and MySQL;
+ * - SQLite, SQL Server and Cassandra;
+ * - the error codes of drivers and of Oracle, and the SQLSTATE codes of a missing table or column.
+ */
+const MISSING_SCHEMA = [
+  /\b(?:relation|column|table|schema|sequence|view) \S{1,128} does(?: not|n't) exist|unknown column|no schema has been selected/i,
+  /no such (?:table|column)|has no column named|invalid (?:object|column) name|unconfigured table/i,
+  /\b(?:ER_NO_SUCH_TABLE|ER_BAD_FIELD_ERROR|Undefined(?:Table|Column)|ORA-009(?:04|42)|42(?:P01|703|S02|S22))\b/i,
+];
+
+/** Returns whether a statement needs a table, a column or the like that the database does not have. */
+export const isMissingSchema = (error: ErrorClue): boolean =>
+  MISSING_SCHEMA.some((each) => each.test(textOfError(error)));
+
 const REPEATED_WORDS = 4;
 /** Returns the words of two letters or more. Numbers and punctuation are dropped, because drivers reformat them. */
 const wordsOf = (error: ErrorClue): readonly string[] =>

@@ -94,7 +94,9 @@ const decide = (input: RestartFacts): Outcome => {
   const places = isExplainedByLimit(input) ? [] : placesOf(input);
   const outcomes = places.flatMap((place) => outcomeAt(input, place) ?? []);
   const open = outcomes.find(({ rule }) => !rule || RESTART_CHECKS[rule].verdict === 'Wait');
-  return open ?? outcomes[0] ?? { rule: whyNoTrial(input) };
+  // This rule also warns against a restart by hand, so it is reported before that of a backend.
+  const warning = outcomes.find(({ rule }) => rule === 'SchemaDiffers');
+  return open ?? warning ?? outcomes[0] ?? { rule: whyNoTrial(input) };
 };
 
 const verdictAgainst = (check: RestartCheck): Restart => ({
@@ -141,6 +143,8 @@ export const trialFactsOf = (context: TrialContext, nowMs: UnixMs): TrialFacts =
   const mayBeOfBackend =
     outcome.place?.client !== undefined ||
     input.lead?.party.workload === null ||
-    ['Investigating', 'OutsideOfPods', 'StoreRecovering'].includes(outcome.rule ?? '');
+    ['Investigating', 'OutsideOfPods', 'SchemaDiffers', 'StoreRecovering'].includes(
+      outcome.rule ?? '',
+    );
   return { ...facts, restart: verdictOf(input, outcome), mayBeOfBackend };
 };

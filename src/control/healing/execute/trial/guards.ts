@@ -86,6 +86,7 @@ const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): 
   if (trial === undefined || traitsOf(step.action).effect !== 'Replaced') return null;
   if (
     restartCheck === 'OutsideOfPods' ||
+    restartCheck === 'SchemaDiffers' ||
     restartCheck === 'NotWorthOutage' ||
     restartCheck === 'StoreRecovering' ||
     restartCheck === 'WorkerBusy'
