@@ -93,6 +93,7 @@ export const leakStage = async (options: Json) => {
     }
   };
   const prepare = (own: RevertStage): void => {
+    options.prepare?.(own);
     own.startS = () => startS;
     own.telemetry = () => {
       answer(own);

@@ -9,7 +9,7 @@ import {
   managedDatabaseEpisode,
   onlyPodEpisode,
 } from '../../soak/backends/draw.ts';
-import { badReplica, badReplicas, stuckStore } from '../../soak/backends/events.ts';
+import { badData, badReplica, badReplicas, stuckStore } from '../../soak/backends/events.ts';
 import { BACKEND_ORACLES } from '../../soak/backends/oracles.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { operation } from '../../soak/edge/events.ts';
@@ -29,6 +29,18 @@ it('replaces only the frozen replica, and the oracles notice another', async () 
   run.recorder.actions.push({ ...run.recorder.actions[0], pod: 'web-sound' });
   run.truth.isPresent = () => true;
   expect(failed(run)).toEqual(['Healed with one approval', 'Working replicas stay']);
+});
+
+it('restarts nothing for a column that only the client misses, and an oracle notices a restart', async () => {
+  const drawn = backendEpisode(1, [badData, 'unlogged-column', 'db']);
+  const episode = { ...drawn, seconds: drawn.events[0]!.atS + 180 };
+  const run: Json = { episode, ...(await play(episode)) };
+  const { check } = BACKEND_ORACLES.find(({ name }) => name === 'No restart on a wrong schema')!;
+  expect(check(run)).toMatchObject([{ result: 'passed' }]);
+  const spec = { action: { restartWorkload: {} }, workload: { name: 'web' } };
+  const object = { metadata: { uid: 'planted' }, spec, status: { phase: 'AwaitingApproval' } };
+  run.recorder.records.push({ atS: episode.seconds, object });
+  expect(check(run)).toMatchObject([{ result: 'failed' }]);
 });
 
 it.each([

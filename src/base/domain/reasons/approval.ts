@@ -106,8 +106,8 @@ export const APPROVAL_REASONS = {
     fields: ['restart.stateful'],
   },
   Migration: {
-    when: 'The release may have migrated or converted data.',
-    example: 'A Job ran with the new image, or a new pod has logged a migration.',
+    when: 'The release may have migrated or converted data, or a new pod may change the schema.',
+    example: 'A Job ran with the new image, or a pod has logged a migration or a missing column.',
     fields: ['rollback.afterMigration'],
   },
   SettingInUse: {

@@ -41,6 +41,7 @@ import type {
   ObservedChange,
   WorkloadChange,
 } from '../../../base/domain/diagnosis/change.ts';
+import type { ErrorClue } from '../../../base/domain/diagnosis/clue.ts';
 import type {
   ErrorClass,
   FaultKind,
@@ -112,6 +113,8 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly oomKills?: readonly OomKill[];
   /** For the restart or the resize of a growing pod: why its memory may be a buffer, as in "grows while …". */
   readonly signOfBuffer?: string | undefined;
+  /** For an action that may start pods: the errors that the workload has logged since the onset. */
+  readonly loggedErrors?: readonly ErrorClue[];
   /** Name of the affected container. */
   readonly container: string;
   readonly workload: WorkloadFacts;

@@ -9,11 +9,13 @@ import {
 import type { Action, ActionFacts } from './action.ts';
 import { imageDoubt } from './images/known.ts';
 import { actedRecently } from './shared/alone.ts';
+import { schemaAtRisk } from './shared/schema-at-risk.ts';
 
-/** The reasons that the action gives itself, and the doubt about a moved image tag, which applies to any action. */
+/** The reasons that the action gives itself, and the doubts about new pods, which apply to any action. */
 const clausesOfAction = (action: Action, facts: ActionFacts): Clauses => [
   ...(action.whyAsk?.(facts) ?? []),
   because('NewImage', imageDoubt(action, facts)),
+  because('Migration', schemaAtRisk(action, facts)),
 ];
 
 /** The action's own reasons to request approval, with the clauses that explain them. */

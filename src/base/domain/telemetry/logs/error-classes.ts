@@ -11,6 +11,13 @@ import { NAME_UNKNOWN, NOT_RESOLVED, RESOLVER_FAILED } from './lookup-errors.ts'
 const sqlState = (...codes: readonly string[]): RegExp =>
   new RegExp(String.raw`\b(?:SQL ?STATE|code)\W{1,4}(?:${codes.join('|')})\b`);
 
+/** How databases and their drivers say that a table, a column or the like is missing. */
+const MISSING_SCHEMA = [
+  /\b(?:relation|column|table|schema|sequence|view) \S{1,128} does(?: not|n't) exist|unknown column|no schema has been selected/,
+  /no such (?:table|column)|has no column named|invalid (?:object|column) name|unconfigured table/,
+  /\b(?:ER_NO_SUCH_TABLE|ER_BAD_FIELD_ERROR|Undefined(?:Table|Column)|ORA-009(?:04|42)|42(?:P01|703|S02|S22))\b/,
+];
+
 /**
  * The phrases of each class, in any letter case. The order is the ranking: a class that states a cause, such as `NoSpace`,
  * comes before a class that only says how a call ended, such as `Timeout`.
@@ -91,12 +98,10 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
     sqlState('55P03', '40P01'),
   ],
   BadStatement: [
-    /\b(?:relation|column|table|function|schema|sequence|view) \S{1,128} does(?: not|n't) exist|unknown column|no such (?:table|column)/,
-    /has no column named|invalid (?:object|column) name|syntax error at|SQL syntax|\b42(?:P01|703|601)\b|unconfigured table|ERR unknown command/,
-    /(?:operator|prepared statement \S+|function \S+ \S+) does not exist|prepared statement \S+ already exists|cached plan must not change|no schema has been selected/,
+    ...MISSING_SCHEMA,
+    /syntax error at|SQL syntax|\b42601\b|ERR unknown command|\bfunction \S{1,128} does(?: not|n't) exist/,
+    /(?:operator|prepared statement \S+|function \S+ \S+) does not exist|prepared statement \S+ already exists|cached plan must not change/,
     /violates not-null constraint|doesn't have a default value|NOT NULL constraint failed|reached maximum value of sequence/,
-    /\b(?:ER_NO_SUCH_TABLE|ER_BAD_FIELD_ERROR|Undefined(?:Table|Column)|ORA-009(?:04|42))\b/,
-    sqlState('42S02', '42S22'),
   ],
   EditedMigration: [
     /migration checksum mismatch|checksum mismatch for migration|change ?sets? check ?sum|was previously applied but has been modified/,
@@ -179,9 +184,12 @@ const TABLE: Readonly<Record<Exclude<ErrorClass, 'StoppedListening'>, readonly R
 const NOT_CONNECTED =
   /(?<!bouncer |pooler )(?:can't|cannot|could not|couldn't|unable to|failed to|error) (?:connect(?:ing)? to|establish(?:ing)? (?:\w+ ){0,2}connection)/i;
 
+const anyOf = (forms: readonly RegExp[]): RegExp =>
+  new RegExp(forms.map(({ source }) => source).join('|'), 'i');
+
 const ROWS = Object.entries(TABLE).map(([name, forms]) => ({
   name: name as ErrorClass,
-  pattern: new RegExp(forms.map(({ source }) => source).join('|'), 'i'),
+  pattern: anyOf(forms),
 }));
 
 export const isErrorClass = (name: string): name is ErrorClass => Object.hasOwn(TABLE, name);
@@ -257,3 +265,9 @@ export const errorPhrases = (text: string): readonly (readonly [ErrorClass, stri
 export const classifyError = (text: string): readonly ErrorClass[] => [
   ...new Set(errorPhrases(text).map(([name]) => name)),
 ];
+
+const MISSING_SCHEMA_PATTERN = anyOf(MISSING_SCHEMA);
+
+/** Returns whether an error says that a statement needs a table, a column or the like that the database does not have. */
+export const isMissingSchema = (text: string): boolean =>
+  MISSING_SCHEMA_PATTERN.test(withoutInput(text));

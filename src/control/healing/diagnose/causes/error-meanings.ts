@@ -4,7 +4,9 @@
  * response, or in a call that got no response.
  */
 
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { type ErrorClue, textOfError } from '../../../../base/domain/diagnosis/clue.ts';
+import { isMissingSchema } from '../../../../base/domain/telemetry/logs/error-classes.ts';
 import {
   ERROR_TRAITS,
   type ErrorOrigin,
@@ -120,20 +122,13 @@ const SESSION_ERROR =
 export const isSessionError = (error: ErrorClue): boolean => SESSION_ERROR.test(textOfError(error));
 
 /**
- * How databases say that a part of the schema is missing. In the order of the lines:
- * - PostgreSQL and MySQL;
- * - SQLite, SQL Server and Cassandra;
- * - the error codes of drivers and of Oracle, and the SQLSTATE codes of a missing table or column.
+ * Returns whether a new pod would find a table or column missing too. Many programs create it when they start. It is
+ * then empty, requests succeed with wrong data, and the old one can no longer simply be put back. An embedded database
+ * ends with its pod, unless that has a volume.
  */
-const MISSING_SCHEMA = [
-  /\b(?:relation|column|table|schema|sequence|view) \S{1,128} does(?: not|n't) exist|unknown column|no schema has been selected/i,
-  /no such (?:table|column)|has no column named|invalid (?:object|column) name|unconfigured table/i,
-  /\b(?:ER_NO_SUCH_TABLE|ER_BAD_FIELD_ERROR|Undefined(?:Table|Column)|ORA-009(?:04|42)|42(?:P01|703|S02|S22))\b/i,
-];
-
-/** Returns whether a statement needs a table, a column or the like that the database does not have. */
-export const isMissingSchema = (error: ErrorClue): boolean =>
-  MISSING_SCHEMA.some((each) => each.test(textOfError(error)));
+export const mayCreateSchema = (error: ErrorClue, pod: Pick<PodFacts, 'writableVolume'>): boolean =>
+  isMissingSchema(textOfError(error)) &&
+  (originOf(error) !== 'Process' || pod.writableVolume !== undefined);
 
 const REPEATED_WORDS = 4;
 /** Returns the words of two letters or more. Numbers and punctuation are dropped, because drivers reformat them. */

@@ -17,7 +17,6 @@ import {
 } from '../../../../base/domain/actions/trial.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { type RestartCheck, restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
-import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
 import {
@@ -29,9 +28,9 @@ import {
 } from '../../../../base/domain/evidence/evidence.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import {
-  isMissingSchema,
   isRefusedConnection,
   isSessionError,
+  mayCreateSchema,
   originOf,
 } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
@@ -157,21 +156,12 @@ const isOutsideOfPods: Test = (input, candidate) =>
     ? !isFrozen(input, candidate) && outlastsBackend(input, candidate)
     : outlastsClient(input, candidate);
 
-/**
- * Many programs create a missing table or column when they start. It is then empty, requests succeed with wrong data,
- * and the old one can no longer simply be put back. Replicas that still work show that the schema is complete.
- */
-const mayCreateSchema: Test = ({ decision }, { subject, proposal }) => {
-  if (proposal.suspicion === 'OneReplica') return false;
-  const outlivesPod = (error: ErrorClue): boolean =>
-    originOf(error) !== 'Process' || proposal.pod.writableVolume !== undefined;
-  return (decision?.leads?.errors ?? []).some(
-    (error) =>
-      error.workload.uid === subject.workload.ref.uid &&
-      isMissingSchema(error) &&
-      outlivesPod(error),
+/** Replicas that still work show that the schema is complete. */
+const missesSchema: Test = ({ decision }, { subject, proposal }) =>
+  proposal.suspicion !== 'OneReplica' &&
+  cluesAt(decision?.leads?.errors ?? [], 'Error', subject.workload.ref).some((error) =>
+    mayCreateSchema(error, proposal.pod),
   );
-};
 
 /** Pods that respond to the kubelet can be reached, so the address or the network is wrong. */
 const callsGoAstray: Test = (input, candidate) => {
@@ -400,7 +390,7 @@ const RULES = {
   WorkerLacksServer: { forbids: workerLacksServer },
   BusyDatabase: { forbids: ({ lead }) => lead?.kind === 'SlowQuery' },
   OutsideOfPods: { forbids: isOutsideOfPods },
-  SchemaDiffers: { forbids: mayCreateSchema },
+  SchemaDiffers: { forbids: missesSchema },
   StoreRecovering: { forbids: isStoreRecovering },
   NewProcessFails: { forbids: newProcessFails },
   NotWorthOutage: { appliesTo: stopsOnlyPod, forbids: isSeldomCured },

@@ -7,6 +7,7 @@
 import { isReplacement, isStopgap } from '../../../../base/domain/actions/action-traits.ts';
 import { isLeakPlan, type Plan } from '../../../../base/domain/actions/healing.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { Clue } from '../../../../base/domain/diagnosis/clue.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import {
   cameWithGrowth,
@@ -18,27 +19,20 @@ import {
 } from '../../diagnose/leaks/unreachable-backends.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 
-/** The kill may be near, so nodes that do not return their logs delay the action only this long. */
-const WAIT = { stepMs: 100, steps: 30 } as const;
 const MAX_NAMES = 3;
 
 /** Returns what the memory does, as in "grows while it cannot reach db"; `undefined` if nothing suggests a buffer. */
 export const gatherSignOfBuffer = async (
-  ports: Pick<ExecutionPorts, 'cluesOf' | 'troublesOf' | 'clock' | 'analysis'>,
+  ports: Pick<ExecutionPorts, 'troublesOf' | 'clock' | 'analysis'>,
   plan: Plan,
+  ownCluesOf: (workload: WorkloadRef) => Promise<readonly Clue[]>,
 ): Promise<string | undefined> => {
-  const { cluesOf, troublesOf, clock, analysis } = ports;
+  const { troublesOf, clock, analysis } = ports;
   const { action } = plan.step;
   const treatsMemory = isLeakPlan(plan) && (isReplacement(action) || isStopgap(action));
-  if (cluesOf === undefined || !treatsMemory) return undefined;
+  if (!treatsMemory) return undefined;
   const [{ workload }, { evidence }] = [plan.target, plan.diagnosis];
   const onsetMs = beganAtMs(evidence);
-  let steps = 0;
-  const ownCluesOf = async (subject: WorkloadRef) => {
-    for (; steps < WAIT.steps && cluesOf(subject, onsetMs).isPending; steps += 1)
-      await clock.sleep(WAIT.stepMs);
-    return cluesOf(subject, onsetMs).clues.filter((each) => each.workload.uid === subject.uid);
-  };
 
   const own = await ownCluesOf(workload);
   // If the analysis does not answer, the action lacks its evidence too, and is refused for that.

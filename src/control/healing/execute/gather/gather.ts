@@ -54,8 +54,8 @@ import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
 import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
 import { gatherApproval } from './approval.ts';
-import { gatherSignOfBuffer } from './backends.ts';
 import { withClaimUsers } from './claim-users.ts';
+import { gatherClues } from './clues.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
 import { faultyPodOf } from './faulty-pod.ts';
@@ -393,7 +393,7 @@ const gatherOne = async (
 ): Promise<GatheredPlan> => {
   const { plan, recordName, action } = request;
   // This may wait for logs, so it comes before the facts that must be fresh.
-  const signOfBuffer = await gatherSignOfBuffer(ports, plan);
+  const fromClues = await gatherClues(ports, request);
   const [{ rawTarget, surroundings, records, ...read }, revertFacts] = await Promise.all([
     readAll(request, ports, options),
     action?.withValues && readRevertFacts(ports, options, request),
@@ -405,7 +405,7 @@ const gatherOne = async (
   const common = gatherActionFacts(request, { ...read, rawTarget, surroundings, records, nowMs });
   const context = {
     argocd: options.argocd,
-    signOfBuffer,
+    ...fromClues,
     // Prefer the group that the guard `quorum` sees. If that is unknown, the guard refuses anyway.
     isQuorumGroup:
       (read.invariantInputs.kind === 'known'
