@@ -87,27 +87,47 @@ export const blamesBackend = (check = ''): boolean => check in BACKEND_CHECKS;
 /** Returns whether a check follows a lead, and so cannot confirm a cause. False if no check is given. */
 export const restsOnLead = (check = ''): boolean => check in LEAD_CHECKS;
 
+interface RestartCheckTraits {
+  readonly verdict: 'Wait' | 'CannotHelp';
+  readonly description: string;
+  /** It also withdraws a request for a restart that is already open. */
+  readonly endsRequest?: true;
+  /** The fault may be in a backend. */
+  readonly mayBeOfBackend?: true;
+  /** It also warns against a restart by hand, so it is reported before the check of another place. */
+  readonly warnsOfRestart?: true;
+}
+
 /** The checks that rule out a restart for now (`Wait`) or for good (`CannotHelp`), each with what it has found. */
 export const RESTART_CHECKS = {
   Investigating: {
     verdict: 'Wait',
+    mayBeOfBackend: true,
     description: 'the logs are being read, or a sample of CPU time is due',
   },
   OutsideOfPods: {
     verdict: 'CannotHelp',
+    endsRequest: true,
+    mayBeOfBackend: true,
     description: 'the error is in data, settings or code, which a new pod gets too',
   },
   SchemaDiffers: {
     verdict: 'CannotHelp',
+    endsRequest: true,
+    mayBeOfBackend: true,
+    warnsOfRestart: true,
     description:
       'a table or column is missing, and a program may create an empty one when it starts, so check the schema before a restart',
   },
   StoreRecovering: {
     verdict: 'Wait',
+    endsRequest: true,
+    mayBeOfBackend: true,
     description: 'the store reports that it is starting, recovering or changing its role',
   },
   WorkerBusy: {
     verdict: 'Wait',
+    endsRequest: true,
     description: 'the worker is paused or has a job, which a restart would cut off',
   },
   WorkerLacksServer: {
@@ -134,6 +154,7 @@ export const RESTART_CHECKS = {
   },
   NotWorthOutage: {
     verdict: 'Wait',
+    endsRequest: true,
     description:
       'its only pod still serves and may have to stop first, and a restart seldom helps against damaged data, a full volume or an outside service that refuses connections',
   },
@@ -173,7 +194,13 @@ export const RESTART_CHECKS = {
     verdict: 'Wait',
     description: 'nothing points to a state that all its pods would lose in a restart',
   },
-} as const;
+} as const satisfies Record<string, RestartCheckTraits>;
+
+const RESTART_CHECKS_BY_NAME = new Map<string, RestartCheckTraits>(Object.entries(RESTART_CHECKS));
+
+/** Returns `undefined` for a check that allows a restart, and for one of another version. */
+export const restartCheckOf = (name = ''): RestartCheckTraits | undefined =>
+  RESTART_CHECKS_BY_NAME.get(name);
 
 /** The checks that only earlier versions write. Stored Incidents still have them. */
 export const FORMER_RESTART_CHECKS = {

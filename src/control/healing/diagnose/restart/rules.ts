@@ -3,40 +3,44 @@
  * The rules that forbid the trial of a place. A rule that rests on an observation holds for as long as that is
  * observed. One that rests on a likelihood only delays the trial. `RESTART_CHECKS` in base/domain/diagnosis/cause.ts
  * has the verdict of each rule, and describes it in a sentence. Start at `RULES`, near the end of this file.
- *
- * A trial is a *guess* if no lead names its place. A *lead* is a hint from logs, probes or CPU time.
  */
 
 import type { Incident } from '../../../../api/incident.ts';
-import {
-  comparesAfterwards,
-  FAILS_ALL,
-  FAILS_ALONE,
-  isByRequests,
-  NOT_BY_POD,
-} from '../../../../base/domain/actions/trial.ts';
+import { comparesAfterwards, FAILS_ALONE } from '../../../../base/domain/actions/trial.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { type RestartCheck, restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
-import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   isRefusedToCallers,
-  isReportedByCallers,
   outlastedMs,
-  subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
-import {
-  isRefusedConnection,
-  isSessionError,
-  mayCreateSchema,
-  originOf,
-} from '../causes/error-meanings.ts';
+import { isSessionError, originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
 import { blamedWorker } from '../causes/workers.ts';
-import { errorsIn } from '../changes/fault.ts';
+import {
+  failsLessThan,
+  guessesOwnProcess,
+  isConfirmed,
+  isMeasuredByRequests,
+  isSeenOnlyByCallers,
+  isSilent,
+  type RestartCandidate,
+  respondsOnlyToProbes,
+  restartsBackend,
+  suspectsOwnProcess,
+  suspectsUnreachedServer,
+  type Test,
+} from './candidate.ts';
+import {
+  callsGoAstray,
+  isOutsideOfPods,
+  missesSchema,
+  newProcessFails,
+  storeStillServes,
+} from './lasting-faults.ts';
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import {
   followsOutage,
@@ -47,17 +51,14 @@ import {
   SETTLE_MS,
   simultaneousIncidents,
 } from './neighbors.ts';
-import {
-  hangs,
-  hasNewProcessFailed,
-  loggedErrorOf,
-  oldestStartMs,
-  trialsSinceOnset,
-} from './new-process.ts';
+import { loggedErrorOf } from './new-process.ts';
 import { mayRunAlone, type Place, type RestartProposal } from './proposal.ts';
-
-/** A trial that the rules have yet to allow. */
-type RestartCandidate = Place & { readonly proposal: RestartProposal };
+import {
+  isSeldomCured,
+  mayNotStartAgain,
+  mayStopWorkingPod,
+  stopsOnlyPod,
+} from './service-gaps.ts';
 
 /** How long a user gets to undo a mistake before a restart is tried anyway. */
 const REPAIR_MS = 600_000;
@@ -73,128 +74,12 @@ const MOST_REQUESTS = 0.5;
 
 const KINDS_THAT_FAIL_CALLERS = ['Crash', 'Database', 'Unavailable', 'Upstream'];
 
-const isConfirmed = ({ disturbance }: RestartFacts): boolean =>
-  disturbance !== null && isSure(disturbance);
-
-/** Returns whether the first suspect does not respond to its callers. */
-const isSilent = ({ disturbance }: RestartFacts): boolean =>
-  disturbance?.suspects[0].kind === 'Silent';
-
-const isSeenOnlyByCallers = ({ symptoms, workload }: RestartFacts): boolean =>
-  symptoms.every((each) => subjectKey(each) !== workload.ref.uid);
-
-/**
- * Returns whether the workload is silent to its callers although each of its pods has an HTTP probe. As long as they
- * are Ready, they then respond to the kubelet.
- */
-const respondsOnlyToProbes = (input: RestartFacts): boolean =>
-  isSilent(input) && input.state.podsOf(input.workload.ref.uid).every(({ probes }) => probes);
-
-/** A symptom without a share of errors, such as an outage, counts as failing all requests. */
-const failsLessThan = (share: number, { proposal }: RestartCandidate): boolean =>
-  (proposal.evidence.measures['errorShare'] ?? 1) < share;
-
 export const isCausedByEnvironment = (kind: string | undefined): boolean =>
   isShared(kind) || kind === 'Surge';
 
 /** A backend may have no symptom, so it takes that of its trial. */
 const asSeenByClient = (subject: Place['subject'], { client, evidence }: RestartProposal) =>
   client ? { ...subject, symptoms: [evidence] } : subject;
-
-type Test = (input: RestartFacts, candidate: RestartCandidate) => boolean;
-
-const isMeasuredByRequests: Test = (_, { proposal }) => isByRequests(proposal);
-/** The only reason for the trial is that connections to a server fail. */
-const suspectsUnreachedServer: Test = (_, { unreached }) => unreached !== undefined;
-/** The trial suspects the workload's own process, and no error points to a password, an address or a connection. */
-const suspectsOwnProcess: Test = (_, { suspicion, proposal }) =>
-  ['Failing', 'OwnError'].includes(suspicion) &&
-  isByRequests(proposal) &&
-  proposal.suspicion !== 'OneReplica';
-const restartsBackend: Test = (_, { client }) => client !== undefined;
-/** A log must not hasten a trial that may run without approval, so one with `singledOutBy` stays a guess. */
-const guessesOwnProcess: Test = (input, candidate) =>
-  suspectsOwnProcess(input, candidate) &&
-  (!candidate.isNamed || candidate.proposal.singledOutBy !== undefined);
-
-/** A process that uses no CPU time is stuck, whatever errors its clients show. */
-const isFrozen: Test = ({ decision }, { isNamed }) =>
-  isNamed === true && decision?.check === 'Frozen';
-
-/** Returns the class of the error that the cause rests on, or else of the one that the client shows. */
-const errorClassOf = (input: RestartFacts, { client, subject }: RestartCandidate) =>
-  input.lead
-    ? input.lead.errorClass
-    : (loggedErrorOf(input, client ?? subject)?.classes[0] ?? errorsIn(input.disturbance)[0]);
-
-const outlastsBackend: Test = (input, candidate) => {
-  const errorClass = errorClassOf(input, candidate);
-  // A bug or a wrong statement is in the code, and would fail against a new pod too.
-  if (errorClass === 'ProgramBug' || hasError(input, 'BadStatement', 'ProgramBug')) return true;
-  // A backend without data, such as a proxy, loses its sessions and run-time settings in a restart.
-  if (candidate.isNamed && !holdsData(input, candidate.subject)) return errorClass === 'NoSpace';
-  return errorClass !== undefined && !errorHas(errorClass, 'endsWithStoreProcess');
-};
-
-/** The client's log alone is not enough: the server must confirm the error, or a new process must have it too. */
-const outlastsClient: Test = (input, { subject }) => {
-  const { decision, state, lead } = input;
-  if (!lead || !errorHas(lead.errorClass, 'isOutsideOfPods')) return false;
-  const causeUid = lead.party.workload?.uid;
-  // A new pod gets new local files, so of the client's own errors only a full claim stays.
-  if (causeUid === subject.workload.ref.uid) return decision?.check === 'NoSpace';
-  if (decision?.leads?.own?.survivesRestart) return true;
-  // A server also logs the errors that only one old session has. And if it has several pods, a new client may reach a
-  // good one.
-  if (decision?.check === 'BackendRejects' || decision?.leads?.errors.some(isSessionError))
-    return false;
-  return state.podsOf(causeUid ?? '').length === 1;
-};
-
-const isOutsideOfPods: Test = (input, candidate) =>
-  candidate.client
-    ? !isFrozen(input, candidate) && outlastsBackend(input, candidate)
-    : outlastsClient(input, candidate);
-
-/** Replicas that still work show that the schema is complete. */
-const missesSchema: Test = ({ decision }, { subject, proposal }) =>
-  proposal.suspicion !== 'OneReplica' &&
-  cluesAt(decision?.leads?.errors ?? [], 'Error', subject.workload.ref).some((error) =>
-    mayCreateSchema(error, proposal.pod),
-  );
-
-/** Pods that respond to the kubelet can be reached, so the address or the network is wrong. */
-const callsGoAstray: Test = (input, candidate) => {
-  if (!candidate.client)
-    return (
-      guessesOwnProcess(input, candidate) &&
-      respondsOnlyToProbes(input) &&
-      input.symptoms.some(isRefusedToCallers)
-    );
-  const isUnreached = hasError(input, 'Unreachable') && !hasError(input, 'StoppedListening');
-  const pods = input.state.podsOf(candidate.subject.workload.ref.uid);
-  return isUnreached && !isFrozen(input, candidate) && pods.every(({ probes }) => probes);
-};
-
-/** A restart interrupts all clients of a store, so without a known error the client must fail completely or hang. */
-const storeStillServes: Test = (input, candidate) =>
-  candidate.client !== undefined &&
-  holdsData(input, candidate.subject) &&
-  !isFrozen(input, candidate) &&
-  errorClassOf(input, candidate) === undefined &&
-  !candidate.proposal.evidence.outage &&
-  (candidate.proposal.evidence.measures['errorShare'] ?? 0) < FAILS_ALL &&
-  !hangs(input, candidate.client);
-
-const newProcessFails: Test = (input, candidate) => {
-  const { subject, client, isNamed, proposal } = candidate;
-  if (!client) return proposal.suspicion !== 'OneReplica' && hasNewProcessFailed(input, subject);
-  if (trialsSinceOnset(input, subject).length > 0) return false;
-  // If a backend started near the onset, a restart would only repeat that start. A named one without data is cheap to
-  // restart, and the onset is an estimate.
-  const slackMs = isNamed && !holdsData(input, subject) ? SETTLE_MS : -SETTLE_MS;
-  return oldestStartMs(subject) > input.onsetMs + slackMs;
-};
 
 /** A crash loop (`Survival`) is dated by the onset of the whole fault. */
 const followsNeighborsOutage: Test = (input, { subject, proposal }) => {
@@ -306,55 +191,6 @@ const isStoreRecovering: Test = (input, candidate) => {
   return stateErrors.some(
     ({ workload, continues }) => (continues || getsNoRequests) && isBackendWithOneMember(workload),
   );
-};
-
-/** With a surge, the new pod starts before the old one stops. The pattern matches a `maxSurge` of `0` or `0%`. */
-const canSurge = ({
-  subject: {
-    workload: { rollout },
-  },
-}: RestartCandidate): boolean =>
-  rollout !== null && rollout.strategy !== 'Recreate' && !/^0+%?$/.test(rollout.maxSurge);
-
-/** If the server refuses new sessions too, a program that writes at its start would then serve nothing at all. */
-const mayNotStartAgain: Test = ({ decision }, candidate) =>
-  decision?.check === 'BackendError' &&
-  errorHas(candidate.proposal.errorClass, 'isOutsideOfPods') &&
-  candidate.subject.pods.length === 1 &&
-  !canSurge(candidate) &&
-  failsLessThan(FAILS_ALL, candidate);
-
-/** Returns whether the named cause is outside the pod's process, and outside the files that end with the pod. */
-const isSeldomCured: Test = (input, { subject, proposal: { pod } }) => {
-  const { lead, decision } = input;
-  const error = loggedErrorOf(input, subject);
-  if (decision?.check === 'OutsideService')
-    return error !== undefined && isRefusedConnection(error);
-  if (lead?.errorClass !== 'DamagedData' && lead?.errorClass !== 'NoSpace') return false;
-  if (pod.writableVolume || lead.party.workload?.uid !== subject.workload.ref.uid) return true;
-  // A pod without any volume has its data in its store, if it has one.
-  const { leads } = decision ?? {};
-  const hasStore = leads?.backends.some(({ server }) => isStore(leads.around, server)) === true;
-  return lead.errorClass === 'DamagedData' && hasStore && !pod.hasEmptyDir;
-};
-
-/** The access mode of a claim is not known here, and most claims are for one node. */
-const stopsOnlyPod: Test = (_, candidate) => {
-  const { subject, client, proposal } = candidate;
-  const { ready, writableVolume, exclusive } = proposal.pod;
-  const stopsFirst = !canSurge(candidate) || writableVolume !== undefined || exclusive.length > 0;
-  const stillServes = ready && failsLessThan(FAILS_ALL, candidate);
-  return !client && subject.pods.length === 1 && stillServes && stopsFirst;
-};
-
-/** Some replicas may still work, nothing shows which, and the pod would be stopped before its replacement starts. */
-const mayStopWorkingPod: Test = (input, candidate) => {
-  const { subject, proposal } = candidate;
-  const { evidence, pod } = proposal;
-  if (canSurge(candidate) || subject.pods.length <= 1) return false;
-  const isNotCountedByPod = isReportedByCallers(evidence) || NOT_BY_POD in evidence.measures;
-  const podLogsError = loggedErrorOf(input, subject)?.pods.some(({ uid }) => uid === pod.uid);
-  return isNotCountedByPod && failsLessThan(FAILS_ALL, candidate) && !podLogsError;
 };
 
 /** Returns whether the real cause may be a callee or the network, whose faults take a while to show. */

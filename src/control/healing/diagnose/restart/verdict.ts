@@ -12,6 +12,7 @@ import {
   RESTART_CHECKS,
   type RestartCheck,
   type RestartVerdict,
+  restartCheckOf,
   restsOnLead,
 } from '../../../../base/domain/diagnosis/cause.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
@@ -94,8 +95,7 @@ const decide = (input: RestartFacts): Outcome => {
   const places = isExplainedByLimit(input) ? [] : placesOf(input);
   const outcomes = places.flatMap((place) => outcomeAt(input, place) ?? []);
   const open = outcomes.find(({ rule }) => !rule || RESTART_CHECKS[rule].verdict === 'Wait');
-  // This rule also warns against a restart by hand, so it is reported before that of a backend.
-  const warning = outcomes.find(({ rule }) => rule === 'SchemaDiffers');
+  const warning = outcomes.find(({ rule }) => restartCheckOf(rule)?.warnsOfRestart);
   return open ?? warning ?? outcomes[0] ?? { rule: whyNoTrial(input) };
 };
 
@@ -143,8 +143,6 @@ export const trialFactsOf = (context: TrialContext, nowMs: UnixMs): TrialFacts =
   const mayBeOfBackend =
     outcome.place?.client !== undefined ||
     input.lead?.party.workload === null ||
-    ['Investigating', 'OutsideOfPods', 'SchemaDiffers', 'StoreRecovering'].includes(
-      outcome.rule ?? '',
-    );
+    restartCheckOf(outcome.rule)?.mayBeOfBackend === true;
   return { ...facts, restart: verdictOf(input, outcome), mayBeOfBackend };
 };

@@ -10,7 +10,7 @@ import { traitsOf } from '../../../../base/domain/actions/action-traits.ts';
 import type { Plan } from '../../../../base/domain/actions/healing.ts';
 import { comparesAfterwards, isByRequests } from '../../../../base/domain/actions/trial.ts';
 import { PASS, type Verdict } from '../../../../base/domain/actions/verdict.ts';
-import { type Cause, isCauseIn, RESTART_CHECKS } from '../../../../base/domain/diagnosis/cause.ts';
+import { type Cause, isCauseIn, restartCheckOf } from '../../../../base/domain/diagnosis/cause.ts';
 import { isShared } from '../../../../base/domain/diagnosis/fault.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
@@ -84,14 +84,8 @@ const isBeyondRemedy = (cause: Cause, { target, trial }: Plan): boolean => {
 /** Says why a request for a restart is outdated: while it waited, logs ruled it out or pointed to other pods. */
 const whyOutdated = ({ plan: { trial, step }, restartCheck = '' }: GuardInput): string | null => {
   if (trial === undefined || traitsOf(step.action).effect !== 'Replaced') return null;
-  if (
-    restartCheck === 'OutsideOfPods' ||
-    restartCheck === 'SchemaDiffers' ||
-    restartCheck === 'NotWorthOutage' ||
-    restartCheck === 'StoreRecovering' ||
-    restartCheck === 'WorkerBusy'
-  )
-    return `no restart is requested any more: ${RESTART_CHECKS[restartCheck].description}`;
+  const check = restartCheckOf(restartCheck);
+  if (check?.endsRequest) return `no restart is requested any more: ${check.description}`;
   // The diagnosis now suspects a backend or one replica, which is not what this trial was planned for. A trial that
   // compares afterwards is for a backend or one replica already, and stays.
   const namesOtherPods =
