@@ -236,6 +236,9 @@ export class RootCauseController {
   readonly cluesOf: Investigator['cluesOf'] = (workload, onsetMs) =>
     this.#investigator.cluesOf(workload, onsetMs);
 
+  readonly knownCluesOf: Investigator['knownCluesOf'] = (workload) =>
+    this.#investigator.knownCluesOf(workload);
+
   readonly troublesOf: TroublesOf = (workload, onsetMs) => this.#troubles.of(workload, onsetMs);
 
   findingsOf(namespace: string, name: string): Findings | undefined {

@@ -12,6 +12,7 @@ export const loopLookups = (loop: () => Loop) =>
     causeOf: (ranking, plan) => loop().causeOf(ranking, plan),
     findingsOf: (namespace, incident) => loop().findingsOf(namespace, incident),
     cluesOf: (workload, onsetMs) => loop().cluesOf(workload, onsetMs),
+    knownCluesOf: (workload) => loop().knownCluesOf(workload),
     troublesOf: (workload, onsetMs) => loop().troublesOf(workload, onsetMs),
     diagnosesIn: (namespace) => loop().diagnosesIn(namespace),
     failingIn: (namespace, incident) => loop().failingIn(namespace, incident),

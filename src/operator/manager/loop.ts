@@ -167,6 +167,9 @@ export class Loop {
   readonly cluesOf: RootCauseController['cluesOf'] = (workload, onsetMs) =>
     this.#causes.cluesOf(workload, onsetMs);
 
+  readonly knownCluesOf: RootCauseController['knownCluesOf'] = (workload) =>
+    this.#causes.knownCluesOf(workload);
+
   readonly troublesOf: RootCauseController['troublesOf'] = (workload, onsetMs) =>
     this.#causes.troublesOf(workload, onsetMs);
 

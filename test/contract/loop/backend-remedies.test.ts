@@ -175,6 +175,7 @@ it('restarts the one replica that misses a column, since the others work with th
   faults['web'] = (pod) => (pod === bad ? 'ERROR: column "price" does not exist' : undefined);
   await (await stage.asked()).decide();
   expect(requests()).toEqual(['try-restart web Succeeded']);
+  expect(stage.records[0].spec.approvalCase.reasons).toContain('Migration');
 });
 
 it('stops the bad one of two pods first, and keeps the other', async () => {

@@ -10,10 +10,11 @@ import type { Mode } from '../../../api/healing-policy.ts';
 import type { Plan } from '../../../base/domain/actions/healing.ts';
 import type { Verdict } from '../../../base/domain/actions/verdict.ts';
 import type { ApiReply, ClusterPort, Leadership } from '../../../base/domain/cluster/cluster.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import type { GroupLookup } from '../../../base/domain/cluster/group-standing.ts';
 import type { NamespaceSettings } from '../../../base/domain/cluster/marks.ts';
 import type { Cause } from '../../../base/domain/diagnosis/cause.ts';
-import type { CluesOf, TroublesOf } from '../../../base/domain/diagnosis/clue.ts';
+import type { Clue, CluesOf, TroublesOf } from '../../../base/domain/diagnosis/clue.ts';
 import type { Evidence, TriggerRef } from '../../../base/domain/evidence/evidence.ts';
 import type { Analysis } from '../../../base/domain/messages/analysis.ts';
 import type { Clock, UnixMs } from '../../../base/domain/runtime/clock.ts';
@@ -90,6 +91,8 @@ export interface ExecutionPorts {
   readonly findingsOf?: (namespace: string, incident: string) => Findings | undefined;
   /** What the logs and the backends of a workload show. Without it, no growth of memory is taken for a buffer. */
   readonly cluesOf?: CluesOf;
+  /** What the diagnosis has already found in a workload. Unlike `cluesOf`, it reads nothing. */
+  readonly knownCluesOf?: (workload: WorkloadRef) => readonly Clue[];
   /** Without it, growth is taken for a buffer only if a clue or a span names the backend. */
   readonly troublesOf?: TroublesOf;
   /** The reported causes of the unresolved Incidents of a namespace. */

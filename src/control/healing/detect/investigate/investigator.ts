@@ -8,7 +8,12 @@
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
-import type { CluesOf, Investigation, LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
+import type {
+  Clue,
+  CluesOf,
+  Investigation,
+  LogRequest,
+} from '../../../../base/domain/diagnosis/clue.ts';
 import { beganAtMs, type Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import type { MonoMs, UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { stackOf } from '../../../../base/domain/runtime/tasks.ts';
@@ -54,6 +59,8 @@ interface Followed {
   askedMs: MonoMs;
   /** The onset for which its first reads are under way. */
   pendingOnsetMs?: UnixMs | undefined;
+  /** The newest clues about it and its backends. */
+  clues?: readonly Clue[];
 }
 
 /** The state of one namespace. All but `followed` is a cache, which is replaced after `REUSE_MS`. */
@@ -122,6 +129,13 @@ export class Investigator {
     }
   };
 
+  /** Returns what the current investigations have found in a workload, also as a backend. It starts no read. */
+  knownCluesOf({ namespace, uid }: WorkloadRef): readonly Clue[] {
+    return [...(this.#tenants.get(namespace)?.followed.values() ?? [])]
+      .flatMap(({ clues = [] }) => clues)
+      .filter(({ workload }) => workload.uid === uid);
+  }
+
   /** Returns the state of a namespace, and replaces its cache if that is too old. */
   #tenant(namespace: string): Tenant {
     const known = this.#tenants.get(namespace);
@@ -162,6 +176,7 @@ export class Investigator {
     });
     const inquiry = { state, peers, reader, onsetMs, crashLineOf: this.#crashLineOf };
     const result = investigate(inquiry, workload, entry.baselines);
+    entry.clues = result.clues;
     this.#startReads();
     return { ...result, isPending: entry.pendingOnsetMs !== undefined };
   }

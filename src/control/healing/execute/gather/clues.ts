@@ -2,6 +2,7 @@
 /** Reads what the logs and the backends of a workload show before an action replaces its pods. */
 
 import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
+import { isLeakPlan } from '../../../../base/domain/actions/healing.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Clue } from '../../../../base/domain/diagnosis/clue.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
@@ -18,7 +19,7 @@ export const gatherClues = async (
   ports: ExecutionPorts,
   { plan, action }: GatherRequest,
 ): Promise<Pick<ActionFacts, 'signOfBuffer' | 'loggedErrors'>> => {
-  const { cluesOf, clock, migrationLogs } = ports;
+  const { cluesOf, knownCluesOf, clock, migrationLogs } = ports;
   if (cluesOf === undefined) return {};
   const onsetMs = beganAtMs(plan.diagnosis.evidence);
   let steps = 0;
@@ -34,5 +35,8 @@ export const gatherClues = async (
   const mayReadLogs = migrationLogs !== undefined;
   if (!mayStartPods || !mayReadLogs) return { signOfBuffer };
   const { workload } = plan.target;
-  return { signOfBuffer, loggedErrors: cluesAt(await ownCluesOf(workload), 'Error', workload) };
+  // A leak and a rule need no diagnosis, so nothing may have read the logs yet.
+  const lacksDiagnosis = plan.rule !== undefined || isLeakPlan(plan);
+  const clues = lacksDiagnosis ? await ownCluesOf(workload) : (knownCluesOf?.(workload) ?? []);
+  return { signOfBuffer, loggedErrors: cluesAt(clues, 'Error', workload) };
 };
