@@ -136,6 +136,16 @@ export class CallerCounts {
     return Math.max(0, ...counts);
   }
 
+  /** The calls in a time range, and their failures that no pod has counted, from the source with the most of those. */
+  uncounted(fromMs: UnixMs, toMs: UnixMs): Totals | undefined {
+    return [...this.#counted.values()]
+      .map(({ ring }) => ({
+        requests: ring.sumOverlapping(fromMs, toMs, REQUESTS),
+        errors: ring.sumOverlapping(fromMs, toMs, ERRORS),
+      }))
+      .sort((a, b) => b.errors - a.errors)[0];
+  }
+
   /** Keeps a proxy's count, and returns its totals of a time range; `null`: it has had no error response. */
   addResponses(name: string, { fromMs, toMs, requests, errors }: Omit<CountedCalls, 'hung'>) {
     if (errors > 0 && !this.#responses.has(name))

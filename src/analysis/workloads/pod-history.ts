@@ -42,6 +42,8 @@ export interface Arrival {
   readonly startMs: number;
   /** The longest that a pod had run without an exit when it was deleted, other than by a rollout. */
   readonly deletedAfterMs?: number;
+  /** The time in which pods of other templates served beside these, weighted by their share of the serving pods. */
+  readonly othersServedMs?: number;
 }
 
 interface Pod {
@@ -122,6 +124,9 @@ export class PodHistory {
   readonly arrivals = new Map<string, Arrival>();
   readonly #pods = new Map<string, Pod>();
   #ready = 0;
+  /** The number of pods that get requests, by template, and since when that has not changed. */
+  readonly #serving = new Map<string, number>();
+  #servingSinceMs: UnixMs = 0;
 
   /** `null`: the pod is not scheduled, or not known. */
   nodeOf(podUid: string): string | null {
@@ -145,6 +150,7 @@ export class PodHistory {
         hasBeenReady,
       });
     this.#ready += Number(now?.podReady === true) - Number(was?.podReady === true);
+    this.#noteServing(was, now, nowMs);
     if (wasDown && this.#ready > 0) this.recoveredMs = nowMs;
     if (now?.podReady === true) this.#arrive(now, nowMs);
     this.#notePull(now);
@@ -160,6 +166,27 @@ export class PodHistory {
     if (ended.length > 0) this.runs = keptRuns([...this.runs, ...ended]);
     if (was?.podReady === true && was.podLeaving !== true)
       this.#noteLoss(was, now, { before, current, nowMs });
+  }
+
+  #noteServing(was: ContainerFacts | undefined, now: ContainerFacts | undefined, nowMs: UnixMs) {
+    const all = [...this.#serving.values()].reduce((sum, count) => sum + count, 0);
+    for (const [template, count] of this.#serving) {
+      const known = this.arrivals.get(template);
+      if (known === undefined || count === all) continue;
+      const addedMs = (nowMs - this.#servingSinceMs) * (1 - count / all);
+      const othersServedMs = (known.othersServedMs ?? 0) + addedMs;
+      this.arrivals.set(template, { ...known, othersServedMs });
+    }
+    this.#servingSinceMs = nowMs;
+    this.#countServing(was, -1);
+    this.#countServing(now, 1);
+  }
+
+  #countServing(pod: ContainerFacts | undefined, change: number): void {
+    if (pod?.podReady !== true || pod.podLeaving === true) return;
+    const count = (this.#serving.get(pod.templateHash) ?? 0) + change;
+    if (count > 0) this.#serving.set(pod.templateHash, count);
+    else this.#serving.delete(pod.templateHash);
   }
 
   #notePull(now: ContainerFacts | undefined): void {

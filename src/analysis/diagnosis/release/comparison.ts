@@ -13,6 +13,7 @@ import type { FaultSeries } from '../../requests/traffic/rollout-requests.ts';
 import type { PodShare } from '../../requests/traffic/slices.ts';
 import { firstServingRun, type Run } from '../../workloads/pod-history.ts';
 import type { ReleaseFacts } from './facts.ts';
+import { whyPreviousMayHaveFailed } from './overlap.ts';
 
 /** Crashes that are further apart are unrelated. */
 const CRASHES_MS = 900_000;
@@ -246,7 +247,7 @@ const onlyNode = ({ containers, history, requests }: ReleaseFacts, share: number
   return second === undefined && hasOthers ? node : undefined;
 };
 
-/** Checks a contrast for other explanations: a cold start, one bad pod or node, or an unobserved good start. */
+/** Checks a contrast for other explanations: a cold start, one bad pod or node, an unobserved good start, or failures of the previous pods. */
 const confirmed = (
   facts: ReleaseFacts,
   found: Comparison,
@@ -264,9 +265,11 @@ const confirmed = (
   if (spared !== undefined) return but('unclear', `not in its pod ${spared}`);
   const node = isMixed ? onlyNode(facts, found.share) : undefined;
   if (node !== undefined) return but('unclear', `only on node ${node}, which may be at fault`);
-  return found.kind === 'sideBySide' || wasStartSeen(facts, series)
-    ? found
-    : but('unclear', 'their very first requests were not observed');
+  if (found.kind === 'sideBySide') return found;
+  if (!wasStartSeen(facts, series))
+    return but('unclear', 'their very first requests were not observed');
+  const shared = found.fault === 'errors' ? whyPreviousMayHaveFailed(facts, found) : null;
+  return shared === null ? found : but('unclear', shared);
 };
 
 const isBriefOutage = ({ periods }: FaultSeries, { fromMs }: Contrast): boolean => {

@@ -8,6 +8,7 @@ import { EARLY_ALARM } from '../../../base/domain/evidence/warm-up.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../../core/pod-directory.ts';
 import type { Use } from '../../core/stores.ts';
+import type { Totals } from '../../requests/caller-counts.ts';
 import { RequestLedger } from '../../requests/ledger.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
 import type { RolloutRequests } from '../../requests/traffic/rollout-requests.ts';
@@ -56,6 +57,8 @@ export interface ReleaseFacts extends WorkloadState {
   readonly isTraced: boolean;
   /** These are read only for the few releases that are suspects. */
   load(): readonly CountedStep[];
+  /** The calls in a time range, and their failures that count for no pod; `undefined`: no caller has reported. */
+  uncounted(fromMs: UnixMs, toMs: UnixMs): Totals | undefined;
   neighbors(): readonly Neighbor[];
 }
 
@@ -137,6 +140,8 @@ export const releaseFactsOf = (
       .podsOf(workload)
       .some((uid) => use(RequestLedger).find(uid)?.sources.get('requests')?.metric(nowMs)?.isShare),
     load: () => use(RequestLedger).counts(workload.uid, nowMs),
+    uncounted: (fromMs, toMs) =>
+      use(RequestLedger).callers.find(workload.uid)?.uncounted(fromMs, toMs),
     neighbors: () => neighborsOf(workload, sources),
   };
 };
