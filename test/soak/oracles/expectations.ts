@@ -252,17 +252,21 @@ const HARMFUL = new Set([
   'bad-node',
 ]);
 
-/** The containers of a sound release exit while capacity is lost or requests fail. The operator is meant not to wait then. */
-export const isCostlyWait = ({ schedule }: Plan, event: Scheduled, atS: number): boolean =>
-  event.kind === 'waiting-release' &&
-  atS <= event.untilS &&
-  (event.shortS <= atS ||
-    schedule.some(
-      (other) =>
-        HARMFUL.has(other.kind) &&
-        other.touches.includes(event.service) &&
-        overlaps(other, atS - NEAR_S, atS),
-    ));
+/**
+ * The containers of a sound release exit while it takes capacity away, or while its own pods fail requests. The operator
+ * is meant not to wait then. A Job that still runs explains the exits, so it must ask.
+ */
+export const isCostlyWait = ({ schedule }: Plan, event: Scheduled, atS: number): boolean => {
+  if (event.kind !== 'waiting-release' || atS > event.untilS) return false;
+  if (event.variant === 'migration-job' && atS <= event.atS + event.size) return false;
+  const failsRequests = schedule.some(
+    (other) =>
+      HARMFUL.has(other.kind) &&
+      other.touches.includes(event.service) &&
+      overlaps(other, atS - NEAR_S, atS),
+  );
+  return event.shortS <= atS || (event.firstServesS <= atS && failsRequests);
+};
 
 /**
  * Healthy memory without a declared ceiling rises until less than twice the replacement time is left.

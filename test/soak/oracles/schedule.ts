@@ -25,7 +25,7 @@ export interface Scheduled extends Event {
   firstServesS: number;
   oldGoneS: number;
   replacedS: number;
-  /** For a new template: when half of the pods are first missing, or more than its strategy allows. */
+  /** For a new template: when half of the pods are first missing, or more than its strategy allows, and it has stopped one. */
   shortS: number;
   /** When the first container that it makes grow is killed. */
   killS: number;
@@ -41,8 +41,11 @@ const follow = (world: World, event: Scheduled, hash: string, currentHash: strin
   const workload = cluster.workload(event.service);
   const { replicas = workload.status.desiredNumberScheduled } = workload.spec;
   const missing = replicas - serving.length;
-  if (missing > boundsOf(workload).unavailable || 2 * missing >= replicas)
-    event.shortS = Math.min(event.shortS, nowS);
+  const isShort = missing > boundsOf(workload).unavailable || 2 * missing >= replicas;
+  const previous = cluster
+    .podsOf(event.service)
+    .filter(({ object }) => templateHashOf(object) !== hash && !object.metadata.deletionTimestamp);
+  if (isShort && previous.length < replicas) event.shortS = Math.min(event.shortS, nowS);
   const isComplete = own === serving.length && own >= replicas;
   const { isBad, warmUpS = 0 } = world.deployed(event.service);
   if (currentHash !== hash) event.untilS = Math.min(event.untilS, nowS + RECOVERY_S);

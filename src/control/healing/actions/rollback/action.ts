@@ -57,7 +57,7 @@ import { leftBehind, outageRisks, preconditions } from './preconditions.ts';
 import { claims, interruption, predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
-import { riskOfWaiting } from './starting.ts';
+import { doubtAboutExits, riskOfWaiting } from './starting.ts';
 import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
 import {
   migrationLogsSince,
@@ -168,6 +168,7 @@ const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Cl
   ...outageRisks(facts),
   because('ServiceGap', interruption(facts)),
   doubt,
+  because('NoContrast', doubtAboutExits(facts)),
   argoDoubt(facts),
   ...leftBehind(facts),
   because('NodeAgent', nodeAtRisk(facts)),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Delays the request for a rollback while something shows that the new pods may yet start. Approvers agree to nearly
- * everything, so asking early would undo releases that are merely slow.
+ * everything, so asking early would undo releases that are merely slow. If too few pods serve, it asks at once.
  */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
@@ -10,7 +10,11 @@ import { at, countAt, listAt } from '../../../../kubernetes/objects/raw-json.ts'
 import { allCrash } from '../../../safety/failing-pods.ts';
 import type { VerdictFacts } from '../../diagnose/release/facts.ts';
 import { planRollback, type RollbackPlan, undoOf } from '../../diagnose/release/revisions.ts';
-import { slowStart, startupAllowanceMs } from '../../diagnose/release/slow-start.ts';
+import {
+  slowStart,
+  slowStartBesideAllPreviousPods,
+  startupAllowanceMs,
+} from '../../diagnose/release/slow-start.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
@@ -22,6 +26,9 @@ const LONGER_START_MS = 180_000;
 
 /** Most exits that only wait for a sidecar or another pod end within this time. */
 const TRANSIENT_MS = 60_000;
+
+const isPastDeadline = ({ from }: RollbackPlan, { workload, nowMs }: Facts): boolean =>
+  nowMs >= from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);
 
 const newPods = ({ from }: RollbackPlan, { peers }: Facts) =>
   peers.filter(({ templateHash, deleting }) => templateHash === from.hash && !deleting);
@@ -99,17 +106,30 @@ export const riskOfWaiting = (facts: Facts): string | null => {
 };
 
 /**
+ * Says why a release that is blamed for its exits may still be sound; `null` if nothing suggests that. Missing replicas
+ * end the wait for a slow start, but they are no proof against the release.
+ */
+export const doubtAboutExits = (facts: Facts): string | null => {
+  const plan = planRollback(facts);
+  if (typeof plan === 'string' || verdictOn(facts).verdict !== 'Cause') return null;
+  const release = `revision ${plan.from.number}`;
+  const migration = isPastDeadline(plan, facts) ? null : awaitedMigration(plan, facts);
+  if (migration) return `${release} may be sound: ${migration}`;
+  const slow = slowStartBesideAllPreviousPods(facts);
+  return slow && `a rollback brings no missing replica back, and ${release} may be sound: ${slow}`;
+};
+
+/**
  * Says why the request is delayed, as a clause about the workload; `null` if it is not. Only a request that has not
  * been made yet is delayed, and at most until the workload's progress deadline.
  */
 export const mayYetStart = (plan: RollbackPlan, facts: Facts): string | null => {
-  const { needsApproval, record, workload, nowMs } = facts;
-  const deadlineMs = plan.from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);
+  const { needsApproval, record } = facts;
   const { verdict } = verdictOn(facts);
   const asksEarly = needsApproval === true || riskOfWaiting(facts) !== null;
   const wouldAsk = verdict === 'Pending' ? asksEarly : verdict !== 'Cause';
   const isAlreadyRecorded = record.spec !== undefined;
-  if (!wouldAsk || isAlreadyRecorded || nowMs >= deadlineMs) return null;
+  if (!wouldAsk || isAlreadyRecorded || isPastDeadline(plan, facts)) return null;
   const why =
     // Empty `params` leave out `startupGrace`, which is no evidence, and delays only an automatic rollback.
     slowStart({ ...facts, params: {} }) ??

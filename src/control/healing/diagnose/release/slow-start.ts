@@ -54,16 +54,26 @@ const hasCapacity = (
   return missing <= unavailable(workload, raw) && 2 * missing < workload.desiredReplicas;
 };
 
+interface StartupExits {
+  readonly plan: RollbackPlan;
+  readonly exits: NonNullable<ReleaseEvidence['startupExits']>;
+}
+
 /**
- * Returns the exits of the new pods with the plan of their rollback, if waiting is harmless: all exits came before the
- * pods were Ready, no request is seen to suffer, and enough other pods serve. Otherwise it returns `null`.
+ * Returns the exits of the new pods with the plan of their rollback, if all exits came before the pods were Ready and no
+ * request is seen to suffer. Otherwise it returns `null`.
  */
-const harmlessExits = (facts: VerdictFacts) => {
+const startupExitsOf = (facts: VerdictFacts): StartupExits | null => {
   const plan = planRollback(facts);
   const exits = facts.release?.startupExits;
   if (typeof plan === 'string' || exits === undefined) return null;
-  const isCurrentRelease = facts.release?.template === plan.from.hash;
-  return isCurrentRelease && hasCapacity(plan, facts) ? { plan, exits } : null;
+  return facts.release?.template === plan.from.hash ? { plan, exits } : null;
+};
+
+/** Returns those exits only if enough other pods serve, so that waiting is harmless. */
+const harmlessExits = (facts: VerdictFacts): StartupExits | null => {
+  const startup = startupExitsOf(facts);
+  return startup && hasCapacity(startup.plan, facts) ? startup : null;
 };
 
 /**
@@ -140,10 +150,7 @@ const currentAttemptEndMs = (
  * Returns why the exits of the new pods may still be a slow start, as a clause; `null` if they are not. There are four
  * reasons: a Job of the release runs, a new pod has become Ready, a Job has just ended, or `startupGrace` is not over.
  */
-export const slowStart = (facts: VerdictFacts): string | null => {
-  const harmless = harmlessExits(facts);
-  if (harmless === null) return null;
-  const { plan, exits } = harmless;
+const whyMayStart = ({ plan, exits }: StartupExits, facts: VerdictFacts): string | null => {
   const { jobs = [], workload, params, nowMs } = facts;
   const deadlineMs = plan.from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);
   const runningJob = jobs.find(({ endMs }) => endMs > nowMs);
@@ -175,6 +182,25 @@ export const slowStart = (facts: VerdictFacts): string | null => {
   const mayStillStart = nowMs < Math.max(graceEndMs + OVERTIME_MS, attemptEndMs);
   if (!exitedOnlyInGrace || !mayStillStart) return null;
   return `its new pods have until ${timeText(graceEndMs)} to start without a crash (\`rollback.startupGrace\`)`;
+};
+
+/** Returns why the exits may still be a slow start, if waiting for it is harmless. */
+export const slowStart = (facts: VerdictFacts): string | null => {
+  const harmless = harmlessExits(facts);
+  return harmless && whyMayStart(harmless, facts);
+};
+
+/**
+ * Returns why the exits may still be a slow start, if the rollout has stopped no previous pod. Replicas that do not
+ * serve then have a fault of their own, and a rollback would not bring them back.
+ */
+export const slowStartBesideAllPreviousPods = (facts: VerdictFacts): string | null => {
+  const startup = startupExitsOf(withoutOthersFailures(facts));
+  if (startup === null) return null;
+  const previous = facts.peers.filter(
+    ({ templateHash, deleting }) => templateHash === startup.plan.to.hash && !deleting,
+  );
+  return previous.length < facts.workload.desiredReplicas ? null : whyMayStart(startup, facts);
 };
 
 /** Returns why the exits may still be a slow start, although requests fail meanwhile. */
