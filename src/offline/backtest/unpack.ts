@@ -25,7 +25,7 @@ async function* asUtf8(chunks: Chunks, encoding: string): Chunks {
   for await (const chunk of chunks) yield Buffer.from(decoder.decode(chunk, { stream: true }));
 }
 
-/** Node's decoder ends with the first frame, without a word. A file that was appended to has many. */
+/** A file that was appended to has many frames. Where Node's decoder stops without a word, a new one goes on or fails. */
 async function* unzstd(chunks: Chunks): Chunks {
   const plain: Buffer[] = [];
   const begin = () => createZstdDecompress().on('data', (piece) => plain.push(piece));

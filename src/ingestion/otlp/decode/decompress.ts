@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
+import { splitZstdFrames } from './zstd-frames.ts';
 
 /** What became of a body. */
 export type Decompressed =
@@ -20,21 +21,16 @@ export const ACCEPTED_ENCODINGS = ['identity', 'gzip', 'zstd'] as const;
 export const isAcceptedEncoding = (encoding: string): boolean =>
   encoding === '' || (ACCEPTED_ENCODINGS as readonly string[]).includes(encoding);
 
-/** A frame must consume bytes, and a body of minimal frames costs time for each: a cap on both. */
+/** A body of minimal frames costs time for each. */
 const MAX_ZSTD_FRAMES = 4_096;
 
-/** Output is made in pieces of at least this size: far above what Node takes from a pool. */
+/** Output is made in pieces of at least this size: twice what Node takes from a pool. */
 const MIN_PIECE = 65_536;
 /** Pieces for a coding that does not say how much will come out. */
 const MAX_GUESS = 4 * 2 ** 20;
 const USUAL_RATIO = 10;
 /** Deflate makes at most this many bytes out of one. */
 const MAX_DEFLATE_RATIO = 1_032;
-
-interface WithEngine {
-  readonly buffer: Buffer;
-  readonly engine: { readonly bytesWritten: number };
-}
 
 /**
  * Undoes a content coding, synchronously and with all output counted against the limit before it is
@@ -51,7 +47,7 @@ export const decompress = (
     const options = { maxOutputLength: limitBytes, chunkSize: gzipPiece(body, limitBytes) };
     return attempt('gzip', () => gunzipSync(body, options));
   }
-  if (encoding === 'zstd') return attempt('zstd', () => zstdFrames(body, limitBytes));
+  if (encoding === 'zstd') return attempt('zstd', () => unzstd(body, limitBytes));
   return { kind: 'bytes', bytes: body };
 };
 
@@ -82,29 +78,22 @@ const attempt = (encoding: string, work: () => Uint8Array): Decompressed => {
   }
 };
 
-/** Node gives only the first frame of a zstd body and drops the rest silently; this reads them all. */
-const zstdFrames = (body: Uint8Array, limitBytes: number): Uint8Array => {
-  const frames: Uint8Array[] = [];
+const unzstd = (body: Uint8Array, limitBytes: number): Uint8Array => {
   let total = 0;
-  let rest = body;
-  do {
-    const result = zstdDecompressSync(rest, {
+  const frames = splitZstdFrames(body, MAX_ZSTD_FRAMES).map((frame, index) => {
+    const plain = zstdDecompressSync(frame, {
       // Zero is not allowed: the last frame may be empty when the limit is reached exactly.
       maxOutputLength: Math.max(1, limitBytes - total),
       // Only the first frame is taken to be all: a body of many gets small pieces.
-      ...(frames.length === 0 && {
-        chunkSize: Math.max(MIN_PIECE, Math.min(limitBytes, MAX_GUESS, rest.length * USUAL_RATIO)),
+      ...(index === 0 && {
+        chunkSize: Math.max(MIN_PIECE, Math.min(limitBytes, MAX_GUESS, body.length * USUAL_RATIO)),
       }),
-      info: true,
-    }) as unknown as WithEngine;
-    total += result.buffer.length;
+    });
+    total += plain.length;
     if (total > limitBytes) throw tooLarge();
-    frames.push(result.buffer);
-    const consumed = result.engine.bytesWritten;
-    if (consumed <= 0 || frames.length > MAX_ZSTD_FRAMES) throw new RangeError('endless zstd');
-    rest = rest.subarray(consumed);
-  } while (rest.length > 0);
-  return frames.length === 1 ? (frames[0] as Uint8Array) : joined(frames, total);
+    return plain;
+  });
+  return frames.length === 1 ? frames[0]! : joined(frames, total);
 };
 
 /** Not by `Buffer.concat`: its result may begin a pool of Node's, which others read and we would give back. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
+import { constants, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../../../src/ingestion/otlp/decode/decode.ts';
@@ -73,6 +74,44 @@ describe('decompress', () => {
       expect(bytesOf(Buffer.concat([body, Buffer.from('junk')]), encoding)).toBe('invalid');
       expect(bytesOf(Buffer.from('neither of both'), encoding)).toBe('invalid');
     }
+  });
+
+  it('refuses a zstd body that ends anywhere in its second frame', () => {
+    const frame = zstdCompressSync(Buffer.from('short text'));
+    for (let length = 1; length < frame.length; length += 1) {
+      const body = Buffer.concat([frame, frame.subarray(0, length)]);
+      expect([length, bytesOf(body, 'zstd')]).toEqual([length, 'invalid']);
+    }
+  });
+
+  it('reads any frames that zstd writes, with skippable ones between them', async () => {
+    const skippable = Buffer.from('5a2a4d1803000000616263', 'hex');
+    const frame = fc.record({
+      // Raw, repeated and compressed blocks, and each width of the content size.
+      piece: fc.uint8Array({ minLength: 1, maxLength: 300, size: 'max' }),
+      size: fc.constantFrom(0, 1, 200, 300, 70_000, 300_000),
+      hasChecksum: fc.boolean(),
+      hasSize: fc.boolean(),
+      skips: fc.boolean(),
+    });
+    await fc.assert(
+      fc.property(fc.array(frame, { minLength: 1, maxLength: 3 }), (frames) => {
+        const plain = frames.map(({ piece, size }) => Buffer.alloc(size, piece));
+        const body = frames.flatMap(({ size, hasChecksum, hasSize, skips }, index) => [
+          ...(skips ? [skippable] : []),
+          zstdCompressSync(plain[index]!, {
+            pledgedSrcSize: size,
+            params: {
+              [constants.ZSTD_c_checksumFlag]: Number(hasChecksum),
+              [constants.ZSTD_c_contentSizeFlag]: Number(hasSize),
+            },
+          }),
+        ]);
+        const found = decompress(Buffer.concat(body), 'zstd', 1 << 20);
+        return found.kind === 'bytes' && Buffer.concat(plain).equals(found.bytes);
+      }),
+      { seed: 1, numRuns: 200 },
+    );
   });
 
   it('believes no lie about the size of what comes out', () => {
