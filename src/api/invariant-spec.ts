@@ -23,14 +23,17 @@ export const ENFORCEMENTS = ['Monitor', 'Gate', 'Both'] as const;
 /** Characters of the `tests` of a CEL rule, as JSON. The API server cannot limit `given`, which has no schema. */
 export const MAX_TESTS_LENGTH = 32_768;
 
-/** Tells whether `tests` exceed that, or are nested so deeply that they cannot even be written out. */
-export const areTooLong = (tests: unknown): boolean => {
-  try {
-    return JSON.stringify(tests ?? []).length > MAX_TESTS_LENGTH;
-  } catch {
-    return true;
-  }
-};
+/** Far above any real test, and below what overflows the stack of a copy or a comparison. */
+export const MAX_TESTS_DEPTH = 500;
+
+const isDeeperThan = (value: unknown, levels: number): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  (levels === 0 || Object.values(value).some((each) => isDeeperThan(each, levels - 1)));
+
+/** Tells whether `tests` exceed the length, or are nested too deeply to be kept. */
+export const areTooLong = (tests: unknown): boolean =>
+  isDeeperThan(tests, MAX_TESTS_DEPTH) || JSON.stringify(tests ?? []).length > MAX_TESTS_LENGTH;
 
 const exceptionSchema = z.object({
   names: setOf(objectNameSchema, { min: 1, max: 32 }).describe('Names of workloads to exclude.'),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What all rules with CEL share: compiling an expression, describing its faults and values, and the limits of tests. */
 import { type Binding, isTelemetry } from '../../api/binding.ts';
-import { MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
+import { MAX_TESTS_DEPTH, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
 import { BoundedCache } from '../../base/domain/runtime/bounded-cache.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { explain } from '../expression/explain.ts';
@@ -134,7 +134,7 @@ export const TEST_STEPS = 300_000;
 export const MAX_FAULT = 2_048;
 
 /** The fault of tests beyond {@link MAX_TESTS_LENGTH}. */
-export const TESTS_TOO_LONG = `the tests are longer than the limit of ${MAX_TESTS_LENGTH} characters of JSON: write fewer or smaller ones`;
+export const TESTS_TOO_LONG = `the tests are longer than the limit of ${MAX_TESTS_LENGTH} characters of JSON, or nested more than ${MAX_TESTS_DEPTH} levels deep: write fewer or smaller ones`;
 
 /** The fault of tests beyond {@link TEST_STEPS}. */
 export const TESTS_TOO_COSTLY = `the tests take more than the limit of ${TEST_STEPS} steps: write fewer or smaller ones`;
