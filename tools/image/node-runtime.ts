@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Node and the libraries it is linked to, as the part of an image that runs a program.
 import { execFile } from 'node:child_process';
-import { access, constants, realpath } from 'node:fs/promises';
-import { join } from 'node:path';
+import { access, constants, readFile, realpath } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { TarEntry } from './tar.ts';
 
@@ -26,8 +26,18 @@ export const linkedLibraries = async (program: string): Promise<readonly TarEntr
   if (stdout.includes('not found')) {
     throw new Error(`libraries of ${program} are missing:\n${stdout}`);
   }
+  const paths = parseLdd(stdout);
+  const cache = await readFile('/etc/ld.so.cache', 'latin1').catch(() => '');
+  const standardFolder = dirname(
+    paths.find((path) => path.includes('/libc.so.')) ?? '/lib/libc.so',
+  );
+  // An image has no ld.so.cache, so its loader would miss a library in a folder that only ld.so.conf names.
+  const inImage = (path: string): string =>
+    !/^(\/usr)?\/lib/.test(path) && cache.includes(`${path}\0`)
+      ? join(standardFolder, basename(path))
+      : path;
   return Promise.all(
-    parseLdd(stdout).map(async (path) => ({ path, from: await realpath(path), mode: 0o755 })),
+    paths.map(async (path) => ({ path: inImage(path), from: await realpath(path), mode: 0o755 })),
   );
 };
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { linkedLibraries, parseLdd } from '../../../../tools/image/node-runtime.ts';
 
@@ -28,6 +29,14 @@ describe.skipIf(process.platform !== 'linux')('linkedLibraries', () => {
     const paths = (await linkedLibraries(process.execPath)).map(({ path }) => path);
     expect(paths.some((path) => path.includes('/libc.so.'))).toBe(true);
     expect(paths.some((path) => path.includes('/ld-linux'))).toBe(true);
+  });
+
+  it('puts them where the loader looks in an image, which has no ld.so.cache', async () => {
+    const paths = (await linkedLibraries(process.execPath)).map(({ path }) => path);
+    const cache = await readFile('/etc/ld.so.cache', 'latin1');
+    const cached = paths.filter((path) => cache.includes(`${path}\0`));
+    expect(cached).not.toEqual([]);
+    expect(cached.filter((path) => !/^(\/usr)?\/lib/.test(path))).toEqual([]);
   });
 
   it('says which program it could not read', async () => {
