@@ -6,7 +6,7 @@ import { ToolchainError } from './toolchain-error.ts';
 
 /** Describes the Go compiler that builds a module. */
 export interface GoCompiler {
-  /** For example `go1.26.8`; part of the cache key. */
+  /** For example `go1.27.5`; part of the cache key. */
   readonly version: string;
 }
 
@@ -52,10 +52,10 @@ export const quickFlags: readonly string[] = [
   ...HOT.map((pattern) => `-gcflags=${pattern}=-dwarf=false`),
 ];
 
-/** Reads the lowest Go version that a go.mod accepts, for example `1.26.6`. */
+/** Reads the lowest Go version that a go.mod accepts, for example `1.27.0`. */
 const requiredGoVersion = async (moduleFolder: string): Promise<string> => {
   const text = await readFile(join(moduleFolder, 'go.mod'), 'utf8');
-  return /^go (\S+)/m.exec(text)?.[1] ?? '1.26.0';
+  return /^go (\S+)/m.exec(text)?.[1] ?? '1.27.0';
 };
 
 /** Compares two dotted versions; a missing or non-numeric part counts as 0. */

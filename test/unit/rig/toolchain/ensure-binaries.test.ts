@@ -35,14 +35,14 @@ describe('ensureBinaries', () => {
     const attempt = ensureBinaries(['etcd']);
     await expect(attempt).rejects.toThrow(ToolchainError);
     await expect(attempt).rejects.toThrow(/etcd must be built, but there is no `go` in PATH/);
-    await expect(attempt).rejects.toThrow(/Install Go 1\.26\.\d+ or newer/);
+    await expect(attempt).rejects.toThrow(/Install Go 1\.27\.\d+ or newer/);
   });
 
   it.each(['echo go1.21.3', 'echo "go.mod requires go >= 1.26" >&2; exit 1'])(
     'says what to install when Go is too old (%s)',
     async (script) => {
       await putProgram(join(folder, 'bin', 'go'), script);
-      await expect(ensureBinaries(['etcd'])).rejects.toThrow(/too old \(.*Install Go 1\.26/);
+      await expect(ensureBinaries(['etcd'])).rejects.toThrow(/too old \(.*Install Go 1\.27/);
     },
   );
 
@@ -82,7 +82,7 @@ describe('ensureBinaries', () => {
     const calls = join(folder, 'calls');
     await putProgram(
       join(folder, 'bin', 'go'),
-      `[ "$1" = env ] && echo go1.26.9 && exit 0
+      `[ "$1" = env ] && echo go1.27.9 && exit 0
        printf '%s ' "$1" >> ${calls}
        [ "$1" = build ] || exit 0
        while [ "$1" != -o ]; do shift; done
@@ -96,7 +96,7 @@ describe('ensureBinaries', () => {
     const calls = join(folder, 'calls');
     await putProgram(
       join(folder, 'bin', 'go'),
-      `[ "$1" = env ] && echo go1.26.9 && exit 0
+      `[ "$1" = env ] && echo go1.27.9 && exit 0
        [ "$1" = list ] && echo sigs.k8s.io/kwok/a && echo sigs.k8s.io/kwok/b && exit 0
        echo sigs.k8s.io/kwok/a >&2
        echo "CGO_ENABLED=$CGO_ENABLED $*" >> ${calls}
@@ -105,7 +105,7 @@ describe('ensureBinaries', () => {
     );
     const onProgress = vi.fn();
     const first = await ensureBinaries(['kwok'], { onProgress });
-    expect(first.kwok).toBe(join(await entryFolder('kwok'), 'go1.26.9', 'kwok'));
+    expect(first.kwok).toBe(join(await entryFolder('kwok'), 'go1.27.9', 'kwok'));
     expect(await ensureBinaries(['kwok'])).toEqual(first);
     const lines = (await readFile(calls, 'utf8')).trim().split('\n');
     expect(lines).toHaveLength(1);
@@ -120,7 +120,7 @@ describe('ensureBinaries', () => {
   });
 
   it('says what a build with cgo lacks', async () => {
-    await putProgram(join(folder, 'bin', 'go'), 'echo go1.26.9');
+    await putProgram(join(folder, 'bin', 'go'), 'echo go1.27.9');
     await expect(ensureBinaries(['runc'])).rejects.toThrow(
       /apt-get install gcc pkg-config libseccomp-dev/,
     );

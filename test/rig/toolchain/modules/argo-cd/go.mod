@@ -6,7 +6,7 @@
 // After a change: GOFLAGS=-mod=mod go list -deps tool ./...
 module homeostat.dev/test/rig/toolchain/argo-cd
 
-go 1.26.4
+go 1.27.0
 
 tool github.com/kedacore/keda/v2/cmd/operator
 

@@ -4,7 +4,7 @@
 // After a change: GOFLAGS=-mod=mod go list -deps tool
 module homeostat.dev/test/rig/toolchain/flux
 
-go 1.26.4
+go 1.27.0
 
 tool (
 	github.com/fluxcd/helm-controller

@@ -2,7 +2,7 @@
 // share the compiler cache.
 module homeostat.dev/test/rig/toolchain/helm
 
-go 1.26.0
+go 1.27.0
 
 require (
 	dario.cat/mergo v1.0.1 // indirect

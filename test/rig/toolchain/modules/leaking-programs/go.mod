@@ -1,3 +1,3 @@
 module homeostat.dev/test/rig/toolchain/leaking-programs
 
-go 1.26.0
+go 1.27.0

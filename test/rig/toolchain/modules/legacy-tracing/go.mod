@@ -2,7 +2,7 @@
 // After a change: GOFLAGS=-mod=mod go list -deps ./...
 module homeostat.dev/test/rig/toolchain/legacy-tracing
 
-go 1.26.4
+go 1.27.0
 
 require (
 	github.com/apache/thrift v0.23.1-0.20260429145742-d2acd3c49e58

@@ -2,7 +2,7 @@
 // work with the newer k8s.io modules of ../shared.
 module homeostat.dev/test/rig/toolchain/metrics-server
 
-go 1.26.4
+go 1.27.0
 
 tool sigs.k8s.io/metrics-server/cmd/metrics-server
 

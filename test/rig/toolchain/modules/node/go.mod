@@ -2,7 +2,7 @@
 // client, runc, and two network plugins.
 module homeostat.dev/test/rig/toolchain/node
 
-go 1.26.6
+go 1.27.0
 
 require (
 	cyphar.com/go-pathrs v0.2.6 // indirect

@@ -1,7 +1,7 @@
 // What bench:ingest compares our decoder with: pdata of the Collector v0.152.0, and its gzip.
 module homeostat.dev/test/rig/toolchain/pdata-decode
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/klauspost/compress v1.18.6

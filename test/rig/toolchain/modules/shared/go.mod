@@ -7,7 +7,7 @@
 //   GOFLAGS=-mod=mod go list -tags remove_all_sd,enable_kubernetes_sd -deps tool ./...
 module homeostat.dev/test/rig/toolchain/shared
 
-go 1.26.4
+go 1.27.0
 
 tool (
 	github.com/argoproj/argo-rollouts/cmd/rollouts-controller

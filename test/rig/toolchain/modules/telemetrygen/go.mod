@@ -1,7 +1,7 @@
 // Builds telemetrygen, the load generator of the OpenTelemetry Collector.
 module homeostat.dev/test/rig/toolchain/telemetrygen
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/open-telemetry/opentelemetry-collector-contrib/cmd/telemetrygen
 
