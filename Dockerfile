@@ -1,7 +1,7 @@
 # The image of the operator, for those who build with an engine. `make image` packs the same tree as
 # an OCI archive without one; a test compares the two.
 # The build runs on the machine's own architecture and only copies the target's programs, so it needs no emulation.
-FROM --platform=$BUILDPLATFORM node:24-bookworm AS build
+FROM --platform=$BUILDPLATFORM node:26-bookworm AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts

@@ -1,13 +1,13 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: Apache-2.0
 // The command of the npm package, under each of its names. Written for every Node: where the machine's own is too old,
-// the Node 24 that npm has installed beside this package runs it.
+// the Node 26 that npm has installed beside this package runs it.
 'use strict';
 const { spawn } = require('node:child_process');
 const { join } = require('node:path');
 const { pathToFileURL } = require('node:url');
 
-const NEEDED = 24;
+const NEEDED = 26;
 
 const nodeBeside = () => {
   try {

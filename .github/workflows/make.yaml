@@ -28,7 +28,7 @@ jobs:
     # The tests install Debian's packages and start kubelets. That takes root, namespaces, the machine's control
     # groups, a /tmp that is no overlay, and an init that reaps orphans.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --cgroupns=host --init --shm-size=1g
       volumes:
         - /tmp
@@ -43,7 +43,7 @@ jobs:
     permissions:
       contents: read
     env:
-      GO_VERSION: 1.26.8
+      GO_VERSION: 1.27.5
       HOMEOSTAT_CACHE: /var/cache/homeostat
       HOMEOSTAT_FORBID_SKIP: "1"
       # The checkout belongs to the runner's user, and the tests run git as root.

@@ -24,7 +24,7 @@ jobs:
     needs: tests
     runs-on: ubuntu-24.04
     # The images take their libraries from Debian's packages.
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 30
     permissions:
       contents: read

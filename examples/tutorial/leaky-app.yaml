@@ -22,7 +22,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
         - name: app
-          image: node:24-slim
+          image: node:26-slim
           resources:
             requests: { memory: 64Mi }
             limits: { memory: 512Mi }

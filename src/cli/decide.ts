@@ -113,7 +113,7 @@ const expectRequest = (asked: Asked, request: ApprovalRequest, decision: Decisio
 /** Waits until the operator says what became of it; `null`: it has not said in time. */
 const heard = async (cluster: Cluster, approval: KubeObject): Promise<KubeObject | null> => {
   const { name, namespace = '' } = approval.metadata;
-  for (const until = systemClock.monoMs() + HEARD_MS; systemClock.monoMs() < until; ) {
+  for (const until = systemClock.monoMs() + HEARD_MS; systemClock.monoMs() < until;) {
     const now = await cluster.get(KINDS.approvals, { namespace, name });
     if (textAt(now, 'status', 'result') !== '') return now;
     await systemClock.sleep(LOOK_MS);

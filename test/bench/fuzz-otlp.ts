@@ -13,7 +13,7 @@
  * there are a million, with `--quick` 20,000.
  */
 import { writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { histogram, point } from '../fixtures/otlp/feed.ts';
 import { type Input, nextInput, Random, type Valid } from '../fixtures/otlp/mutations.ts';
 import { encode, forgetField, REQUEST_TYPES, requests, SIGNALS } from '../fixtures/otlp/oracle.ts';
@@ -74,8 +74,8 @@ forgetField('Metric', 'metadata');
 console.log(
   `${inputs} inputs, seed ${seed}, Node ${process.versions.node}; building ${POOL} requests of each signal`,
 );
-const pools = SIGNALS.map((signal) => {
-  const messages: object[] = fc.sample(requests[signal], { numRuns: POOL, seed });
+const poolOf = async (signal: (typeof SIGNALS)[number]) => {
+  const messages: object[] = await fc.sample(requests[signal], { numRuns: POOL, seed });
   if (signal === 'metrics') {
     for (let index = 0; index < POOL; index += 1 + random.below(3)) messages[index] = meaningful();
   }
@@ -85,7 +85,8 @@ const pools = SIGNALS.map((signal) => {
     return { protobuf, json: jsonOf(message) };
   });
   return { signal, valid };
-});
+};
+const pools = await Array.fromAsync(SIGNALS, poolOf);
 
 const fail = (input: Input, signal: string, error: unknown): never => {
   const { name, contentType, encoding, limitBytes } = input;

@@ -41,7 +41,7 @@ export const startLeak = async (cluster: RealNodeCluster, namespace: string) => 
   const web = webDeployment(namespace);
   const container = {
     name: 'web',
-    image: 'node:24-slim',
+    image: 'node:26-slim',
     args: ['-e', APP],
     env: [{ name: 'NAMESPACE', value: namespace }],
     resources: { requests: { memory: '64Mi' }, limits: { memory: '768Mi' } },

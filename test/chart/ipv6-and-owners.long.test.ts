@@ -43,7 +43,7 @@ spec:
 `;
 
 const deploy = (name: string, program: string): string =>
-  `kubectl create deployment ${name} -n tutorial --image=node:24-slim -- /usr/local/bin/node -e '${program}'`;
+  `kubectl create deployment ${name} -n tutorial --image=node:26-slim -- /usr/local/bin/node -e '${program}'`;
 
 describe.skipIf(skip !== undefined)('IPv6 only, with OwnerReferencesPermissionEnforcement', () => {
   let cluster: TutorialCluster['cluster'];

@@ -55,7 +55,7 @@ describe.skipIf(skip !== undefined)('the install of README.md', () => {
     // The broken pod is Ready before it exits. Otherwise a rollback would wait five minutes for `startupGrace`.
     await tutorial.shell(`${commandOf('helm test')}
       kubectl create namespace tutorial
-      kubectl create deployment web -n tutorial --replicas=2 --image=node:24-slim -- \\
+      kubectl create deployment web -n tutorial --replicas=2 --image=node:26-slim -- \\
         /usr/local/bin/node -e 'process.env.BROKEN ? setTimeout(process.exit, 4000, 1) : setInterval(() => 0, 1e6)'
       kubectl patch deployment web -n tutorial -p '{"spec":{"minReadySeconds":10}}'
       kubectl rollout status deployment/web -n tutorial`);

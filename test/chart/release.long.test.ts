@@ -127,7 +127,7 @@ describe.each([
       }
     }
     expect(Object.keys(ofImage)).toEqual(
-      expect.arrayContaining(['libc6', 'libgcc-s1', 'libstdc++6', 'winston']),
+      expect.arrayContaining(['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6', 'winston']),
     );
     expect(ofPlugin).not.toHaveProperty('libc6');
   });

@@ -166,7 +166,7 @@ describe('AnalysisHost', () => {
         }),
     };
     const advance = async (ms: number) => {
-      for (const end = nowMs + ms; nowMs < end; ) {
+      for (const end = nowMs + ms; nowMs < end;) {
         nowMs += 1_000;
         for (const each of sleepers.splice(0)) {
           if (each.at <= nowMs) each.wake();

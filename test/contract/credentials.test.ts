@@ -4,7 +4,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { redact } from '../../src/base/domain/text/redact.ts';
 import { createLog } from '../../src/base/instrumentation/log.ts';
@@ -144,7 +144,7 @@ const textsIn = (value: unknown): readonly string[] =>
 describe('a quoted credential', () => {
   it.each(Object.entries(CLIENTS))('is in no result or error of %s', (_, [reply, call]) =>
     fc.assert(
-      fc.asyncProperty(quotes, async ({ secret, encode, offset, kept }) => {
+      fc.property(quotes, async ({ secret, encode, offset, kept }) => {
         const quoted = encode(secret).slice(0, kept);
         const [code, body] = reply(`${'!'.repeat(offset)} ${quoted} is refused`);
         server.answer = (__, response) => {

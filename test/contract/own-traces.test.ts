@@ -2,7 +2,7 @@
 // Each decision of the operator is one trace that a Collector can read: the whole loop runs on a
 // virtual clock, the traces leave by the real exporter and arrive at an independent gRPC server.
 import { Server, ServerCredentials } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { createTracer, type DecisionTracer } from '../../src/base/instrumentation/trace.ts';
 import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { decode, REQUEST_TYPES } from '../fixtures/otlp/oracle.ts';
@@ -34,6 +34,7 @@ interface Request {
 
 const requests: Request[] = [];
 let collector: Server;
+let endpoint: string;
 let tracer: DecisionTracer;
 
 beforeEach(async () => {
@@ -67,7 +68,8 @@ beforeEach(async () => {
       error === null ? resolve(bound) : reject(error),
     );
   });
-  tracer = await createTracer(`http://127.0.0.1:${port}`, 'operator-a');
+  endpoint = `http://127.0.0.1:${port}`;
+  tracer = await createTracer(endpoint, 'operator-a');
 });
 afterEach(() => collector.forceShutdown());
 
@@ -167,5 +169,42 @@ describe('the own traces', () => {
       expect(spans().some(({ name }) => name === 'create pods/eviction')).toBe(false);
     }
     expect(new Set(roots.map(({ traceId }) => traceId.toString('hex'))).size).toBe(roots.length);
+  });
+});
+
+describe('the standard variables of an SDK', () => {
+  afterEach(() => vi.unstubAllEnvs());
+
+  const exported = async (variables: Record<string, string>): Promise<readonly Span[]> => {
+    for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+    const configured = await createTracer(endpoint, 'operator-b');
+    const decision = configured.start('decision', { workload: 'checkout' });
+    decision.child('patch').end({ ok: true });
+    decision.end({ ok: true });
+    await configured.stop();
+    return requests.flatMap(({ resourceSpans }) => resourceSpans[0]!.scopeSpans[0]!.spans);
+  };
+
+  it.each([
+    ['', '0', 2],
+    ['always_off', '', 0],
+    ['parentbased_always_off', '', 0],
+    ['parentbased_traceidratio', '0', 0],
+    ['traceidratio', '1', 2],
+    ['traceidratio', '-1', 2],
+  ])('samples by %j with %j', async (sampler, argument, spans) => {
+    const variables = { OTEL_TRACES_SAMPLER: sampler, OTEL_TRACES_SAMPLER_ARG: argument };
+    expect(await exported(variables)).toHaveLength(spans);
+  });
+
+  it('limits batches and values, by the more specific variable', async () => {
+    const spans = await exported({
+      OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '1',
+      OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT: '2',
+      OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT: '5',
+    });
+    expect(requests).toHaveLength(2);
+    const values = spans.flatMap(({ attributes = [] }) => attributes.map(({ value }) => value));
+    expect(values).toMatchObject([{ stringValue: 'check' }]);
   });
 });

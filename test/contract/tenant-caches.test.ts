@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two tenants send telemetry that is equal in all that a cache could use as its key, and differs only in some marked texts.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { createEngine, engineSink } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
@@ -220,7 +220,7 @@ const SINGLE_TEXTS = TEXTS.map((text): [Scenario] => [
 
 it('shows no tenant a text of the other', () =>
   fc.assert(
-    fc.asyncProperty(scenarios, async ({ order, isRestricted, hasSameIds, operations }) => {
+    fc.property(scenarios, async ({ order, isRestricted, hasSameIds, operations }) => {
       const { clock, shown, send, evaluate, inspect } = start();
       // Whatever is drawn, each tenant has one text that it must see.
       for (const each of order) await send(each, [line(WEB, clock.wallMs(), 'ERROR', WORDS[each])]);

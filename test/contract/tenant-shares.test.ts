@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Behind one Collector, a namespace that floods a table leaves room for another, and it alone is told. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PodDirectory } from '../../src/analysis/core/pod-directory.ts';
 import { namespaceTenant, Quota } from '../../src/analysis/core/quota.ts';

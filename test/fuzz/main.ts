@@ -4,7 +4,7 @@
  * tried and its outcome after, so that the last line names the input that ended the process. The caller sets the caps.
  */
 import { writeSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Binding, bindingKey } from '../../src/api/binding.ts';
 import { labelSelectorSchema } from '../../src/api/label-selector.ts';
 import { maintenanceWindowSchema } from '../../src/api/maintenance-window.ts';
@@ -19,7 +19,7 @@ import { windows } from './windows.ts';
 
 /** In every private text. No other text has `ZQ` or `zq`, so what is derived from it shows too. */
 const SECRET = 'ZQzqZQzq';
-const noise = fc.sample(fc.constantFrom('a', 'b'), { seed: 1, numRuns: 30_000 }).join('');
+const noise = (await fc.sample(fc.constantFrom('a', 'b'), { seed: 1, numRuns: 30_000 })).join('');
 const annotations = { note: `${SECRET}${noise}`, [SECRET]: SECRET };
 const container = { name: SECRET, args: [SECRET], env: [{ name: SECRET, value: SECRET }] };
 const web = {
@@ -45,11 +45,10 @@ const judge = (text: string, kind = 'cel', field = 'expression'): string => {
 
 const subject =
   <T>(inputs: fc.Arbitrary<T>, share: number, outcomeOf: (input: T) => string) =>
-  (name: string, seed: number, rounds: number): void => {
-    for (const input of fc.sample(inputs, {
+  async (name: string, seed: number, rounds: number): Promise<void> => {
+    for (const input of await fc.sample(fc.noBias(inputs), {
       seed,
       numRuns: Math.ceil(rounds * share),
-      unbiased: true,
     })) {
       writeSync(1, `${JSON.stringify({ name, input })}\n`);
       const before = process.cpuUsage();
@@ -94,5 +93,5 @@ const SUBJECTS = {
 
 const [seed, rounds, ...chosen] = process.argv.slice(2);
 for (const [name, run] of Object.entries(SUBJECTS)) {
-  if (chosen.length === 0 || chosen.includes(name)) run(name, Number(seed), Number(rounds));
+  if (chosen.length === 0 || chosen.includes(name)) await run(name, Number(seed), Number(rounds));
 }

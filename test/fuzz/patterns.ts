@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Regular expressions in RE2 syntax. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const grammar = (atoms: readonly string[], repeats: readonly string[]): fc.Arbitrary<string> => {
   const { sequence } = fc.letrec<{ sequence: string; piece: string }>((tie) => ({

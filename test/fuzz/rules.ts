@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** CEL rules: a value, made larger again and again, and then used. `#` stands for the value. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyPattern } from './patterns.ts';
 
 const CONTAINER = 'web.spec.template.spec.containers[0]';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Selectors of our kinds, and of pods, which the API server lets be far larger. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const word = fc.constantFrom('a', 'b', 'constructor', 'a'.repeat(63), `${'a.'.repeat(150)}/`, '');
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Maintenance windows as users write them, with a bias towards days that are rare or do not exist. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const field = (min: number, max: number, ...special: string[]): fc.Arbitrary<string> => {
   const value = fc.integer({ min, max });

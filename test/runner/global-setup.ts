@@ -6,9 +6,9 @@ import { join } from 'node:path';
 /** Refuses an old Node, and creates the folder for the bundles that all files of the run share. */
 export const setup = (): (() => void) => {
   const major = Number(process.versions.node.split('.')[0]);
-  if (major < 24) {
+  if (major < 26) {
     throw new Error(
-      `tests need Node 24 or later, this is ${process.versions.node}; run them through npm`,
+      `tests need Node 26 or later, this is ${process.versions.node}; run them through npm`,
     );
   }
   const folder = mkdtempSync(join(tmpdir(), 'homeostat-bundles-'));

@@ -49,7 +49,7 @@ describe.skipIf(skip !== undefined)('watch on a real node', () => {
 
   const runNode = async (namespace: string, name: string, script: string): Promise<void> => {
     await kubectl(`create namespace ${namespace}`);
-    const create = `create deployment ${name} -n ${namespace} --image=node:24-slim`;
+    const create = `create deployment ${name} -n ${namespace} --image=node:26-slim`;
     await kubectl(`${create} -- /usr/local/bin/node -e`, script);
   };
 
@@ -90,7 +90,7 @@ describe.skipIf(skip !== undefined)('watch on a real node', () => {
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'homeostat-watch-'));
     const commands = await Promise.all(SOURCES.map((from) => installPackage(folder, from)));
-    const node = await nodeAppImage({ name: 'node:24-slim', files: [], entrypoint: [] });
+    const node = await nodeAppImage({ name: 'node:26-slim', files: [], entrypoint: [] });
     const images = [node, ...(await programImages('postgres', 'gitea'))];
     cluster = await startRealNode({ name: 'watch', images, weight: 20, onProgress: console.log });
     await installForge(cluster);

@@ -271,7 +271,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   const queue: Export[] = [];
   const last: Export[] = [];
   const hasTime = timeKeeper(world);
-  for (let calmS = 0; hasTime() && calmS < calmOf(episode); ) {
+  for (let calmS = 0; hasTime() && calmS < calmOf(episode);) {
     world.step(runProbes);
     faults.step();
     logging.step();

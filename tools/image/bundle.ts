@@ -59,7 +59,7 @@ const bundled = async (folder: string, options: BuildOptions) => {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     banner: { js: banner },
     logLevel: 'error',
     write: false,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Source: Node 24, "Single executable applications".
+// Source: Node 26, "Single executable applications".
 import { execFile } from 'node:child_process';
-import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { build, type Plugin } from 'esbuild';
@@ -13,8 +13,6 @@ import { trimMcpSdk } from './trim-mcp-sdk.ts';
 const run = promisify(execFile);
 const root = join(import.meta.dirname, '../..');
 const NAME = 'kubectl-homeostat';
-/** Marks the place in the Node binary that says whether a program lies in it. */
-const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
 /**
  * Makes an executable: Node with the script in it.
@@ -25,15 +23,17 @@ export const packExecutable = async (
   node: string,
   executable: string,
 ): Promise<string> => {
-  const [config, blob] = [`${executable}.json`, `${executable}.blob`];
-  // The executable keeps the name of its script, which must not be a path of the build machine.
-  const settings = { main: basename(script), output: blob, disableExperimentalSEAWarning: true };
+  const config = `${executable}.json`;
+  const settings = {
+    // The executable keeps the name of its script, which must not be a path of the build machine.
+    main: basename(script),
+    executable: node,
+    output: executable,
+    disableExperimentalSEAWarning: true,
+  };
   await writeFile(config, JSON.stringify(settings));
-  await run(await pinnedNode(), ['--experimental-sea-config', config], { cwd: dirname(script) });
-  await copyFile(node, executable);
-  const inject = join(root, 'node_modules/.bin/postject');
-  await run(inject, [executable, 'NODE_SEA_BLOB', blob, '--sentinel-fuse', FUSE]);
-  await Promise.all([config, blob].map((path) => rm(path)));
+  await run(await pinnedNode(), ['--build-sea', config], { cwd: dirname(script) });
+  await rm(config);
   return executable;
 };
 
@@ -53,7 +53,7 @@ export const bundlePlugin = async (
     platform: 'node',
     // A single executable begins with a script, and so does a file without an ending.
     format: 'cjs',
-    target: 'node24',
+    target: 'node26',
     charset: 'utf8',
     legalComments: 'inline',
     logLevel: 'error',

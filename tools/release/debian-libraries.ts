@@ -10,7 +10,7 @@ import type { Architecture } from './node-binary.ts';
 import { run } from './run.ts';
 import { ReleaseError } from './settings.ts';
 
-const PACKAGES = ['libc6', 'libgcc-s1', 'libstdc++6'];
+const PACKAGES = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6'];
 
 const TRIPLETS: Readonly<Record<Architecture, string>> = {
   amd64: 'x86_64-linux-gnu',
@@ -22,7 +22,7 @@ export const requireDebian = async (): Promise<void> => {
   const system = await readFile('/etc/os-release', 'utf8').catch(() => '');
   if (process.arch === 'x64' && /^ID=debian$/m.test(system)) return;
   throw new ReleaseError(
-    "A release is built on Debian for x64, because its images take their libraries from Debian's packages. Run it in a node:24-bookworm container, as .github/workflows/release.yaml does.",
+    "A release is built on Debian for x64, because its images take their libraries from Debian's packages. Run it in a node:26-bookworm container, as .github/workflows/release.yaml does.",
   );
 };
 

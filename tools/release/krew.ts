@@ -26,7 +26,8 @@ export const krewManifest = (
       shortDescription: 'Explain and approve automatic remediation',
       description:
         'Shows what the Homeostat operator, autoscalers and users did to a workload,\napproves or rejects actions, checks an installation, and tests policies\nagainst recorded data.\n',
-      caveats: 'On macOS the plugin needs Node.js 24 or later in PATH.\n',
+      caveats:
+        'On macOS the plugin needs Node.js 26 or later in PATH. On Linux it needs libatomic.\n',
       platforms: archives.map(({ file, sha256, matchLabels }) => ({
         selector: { matchLabels },
         uri: repository === null ? file : `${repository}/releases/download/v${version}/${file}`,

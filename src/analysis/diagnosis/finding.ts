@@ -13,15 +13,7 @@ import { ESTABLISHED } from '../../theory/inference/shift.ts';
  * one. The others are evidence that the fault is in the service itself.
  */
 export type Nature =
-  | 'state'
-  | 'usage'
-  | 'delay'
-  | 'failure'
-  | 'logs'
-  | 'form'
-  | 'release'
-  | 'load'
-  | 'symptom';
+  'state' | 'usage' | 'delay' | 'failure' | 'logs' | 'form' | 'release' | 'load' | 'symptom';
 
 /**
  * Which other services could have caused a finding: none; its callees; its callees and callers; or also its neighbours

@@ -450,7 +450,7 @@ export class GraphStore {
       return;
     }
     this.#selfTime.begin(ring.durationNs(sequence));
-    for (let child = ring.firstChild(ring.ownHash(sequence)); ring.isHeld(child); ) {
+    for (let child = ring.firstChild(ring.ownHash(sequence)); ring.isHeld(child);) {
       if (child !== sequence && ring.isChild(child, sequence) && !ring.has(child, FLAG.isLink)) {
         this.#selfTime.add(ring.startAfterNs(child, sequence), ring.durationNs(child));
       }

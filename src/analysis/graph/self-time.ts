@@ -47,7 +47,7 @@ export class SelfTime {
     let covered = 0;
     let open = 0;
     let from = 0;
-    for (let start = 0, end = 0; end < count; ) {
+    for (let start = 0, end = 0; end < count;) {
       if (start < count && this.#starts[start]! <= this.#ends[end]!) {
         if (open === 0) from = this.#starts[start]!;
         open += 1;

@@ -259,7 +259,7 @@ export class SpanRing {
   olderTwin(sequence: number): number {
     const words = this.#words;
     const of = this.#at(sequence);
-    for (let older = words[of + WORD.nextOwn]!; this.isHeld(older); ) {
+    for (let older = words[of + WORD.nextOwn]!; this.isHeld(older);) {
       const at = this.#at(older);
       let word = 0;
       while (word < WORD.parentId && words[at + word] === words[of + word]) word += 1;

@@ -147,7 +147,7 @@ const aligned = (
   const sides = pair.flatMap(({ positive, negative }) => [positive, negative]);
   let threshold = Math.max(left.zeroThreshold, right.zeroThreshold);
   if (threshold > 0) {
-    for (let before = Number.NaN; before !== threshold; ) {
+    for (let before = Number.NaN; before !== threshold;) {
       before = threshold;
       for (const side of sides) threshold = raisedToBound(threshold, scale, side);
     }

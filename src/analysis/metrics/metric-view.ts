@@ -20,8 +20,7 @@ import type { Increment, StoredSeries } from './stored-series.ts';
 export type UnknownReason = 'absent' | 'stale' | 'closed' | 'gap' | 'contested';
 
 export type MetricResult<Answer> =
-  | ({ readonly known: true } & Answer)
-  | { readonly known: false; readonly reason: UnknownReason };
+  ({ readonly known: true } & Answer) | { readonly known: false; readonly reason: UnknownReason };
 
 /** Selects the series of an entity that have at least these attributes. */
 export interface Selector {

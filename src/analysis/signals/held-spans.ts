@@ -101,7 +101,7 @@ export class HeldSpans {
 
   /** Frees the rows of a list. */
   release(newest: number): void {
-    for (let row = newest; row !== NO_ROW; ) {
+    for (let row = newest; row !== NO_ROW;) {
       const previous = this.#previous(row);
       for (let at = 0; at < VALUES; at += 1) this.#values[row * VALUES + at] = null;
       this.#numbers[row * NUMBERS + NUMBER.previous] = this.#free;

@@ -51,22 +51,25 @@ export const noTracer: DecisionTracer = {
 export const createTracer = async (endpoint: string, identity: string): Promise<DecisionTracer> => {
   const [
     { context, trace, SpanStatusCode },
-    { BatchSpanProcessor, NodeTracerProvider },
+    { BatchSpanProcessor, TracerProvider },
     { OTLPTraceExporter },
     { resourceFromAttributes },
+    { batchSettings, providerSettings },
   ] = await Promise.all([
     import('@opentelemetry/api'),
-    import('@opentelemetry/sdk-trace-node'),
+    import('@opentelemetry/sdk-trace'),
     import('@opentelemetry/exporter-trace-otlp-grpc'),
     import('@opentelemetry/resources'),
+    import('./trace-settings.ts'),
   ]);
   const exporter = new OTLPTraceExporter({ url: endpoint });
-  const provider = new NodeTracerProvider({
+  const provider = new TracerProvider({
+    ...providerSettings(),
     resource: resourceFromAttributes({
       'service.name': 'homeostat',
       'service.instance.id': identity,
     }),
-    spanProcessors: [new BatchSpanProcessor(exporter, { maxQueueSize: 2048 })],
+    spanProcessors: [new BatchSpanProcessor({ ...batchSettings(), exporter, maxQueueSize: 2048 })],
   });
   const tracer = provider.getTracer('homeostat');
   const present = new AsyncLocalStorage<DecisionSpan>();

@@ -26,8 +26,7 @@ const readsQueues = ({ spec }: Pick<HealingPolicy, 'spec'>): boolean =>
   spec.triggers.some((each) => detectorOf(each).type === BACKLOG);
 
 type Type =
-  | (typeof BUILT_IN)['deployments' | 'statefulSets' | 'services']
-  | typeof KINDS.scaledObjects;
+  (typeof BUILT_IN)['deployments' | 'statefulSets' | 'services'] | typeof KINDS.scaledObjects;
 
 const listIn = async ({ cluster }: CheckContext, namespaces: readonly string[], type: Type) => {
   const places =

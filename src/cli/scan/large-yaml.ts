@@ -57,7 +57,7 @@ const loadDocument = (text: string, from: number, to: number): unknown[] => {
   const items = isRecord(outline[0]) ? outline[0]['items'] : outline[0];
   if (!Array.isArray(items) || items.pop() !== 0) return loadPart(own, before(0));
   const item = new RegExp(`^${indent}-\\s`, 'gm');
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const next = Math.min(end, nextOf(item, own, at + BATCH_LENGTH));
     for (const each of loadPart(own.slice(at, next), before(at)).flat()) items.push(each);
     at = next;
@@ -70,7 +70,7 @@ export const loadYaml = (text: string): readonly unknown[] => {
   if (text.length <= BATCH_LENGTH) return loadAll(text);
   try {
     const documents: unknown[][] = [];
-    for (let at = 0; at < text.length; ) {
+    for (let at = 0; at < text.length;) {
       const next = nextOf(/^---\s/gm, text, at + 1);
       documents.push(loadDocument(text, at, next));
       at = next;

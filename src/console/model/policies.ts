@@ -5,13 +5,7 @@ import type { TrackRecordReport } from './track-record.ts';
 
 /** How an Incident ended, or that it has not. `healed`: an action was verified to help. */
 export type Ending =
-  | 'healed'
-  | 'fixedBySomeone'
-  | 'clearedByItself'
-  | 'podGone'
-  | 'escalated'
-  | 'open'
-  | 'other';
+  'healed' | 'fixedBySomeone' | 'clearedByItself' | 'podGone' | 'escalated' | 'open' | 'other';
 
 /** One Incident of a policy, with what the policy did or would have done. */
 export interface PolicyCase {

@@ -126,7 +126,7 @@ export const matchesPattern = (pattern: string, text: string): boolean => {
     return true;
   };
   let threads: number[] | null = [automaton.start];
-  for (let before = NONE; threads !== null && index <= text.length; ) {
+  for (let before = NONE; threads !== null && index <= text.length;) {
     const code = text.codePointAt(index) ?? NONE;
     threads = advance(automaton, threads, isNew, { code, conditions: conditionsAt(before, code) });
     index += code > 0xffff ? 2 : 1;

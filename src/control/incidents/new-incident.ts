@@ -69,11 +69,7 @@ interface ObjectFault {
 
 /** Something that needs an Incident. */
 export type Detection =
-  | TriggerFired
-  | InvariantViolated
-  | GroupProblem
-  | HoldAwaitsApproval
-  | ObjectFault;
+  TriggerFired | InvariantViolated | GroupProblem | HoldAwaitsApproval | ObjectFault;
 
 const labelsOf = (policyUid: string, detector: string) => ({
   'homeostat.dev/policy-uid': policyUid,

@@ -3,13 +3,7 @@
 
 /** A value of EDN or JSON. An integer beyond 2^53 is a bigint, so that it equals no other. */
 export type Datum =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly Datum[]
-  | { readonly [key: string]: Datum };
+  null | boolean | number | bigint | string | readonly Datum[] | { readonly [key: string]: Datum };
 
 /** Something in a history that cannot be read. The message ends with what to do. */
 export class HistoryError extends Error {
@@ -81,7 +75,7 @@ export class EdnReader {
       const line = this.line;
       if (next !== '[' && next !== '(') yield [line, this.read()];
       else
-        for (const opening = this.#token(); this.#hasMore(opening, line, 0); )
+        for (const opening = this.#token(); this.#hasMore(opening, line, 0);)
           yield [this.line, this.read()];
     }
   }

@@ -63,7 +63,7 @@ const endOfObject = (text: string, from: number, line: number): number => {
 /** Objects one after the other, or in an array. */
 function* jsonRecords(text: string): Records {
   let [line, openArrays] = [1, 0];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const next = text.charAt(at);
     const isBetween = /[\s,[\]]/.test(next);
     const piece = isBetween ? next : text.slice(at, endOfObject(text, at, line));

@@ -64,7 +64,7 @@ export const encode = ({ pieces, ...header }: Checkpoint): Buffer => {
 
 const framesOf = (body: Buffer): readonly Buffer[] | null => {
   const frames: Buffer[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const start = at + LENGTH_BYTES;
     at = start + (start > body.length ? 0 : body.readUInt32BE(at));
     if (at === start || at > body.length) return null;

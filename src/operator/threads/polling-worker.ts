@@ -134,6 +134,6 @@ if (surge !== null)
       void surge.poll(systemClock.wallMs(), (counts) => report({ kind: 'backend-counts', counts })),
     surgeIntervalMs,
   );
-for (const api = alertmanager && new HttpApi(alertmanager); api !== null; ) {
+for (const api = alertmanager && new HttpApi(alertmanager); api !== null;) {
   await Promise.all([pollAlerts(api), systemClock.sleep(intervalMs)]);
 }

@@ -10,13 +10,7 @@ export type SystemKind = 'consensus' | 'lease' | 'async';
 
 /** From the most harmless on. */
 export type Remedy =
-  | 'steer'
-  | 'fence'
-  | 'reload'
-  | 'moveLeader'
-  | 'evict'
-  | 'replaceMember'
-  | 'recoverQuorum';
+  'steer' | 'fence' | 'reload' | 'moveLeader' | 'evict' | 'replaceMember' | 'recoverQuorum';
 
 type Row = Readonly<Partial<Record<Verdict, readonly Remedy[]>>>;
 

@@ -38,8 +38,7 @@ export interface FormulaFault {
 
 /** A formula with its conditions by index, or its first fault. */
 export type ParsedFormula =
-  | { readonly formula: Formula; readonly conditions: readonly ConditionText[] }
-  | FormulaFault;
+  { readonly formula: Formula; readonly conditions: readonly ConditionText[] } | FormulaFault;
 
 class ParseError extends Error {
   readonly offset: number;

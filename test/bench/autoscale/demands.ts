@@ -120,7 +120,7 @@ const FAMILIES = {
   },
   'on and off': (random) => {
     const times: number[] = [];
-    for (let at = 0; at < DAYS * DAY; ) {
+    for (let at = 0; at < DAYS * DAY;) {
       times.push(at);
       at += times.length % 2 === 1 ? random.between(7_200, 21_600) : random.between(600, 2_400);
     }

@@ -83,7 +83,7 @@ const serve = async (): Promise<string> => {
 };
 
 const stress = (): void => {
-  for (const end = Date.now() + 1_200; Date.now() < end; );
+  for (const end = Date.now() + 1_200; Date.now() < end;);
   setImmediate(stress);
 };
 

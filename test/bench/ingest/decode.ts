@@ -208,7 +208,7 @@ const compare = async (
     return { cpuUs: user + system, items };
   };
   const warmUp = [runOurs(10 * BODIES), await go.run(10 * BODIES)];
-  for (let cpuUs = 0; cpuUs < WARM_UP_US; ) cpuUs += runOurs(BODIES).cpuUs;
+  for (let cpuUs = 0; cpuUs < WARM_UP_US;) cpuUs += runOurs(BODIES).cpuUs;
   if (warmUp[0]!.items !== warmUp[1]!.items) throw new Error('the two did not find the same items');
   const ours: number[] = [];
   const theirs: number[] = [];

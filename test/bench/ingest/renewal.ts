@@ -38,7 +38,7 @@ const varint = (bytes: Uint8Array, at: number): readonly [value: number, next: n
 
 /** The fields of a message that have a length; others are passed over. */
 const fields = function* (bytes: Uint8Array, start: number, end: number): Generator<Field> {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const [tag, next] = varint(bytes, at);
     switch (tag % 8) {
       case 0:

@@ -168,7 +168,7 @@ export class Shop {
   /** Serves requests for a time. */
   async run(durationMs: number): Promise<void> {
     const { stage, random, services } = this;
-    for (const endMs = stage.nowMs + durationMs; stage.nowMs < endMs; ) {
+    for (const endMs = stage.nowMs + durationMs; stage.nowMs < endMs;) {
       const { nowMs } = stage;
       this.#hiccup(nowMs);
       const surge = services.some(({ fault }) => fault?.kind === 'surge') ? 5 : 1;

@@ -3,7 +3,7 @@
 // verdicts, texts and defaults are those of our own schemas.
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { clusterPolicySpecSchema } from '../../../src/api/cluster-healing-policy.ts';
@@ -156,7 +156,7 @@ describe('a HealingPolicy', () => {
       maxLength: 3,
     });
     await fc.assert(
-      fc.asyncProperty(changes, async (changed) => {
+      fc.property(changes, async (changed) => {
         const spec = changed.reduce<unknown>(
           (at, [path, value]) => put(at, path, value),
           wordyPolicy.spec,

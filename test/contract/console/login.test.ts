@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The login of the shared console against a real OpenID provider, and every input that it must refuse.
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readSettings } from '../../../src/cli/shared-console/settings.ts';
 import { AUTH_PATHS, isScreenFragment } from '../../../src/console/model/login.ts';
@@ -137,12 +137,12 @@ describe('a login', () => {
     expect(reply.body).toContain(`href="${AUTH_PATHS.login}"`);
   });
 
-  it('ends at the page for any fragment that it accepts', () => {
+  it('ends at the page for any fragment that it accepts', async () => {
     const texts = fc.tuple(
       fc.constantFrom('', '#', '#/', '/'),
       fc.string({ unit: 'binary-ascii' }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (parts) => {
         const next = parts.join('');
         return (

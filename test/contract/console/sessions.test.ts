@@ -2,7 +2,7 @@
 // The cookies and sessions of the shared console, and the requests that it must refuse.
 import { writeFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { AUTH_PATHS } from '../../../src/console/model/login.ts';
 import { seal, unseal } from '../../../src/console/shared/sealer.ts';
@@ -14,9 +14,9 @@ const PAUSE = { target: { scope: 'everything' } };
 const { stage, loggedIn, changeIdToken } = await stageForFile();
 
 describe('a cookie', () => {
-  it('opens only unchanged, with its key and for its purpose', () => {
+  it('opens only unchanged, with its key and for its purpose', async () => {
     const other = 'o'.repeat(32);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.json(), fc.nat(), fc.constantFrom(...'Aa0_-=.'), (value, place, digit) => {
         const sealed = seal([KEY], 'a', value);
         const changed = [...sealed].with(place % sealed.length, digit).join('');

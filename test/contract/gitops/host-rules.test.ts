@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Git hosts with rules of their own, and namespaces that share one.
 import { generateKeyPairSync } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ObjectCache } from '../../../src/control/gitops/hosts/object-cache.ts';
 import { RateLimit } from '../../../src/control/gitops/hosts/rate-limit.ts';
@@ -187,7 +187,7 @@ describe('namespaces that share a repository', () => {
 
   it('keep what they have cached within their share, whatever another reads', () =>
     fc.assert(
-      fc.asyncProperty(fc.array(fc.nat(2_000), { maxLength: 30 }), async (sizes) => {
+      fc.property(fc.array(fc.nat(2_000), { maxLength: 30 }), async (sizes) => {
         const cache = new ObjectCache(1_000);
         const get = (namespace: string, key: string, value: string) =>
           cache.get(

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Where a fix is plausible, doubt leads to one request for approval.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CauseWorld } from '../../model/cause-world.ts';
 import { say } from '../../model/people.ts';
@@ -38,7 +38,7 @@ it('does or offers in Auto whatever it offers in Approve', async () => {
   });
   const offered = new Set<string | undefined>();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       situations,
       async ({ actions, replicas, isReleased, isOfPod, isReady, ...cause }) => {
         const firstStep = async (mode: string) => {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A namespace is a tenant: what happens in `shop` is the same, a few seconds later at most, whatever goes on in `other`.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { invariantSpecSchema } from '../../../src/api/invariant-spec.ts';
 import { MAX_VIOLATIONS } from '../../../src/control/incidents/retention.ts';
@@ -133,7 +133,7 @@ describe('a noisy namespace', () => {
     const lasting = [...alone].filter(([state]) => !/Fresh|Covered|Refused|Leak Open/.test(state));
     const worst = { policies: 12, invariants: 3, resources: RESOURCES };
     await fc.assert(
-      fc.asyncProperty(noises, async (noise) => {
+      fc.property(noises, async (noise) => {
         const beside = await storyOfShop(noise);
         const late = lasting.filter(
           ([state, ms]) => !((beside.get(state) ?? Number.NaN) <= ms + DELAY_MS),

@@ -5,7 +5,7 @@
 // the published file: that is in its repository PagerDuty/api-schema, and was found in no package. EVENT is written by
 // hand from its reference/events-v2/openapiv3.json and the documented limits, and also refuses unknown fields.
 import { Ajv, type ValidateFunction } from 'ajv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DECISION_RESULTS, INCIDENT_OUTCOMES, SEVERITIES } from '../../../src/api/incident.ts';
 import { IMPACT_LEVELS } from '../../../src/base/domain/diagnosis/impact-level.ts';
@@ -171,8 +171,8 @@ describe.each(['teams', 'pagerduty'] as const)('%s', (format) => {
     ...(format === 'pagerduty' && { routingKey: ROUTING_KEY }),
   };
 
-  it.each(TYPES)('gets a valid payload of type %s, whatever its texts', (news) => {
-    fc.assert(
+  it.each(TYPES)('gets a valid payload of type %s, whatever its texts', async (news) => {
+    await fc.assert(
       fc.property(always, sometimes, (fields, more) => {
         const { body } = formats[format].post({ ...fields, ...more, news }, address, 'key', 0);
         expect(errorsOf(format, JSON.stringify(body))).toEqual([]);

@@ -52,7 +52,7 @@ const end = (socket: Socket): Promise<void> =>
 /** What a connection says until it is closed. */
 const textOf = async (socket: Socket): Promise<string> => {
   const heard: Buffer[] = [];
-  socket.on('data', (chunk) => heard.push(chunk));
+  socket.on('data', (chunk: Buffer) => heard.push(chunk));
   await end(socket);
   return Buffer.concat(heard).toString();
 };
@@ -61,7 +61,7 @@ const textOf = async (socket: Socket): Promise<string> => {
 const recordCall = async (message: Buffer): Promise<Buffer> => {
   const chunks: Buffer[] = [];
   const server = createServer((socket) =>
-    socket.on('error', () => {}).on('data', (chunk) => chunks.push(chunk)),
+    socket.on('error', () => {}).on('data', (chunk: Buffer) => chunks.push(chunk)),
   );
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

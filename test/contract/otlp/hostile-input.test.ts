@@ -6,7 +6,7 @@
 import { Agent } from 'node:http';
 import { connect as connectSocket } from 'node:net';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { begin, call, frame, GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';
 import { JSON_TYPE, PROTOBUF, send } from '../../fixtures/otlp/http-client.ts';
@@ -114,7 +114,7 @@ describe('bad input', () => {
       fc.tuple(fc.constant(signal), requests[signal], requests[signal], fc.integer()),
     );
     await fc.assert(
-      fc.asyncProperty(two, async ([signal, one, other, seed]) => {
+      fc.property(two, async ([signal, one, other, seed]) => {
         const [first, second] = [one, other].map((message) => ({
           protobuf: encode(REQUEST_TYPES[signal], message),
           json: jsonOf(message),

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The real OpenTelemetry JS SDK sends to us: three signals, three transports, with and without gzip. */
-import { SpanKind } from '@opentelemetry/api';
-import { SeverityNumber } from '@opentelemetry/api-logs';
+import { SeverityNumber, SpanKind } from '@opentelemetry/api';
 import { OTLPLogExporter as GrpcLogs } from '@opentelemetry/exporter-logs-otlp-grpc';
 import { OTLPLogExporter as JsonLogs } from '@opentelemetry/exporter-logs-otlp-http';
 import { OTLPLogExporter as ProtoLogs } from '@opentelemetry/exporter-logs-otlp-proto';
@@ -22,11 +21,7 @@ import {
   PeriodicExportingMetricReader,
   type PushMetricExporter,
 } from '@opentelemetry/sdk-metrics';
-import {
-  BasicTracerProvider,
-  BatchSpanProcessor,
-  type SpanExporter,
-} from '@opentelemetry/sdk-trace-node';
+import { BatchSpanProcessor, type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace';
 import { afterAll, beforeAll, beforeEach, describe, expect } from 'vitest';
 import { conformance } from '../../fixtures/otlp/conformance.ts';
 import { type Rig, startRig } from '../../fixtures/otlp/receiver-rig.ts';
@@ -99,9 +94,9 @@ const exportTraces = async (transport: Transport, compression: Compression): Pro
   const exporter: SpanExporter = new exporters[transport](
     options(transport, 'traces', compression),
   );
-  const provider = new BasicTracerProvider({
+  const provider = new TracerProvider({
     resource: resourceFromAttributes({ 'k8s.pod.uid': `${transport}-${compression}` }),
-    spanProcessors: [new BatchSpanProcessor(exporter)],
+    spanProcessors: [new BatchSpanProcessor({ exporter })],
   });
   const tracer = provider.getTracer('test');
   const parent = tracer.startSpan('GET /', { kind: SpanKind.SERVER });

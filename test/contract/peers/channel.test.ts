@@ -273,7 +273,7 @@ describe('a leader', () => {
     const keys = createPeerKeys();
     const psk = presharedKey(keys, standby.endpoint.key);
     const server = createSecureServer({ ...channel, pskCallback: () => psk });
-    server.on('stream', (stream) => {
+    server.on('stream', (stream: ServerHttp2Stream) => {
       stream.on('error', () => {});
       behave(stream);
     });

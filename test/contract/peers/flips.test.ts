@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Random histories of several replicas: senders that come again until they are acknowledged, leaders
 // that change in the middle, wires that are cut. What was acknowledged is never lost.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { PeerEndpoint } from '../../../src/ingestion/otlp/peers/peer-messages.ts';
 import { ofLength } from '../../length.ts';
@@ -97,7 +97,7 @@ const countOf = (replica: Replica, text: string): number =>
 describe('what was acknowledged', () => {
   it('is in every replica exactly once as long as nothing fails, whoever got it and whoever leads', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 2, max: 3 }),
         fc.array(fc.record({ to: fc.nat(2), leader: fc.nat(2) }), { minLength: 1, maxLength: 12 }),
         async (count, steps) => {

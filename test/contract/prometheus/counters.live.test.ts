@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Counters as Prometheus has them give what a pod really served, or nothing and a reason. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { PodDirectory } from '../../../src/analysis/core/pod-directory.ts';
 import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
@@ -90,7 +90,7 @@ const pods = fc
 describe('one process', () => {
   it('is counted exactly through surges, outages and restarts', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         pods,
         fc.record({ surge: second(1, 800), outage: second(1, 800) }),
         fc.subarray([190, 430, 670]),
@@ -107,7 +107,7 @@ describe('one process', () => {
 
   it('that is new loses no burst of errors, even after a restart', () =>
     fc.assert(
-      fc.asyncProperty(pods, fc.constantFrom(130, 490), async (spec, from) => {
+      fc.property(pods, fc.constantFrom(130, 490), async (spec, from) => {
         const failing = (at: number) => Number(at > from && at < from + 5);
         const pod = new CountedPod({
           ...spec,
@@ -138,7 +138,7 @@ describe('one process', () => {
 
   it('is counted exactly when its series get other labels', () =>
     fc.assert(
-      fc.asyncProperty(pods, second(130, 500), async (spec, changed) => {
+      fc.property(pods, second(130, 500), async (spec, changed) => {
         const labels = (at: number) => ({ team: at > changed ? 'b' : 'a' });
         await expectExact({ ...spec, targets: [{ labels }] }, 3);
       }),
@@ -155,7 +155,7 @@ describe('buckets', () => {
 
   it('are exact when their spelling changes, also if the pod restarts meanwhile', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         pods,
         fc.record({ spell: spellings, changed: second(0, 500), isBack: fc.boolean() }),
         fc.option(second(1, 250), { freq: 2 }),
@@ -177,7 +177,7 @@ describe('buckets', () => {
 
   it('are exact while two replicas of Prometheus spell them differently', () =>
     fc.assert(
-      fc.asyncProperty(pods, spellings, second(1, 14), async (spec, le, phase) => {
+      fc.property(pods, spellings, second(1, 14), async (spec, le, phase) => {
         const targets = [{ labels: { replica: 'a' } }, { labels: { replica: 'b' }, le, phase }];
         await expectExact({ ...spec, targets }, 0);
       }),
@@ -186,7 +186,7 @@ describe('buckets', () => {
 
   it('never show slow requests because some are dropped or added', () =>
     fc.assert(
-      fc.asyncProperty(pods, second(100, 500), fc.boolean(), async (spec, changed, isAdded) => {
+      fc.property(pods, second(100, 500), fc.boolean(), async (spec, changed, isAdded) => {
         const le = (bound: number, at: number) =>
           at > changed === isAdded || bound < 50 || bound > 250 ? `${bound}` : null;
         await expectExact({ ...spec, targets: [{ le }] }, 0);
@@ -208,7 +208,7 @@ describe('a target that is found twice', () => {
 
   it('counts once, also while the scrapes of either fail and when the pod restarts', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         pods,
         fc.record({ labels: copies, phase: second(0, 14) }),
         fc.record({ which: second(0, 2), from: second(200, 500), restarts: fc.subarray([700]) }),
@@ -223,7 +223,7 @@ describe('a target that is found twice', () => {
 
   it('under an unknown label is ignored, with the reason', () =>
     fc.assert(
-      fc.asyncProperty(pods, second(1, 59), async (spec, phase) => {
+      fc.property(pods, second(1, 59), async (spec, phase) => {
         fc.pre(phase % spec.every !== 0);
         const targets = [{}, { labels: { component: 'headless' }, phase }];
         const scrapes = await poll(new CountedPod({ ...spec, targets }));
@@ -235,7 +235,7 @@ describe('a target that is found twice', () => {
 
   it('is not confused with workers that each have a port', () =>
     fc.assert(
-      fc.asyncProperty(pods, second(0, 14), async (spec, phase) => {
+      fc.property(pods, second(0, 14), async (spec, phase) => {
         const other = { worker: 1, phase, labels: { instance: '10.1.0.0:15021' } };
         const targets: readonly Target[] = [{ worker: 0 }, other];
         const pod = new CountedPod({ ...spec, workers: [3, 2], targets });

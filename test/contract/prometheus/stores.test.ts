@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { IGNORED_METRIC } from '../../../src/base/domain/telemetry/ignored-counters.ts';
 import { problemOf } from '../../../src/base/domain/telemetry/polled.ts';
@@ -77,7 +77,7 @@ const storeWith = async (refuse: (names: string[], query: string) => Refusal | f
 const ALL_READ = { read: 20, refused: 0, problem: null, oversized: [], withoutBuckets: [] };
 
 describe('queries', () => {
-  it('have at most 16 KiB, and name each namespace once', () => {
+  it('have at most 16 KiB, and name each namespace once', async () => {
     const names = fc.uniqueArray(fc.stringMatching(/^[a-z][-a-z0-9]{0,62}$/, { size: 'max' }), {
       minLength: 1,
       maxLength: 150,
@@ -88,7 +88,7 @@ describe('queries', () => {
       FILTER.matchLabels,
     ))
       expect(length).toBeLessThanOrEqual(16_384);
-    fc.assert(
+    await fc.assert(
       fc.property(names, (all) => {
         for (const source of sourcesWith()) {
           const groups = new QueryPlan(source, FILTER).groups(all);

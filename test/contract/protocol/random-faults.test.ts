@@ -6,7 +6,7 @@
  *
  * `PROTOCOL_RUNS` sets the number of histories, `PROTOCOL_SEED` the seed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ofLength } from '../../length.ts';
 import type { Call, Fault } from '../../model/fault-port.ts';
@@ -140,7 +140,7 @@ describe('any history of faults', () => {
       console.log(`protocol: ${RUNS} histories, seed ${SEED}`);
       const endings = new Map<string, number>();
       await fc.assert(
-        fc.asyncProperty(history, async (what) => {
+        fc.property(history, async (what) => {
           const shop = await run(what);
           expect(safetyViolations(shop)).toEqual([]);
           const { length } = shop.records();

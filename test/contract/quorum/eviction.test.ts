@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { PROTECTED, SERVING } from '../../../src/base/domain/cluster/marks.ts';
 import { FORCE } from '../../../src/base/domain/cluster/repair-site.ts';
@@ -277,7 +277,7 @@ it('evicts no member twice, and only beside a majority, in any order of faults a
     fc.constantFrom(2, 14, 17, 30),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 3, maxLength: 6 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 3, maxLength: 6 }), async (steps) => {
       const world = await evictable(5);
       const { etcd } = world;
       const follows = (member: number) => member === etcd.leader || etcd.hears(etcd.leader, member);

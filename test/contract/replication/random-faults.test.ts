@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Faults that overlap, lost answers and crashes of the operator in a random order, judged by what became of the data.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ofLength } from '../../length.ts';
 import { type DatabaseWorld, healthyDatabase } from '../../model/replicated-database.ts';
@@ -62,7 +62,7 @@ it.each(['patroni', 'sentinel'] as const)(
   '%s: no harm, and nothing left behind',
   async (system) => {
     await fc.assert(
-      fc.asyncProperty(steps, async (all) => {
+      fc.property(steps, async (all) => {
         const world = await healthyDatabase(system);
         const { database } = world;
         if (system === 'sentinel')

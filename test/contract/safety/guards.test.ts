@@ -2,7 +2,7 @@
 // What every registered guard must do, whichever it is.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { unknown } from '../../../src/base/domain/actions/fact.ts';
 import type { GuardInput } from '../../../src/control/safety/guard.ts';
@@ -30,8 +30,8 @@ describe.each(guards)('$id', (guard) => {
     expect(guard.title).toMatch(/^[A-Z].*\?$/);
   });
 
-  it('never throws, never changes its input and always says the same', () => {
-    fc.assert(
+  it('never throws, never changes its input and always says the same', async () => {
+    await fc.assert(
       fc.property(randomInput, (input) => {
         deepFreeze(input);
         expect(guard.check(input)).toEqual(guard.check(input));

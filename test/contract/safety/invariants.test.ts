@@ -2,7 +2,7 @@
 // What every registered invariant must do, whichever it is.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fieldOf } from '../../../src/api/choice.ts';
 import { known } from '../../../src/base/domain/actions/fact.ts';
@@ -58,8 +58,8 @@ describe.each(invariants)('$id', ({ id }) => {
     expect(existsSync(join(UNIT, `${kebab(id)}.test.ts`))).toBe(true);
   });
 
-  it('never throws, never changes its input, always says the same, and says it with figures', () => {
-    fc.assert(
+  it('never throws, never changes its input, always says the same, and says it with figures', async () => {
+    await fc.assert(
       fc.property(randomState, randomFacts, (state, facts) => {
         deepFreeze([state, facts]);
         const said = evaluateInvariant(invariant, state, facts);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The counters of a proxy on their way to `surge`: the real pollers and analysis, beside the model of the benchmark. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ProxyBackend } from '../../../src/base/domain/telemetry/proxy-counters.ts';
 import { ApiFailure, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
@@ -128,7 +128,7 @@ it('delivers what the benchmark assumes, at any phase of scrapes and polls', asy
     pollPhase: fc.nat(14),
     surgePhase: fc.nat(4),
   });
-  const delivers = fc.asyncProperty(setups, async (setup) => {
+  const delivers = fc.property(setups, async (setup) => {
     const { run, tick } = stage(setup);
     const delivery = {
       scrapes: setup.scrapePhases.map((phase) => ({ seconds: 5, phase })),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { MachineClock } from '../../model/machine-clock.ts';
@@ -7,7 +7,7 @@ import { MachineClock } from '../../model/machine-clock.ts';
 describe('VirtualClock', () => {
   it('wakes sleepers in the order of their times, at their times', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.nat(1_000), { maxLength: 20 }), async (durations) => {
+      fc.property(fc.array(fc.nat(1_000), { maxLength: 20 }), async (durations) => {
         const clock = new VirtualClock();
         const woken: number[] = [];
         for (const ms of durations) {

@@ -7,8 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createRequire } from 'node:module';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { trace } from '@opentelemetry/api';
-import { SeverityNumber } from '@opentelemetry/api-logs';
+import { SeverityNumber, trace } from '@opentelemetry/api';
 import { flush, logger } from './sdk.ts';
 import { type Defect, PORT, SERVICES, SETTINGS, type ServiceName } from './services.ts';
 

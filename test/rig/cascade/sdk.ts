@@ -9,12 +9,13 @@ import { PgInstrumentation } from '@opentelemetry/instrumentation-pg';
 import { detectResources, envDetector } from '@opentelemetry/resources';
 import { BatchLogRecordProcessor, LoggerProvider } from '@opentelemetry/sdk-logs';
 import { MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
-import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
+import { BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
+import { registerTracing } from '../images/register-tracing.ts';
 
 const resource = detectResources({ detectors: [envDetector] });
-const traces = new NodeTracerProvider({
+const traces = new TracerProvider({
   resource,
-  spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
+  spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter() })],
 });
 const logs = new LoggerProvider({
   resource,
@@ -29,7 +30,7 @@ const meters = new MeterProvider({
     }),
   ],
 });
-traces.register();
+registerTracing(traces);
 metrics.setGlobalMeterProvider(meters);
 
 meters

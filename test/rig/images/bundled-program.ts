@@ -8,7 +8,7 @@ export const bundledProgram = async (main: string): Promise<Uint8Array> => {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
     },

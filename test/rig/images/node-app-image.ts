@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// An image for programs in JavaScript or erasable TypeScript: Node 24, the libraries it is linked
+// An image for programs in JavaScript or erasable TypeScript: Node 26, the libraries it is linked
 // to, and as much of /etc as a program asks for. No shell, no certificates.
 import { NODE_PATH, nodeRuntime } from '../../../tools/image/node-runtime.ts';
 import type { TarEntry } from '../../../tools/image/tar.ts';

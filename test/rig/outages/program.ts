@@ -23,7 +23,7 @@ const state = { requests: 0, isReady: true, delayMs: 0, workMs: 0 };
 
 const compute = (ms: number): void => {
   const start = process.cpuUsage();
-  for (let used = 0; used < 1_000 * ms; ) {
+  for (let used = 0; used < 1_000 * ms;) {
     const { user, system } = process.cpuUsage(start);
     used = user + system;
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { BlockList, isIPv4 } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { collidingRoute, planOf, rangesOverlap, SLOTS } from './address-plan.ts';
 
@@ -53,8 +53,8 @@ describe('rangesOverlap', () => {
     .tuple(bits, fc.integer({ min: 0, max: 32 }))
     .map(([address, length]) => `${addressOf(address)}/${length}`);
 
-  it('is true for a plain address exactly when the range contains it', () => {
-    fc.assert(
+  it('is true for a plain address exactly when the range contains it', async () => {
+    await fc.assert(
       fc.property(cidr, bits, (range, address) => {
         const text = addressOf(address);
         expect(rangesOverlap(range, text)).toBe(contains(range, text));
@@ -62,8 +62,8 @@ describe('rangesOverlap', () => {
     );
   });
 
-  it('does not depend on the order, and any range overlaps itself', () => {
-    fc.assert(
+  it('does not depend on the order, and any range overlaps itself', async () => {
+    await fc.assert(
       fc.property(cidr, cidr, (one, other) => {
         expect(rangesOverlap(one, other)).toBe(rangesOverlap(other, one));
         expect(rangesOverlap(one, one)).toBe(true);

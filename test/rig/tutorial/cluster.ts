@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster of docs/tutorial.md, with a shell for the page's commands. A real node takes the place of kind, and an
-// image with this machine's Node that of `node:24-slim`, because the node cannot pull.
+// image with this machine's Node that of `node:26-slim`, because the node cannot pull.
 import { mkdir, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { assembleTree } from '../../../tools/image/build-image.ts';
@@ -25,7 +25,7 @@ export const tutorialSections = (): string[][] =>
     .filter((scripts) => scripts.length > 0);
 
 /** A workload beside the tutorial's, whose container keeps exiting. Not at once: this node has no back-off. */
-export const CRASHING_APP = `kubectl create deployment crashing -n tutorial --image=node:24-slim -- \\
+export const CRASHING_APP = `kubectl create deployment crashing -n tutorial --image=node:26-slim -- \\
   /usr/local/bin/node -e 'console.error("cannot open /etc/app/config.json"); setTimeout(() => process.exit(1), 20000)'`;
 
 /** A running cluster in which nothing is installed yet. */
@@ -48,7 +48,7 @@ export const startTutorialCluster = async (
   options: RealNodeOptions = {},
 ): Promise<TutorialCluster> => {
   const [node, { kubectl, helm }] = await Promise.all([
-    nodeAppImage({ name: 'node:24-slim', files: [], entrypoint: [] }),
+    nodeAppImage({ name: 'node:26-slim', files: [], entrypoint: [] }),
     ensureBinaries(['kubectl', 'helm']),
   ]);
   const cluster = await startRealNode({ ...options, name, images: [node] });

@@ -141,7 +141,7 @@ try {
   await setUp();
   const endMs = Date.now() + durationMs(values.for);
   let reportMs = Date.now() + REPORT_MS;
-  for (let isOver = false; !isOver; ) {
+  for (let isOver = false; !isOver;) {
     await sleep(POLL_MS, null, { signal: morning.signal }).catch(() => null);
     isOver = Date.now() >= endMs || morning.signal.aborted;
     await record('incidents', seen.incidents).catch(complain);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseHealingPolicy, problemText } from '../../../src/api/parse.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
@@ -98,9 +98,9 @@ describe('parseHealingPolicy', () => {
     expect(objections(raw).join('\n')).toContain(problem);
   });
 
-  it('never throws, whatever comes in', () => {
+  it('never throws, whatever comes in', async () => {
     const field = fc.constantFrom(...Object.keys(fullPolicy.spec));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.anything(), field, fc.anything(), (raw, name, value) => {
         read(raw);
         read({ ...smallPolicy, spec: { ...smallPolicy.spec, [name]: value } });

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { EdnReader, HistoryError } from '../../../src/offline/consistency/edn.ts';
 import { eventsOf } from '../../../src/offline/consistency/history-events.ts';
@@ -168,8 +168,8 @@ describe('analyze --history', () => {
 describe('the parsers', () => {
   const runs = { seed: 1, numRuns: ofLength(600, 100_000) };
 
-  it('read any string back', () => {
-    fc.assert(
+  it('read any string back', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom(...'"\\/\n\t\0un0;é😀') }),
         (text) => new EdnReader(JSON.stringify(text)).read() === text,
@@ -178,7 +178,7 @@ describe('the parsers', () => {
     );
   });
 
-  it('read a damaged history, or name a line of it', () => {
+  it('read a damaged history, or name a line of it', async () => {
     const pieces = [
       ...'{}[]()"\\#;:, \n\t1',
       '#_',
@@ -191,7 +191,7 @@ describe('the parsers', () => {
     ];
     const edit = fc.tuple(fc.nat(600), fc.nat(5), fc.constantFrom(...pieces));
     const whole = fc.constantFrom(...Object.values(FORMS).map((write) => write(reading(1))));
-    fc.assert(
+    await fc.assert(
       fc.property(whole, fc.array(edit, { maxLength: 4 }), (original, edits) => {
         const text = edits.reduce(
           (all, [at, cut, piece]) => all.slice(0, at) + piece + all.slice(at + cut),

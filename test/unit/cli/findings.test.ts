@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { printFindings } from '../../../src/cli/findings.ts';
 import { Page } from '../../../src/cli/page.ts';
@@ -44,13 +44,13 @@ it('draws a wait-for cycle and an interleaving, and says how sure each finding i
   `);
 });
 
-it('draws every edge and node of any graph, and a cycle whenever there is one', () => {
+it('draws every edge and node of any graph, and a cycle whenever there is one', async () => {
   const node = fc.nat(5);
   const graphs = fc.array(fc.tuple(node, node), { maxLength: 10 }).map((pairs) => ({
     nodes: [0, 1, 2, 3, 4, 5].map((at) => ({ type: 'Pod', name: `n${at}\n`, isBlocker: at === 0 })),
     edges: pairs.map(([from, to], at) => ({ from, to, label: `<e${at}>` })),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(graphs, (waitFor) => {
       const lines = drawingsOf({ ...POOL_DEADLOCK, waitFor }).flat();
       const text = lines.join(' ');

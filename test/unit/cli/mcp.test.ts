@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { EXIT, NamespaceFailure } from '../../../src/cli/exit.ts';
@@ -39,8 +39,8 @@ describe('the text of a result', () => {
     unit: fc.oneof(fc.constantFrom(...pieces), fc.string({ unit: 'binary', maxLength: 2 })),
   });
 
-  it('keeps every text inside its block, visible and unchanged', () => {
-    fc.assert(
+  it('keeps every text inside its block, visible and unchanged', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(hostile, fc.array(hostile), { noNullPrototype: true }), (data) => {
         const [, open = '', json = '', ...rest] = answerText({ data }).split(
           /[\n\r\v\f\u0085\u2028\u2029]/,
@@ -54,9 +54,9 @@ describe('the text of a result', () => {
     expect(answerText({})).not.toBe(answerText({}));
   });
 
-  it('is bounded, and counts exactly what it leaves out', () => {
+  it('is bounded, and counts exactly what it leaves out', async () => {
     const sizes = fc.tuple(fc.nat(600), fc.nat(9_000), fc.constantFrom('a', '<'));
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, ([count, length, letter]) => {
         const text = answerText({ rows: Array(count).fill({ text: letter.repeat(length) }) });
         const { rows, leftOut = {} } = dataOf(text);

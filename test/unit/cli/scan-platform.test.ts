@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { readSaved } from '../../../src/cli/scan/files.ts';
 import { parseSaved } from '../../../src/cli/scan/saved-text.ts';
@@ -64,7 +64,7 @@ describe('conditions', () => {
       'example.com/v1 constructor',
       'admissionregistration.k8s.io/v1 MutatingWebhookConfiguration',
     );
-    const property = fc.asyncProperty(types, list, word, async (type, all, spec) => {
+    const property = fc.property(types, list, word, async (type, all, spec) => {
       const { problems } = await report(
         object(type, 'it', { spec, webhooks: all, status: { conditions: all, health: spec } }),
       );

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Open, severalClusters } from '../../../src/cli/ui/several-clusters.ts';
 import { CONTEXT_HEADER } from '../../../src/console/model/clusters.ts';
@@ -191,8 +191,8 @@ describe('a command to copy', () => {
     expect(withContext(line.replaceAll(' @', ''), 'a')).toBe(line.replaceAll('@', '--context=a'));
   });
 
-  it('passes any name of a context through a shell', () => {
-    const names = fc.sample(fc.string({ minLength: 1 }), { numRuns: 200, seed: 1 });
+  it('passes any name of a context through a shell', async () => {
+    const names = await fc.sample(fc.string({ minLength: 1 }), { numRuns: 200, seed: 1 });
     const lines = names.map((name) => withContext('helm list', name));
     const script = ['helm() { printf "%s\\n" "$2"; }', ...lines].join('\n');
     expect(String(execFileSync('sh', ['-c', script]))).toBe(

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parts of the page that need no browser.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { valueText } from '../../../src/console/page/format.ts';
 import { placeLabels } from '../../../src/console/page/plot/geometry.ts';
@@ -13,11 +13,11 @@ const pairs = <T>(all: readonly T[]) =>
   all.flatMap((a, index) => all.slice(0, index).map((b) => [a, b] as const));
 
 describe('routes', () => {
-  it('survive the address bar, whatever their names contain', () => {
+  it('survive the address bar, whatever their names contain', async () => {
     const text = fc
       .string({ unit: 'grapheme', minLength: 1 })
       .chain((each) => fc.constantFrom(each, `${each}/?#&=%`));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(text, { maxLength: 4 }), text, (path, focus) => {
         const route = { path, params: { focus } };
         expect(parseRoute(new URL(hrefOf(route), 'http://localhost').hash)).toEqual(route);
@@ -39,8 +39,8 @@ describe('the layout of the map', () => {
     isLabeled: fc.boolean(),
   });
 
-  it('draws any graph without overlap, and moves no node when others appear', () => {
-    fc.assert(
+  it('draws any graph without overlap, and moves no node when others appear', async () => {
+    await fc.assert(
       fc.property(
         fc.array(edge, { maxLength: 25 }),
         fc.integer({ min: 7, max: 14 }),
@@ -83,9 +83,9 @@ describe('the layout of the map', () => {
 });
 
 describe('the labels of a plot', () => {
-  it('never cover each other', () => {
+  it('never cover each other', async () => {
     const label = fc.record({ x: fc.nat(800), width: fc.integer({ min: 60, max: 320 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(label, { maxLength: 8 }), (labels) => {
         const boxes = placeLabels(labels, 800).map(({ x, row, isFlipped }, index) => {
           const { width } = labels[index]!;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IngestQueue } from '../../../src/ingestion/ingest-queue.ts';
 
 const job = (id: number, byteLength: number) => ({ id, body: { byteLength } });
 
 describe('IngestQueue', () => {
-  it('is a bounded first-in first-out queue, as a plain array is', () => {
+  it('is a bounded first-in first-out queue, as a plain array is', async () => {
     const steps = fc.array(
       fc.oneof(fc.constant('take' as const), fc.integer({ min: 0, max: 60 })),
       {
@@ -14,7 +14,7 @@ describe('IngestQueue', () => {
         size: 'max',
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (input) => {
         const queue = new IngestQueue<ReturnType<typeof job>>({ maxJobs: 7, maxBytes: 100 });
         const naive: ReturnType<typeof job>[] = [];

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { projectFiles, ROOT } from '../../docs/markdown.ts';
 import { PARTS } from '../../long-parts.ts';
@@ -40,8 +40,8 @@ describe('the plan of `make quick`', () => {
     });
   });
 
-  it('stays within its time, and counts what it leaves out', () => {
-    fc.assert(
+  it('stays within its time, and counts what it leaves out', async () => {
+    await fc.assert(
       fc.property(fc.func(fc.nat(BUDGET_SECONDS)), (secondsOf) => {
         const { tests, omitted } = planQuickRun([SOURCE], IMPORTS, secondsOf);
         expect(tests.reduce((sum, file) => sum + secondsOf(file), 0)).toBeLessThanOrEqual(

@@ -51,8 +51,7 @@ export type Answer<T> =
 
 /** The outcome of a change. `refused` guarantees that nothing changed. After `unknown`, read the group again. */
 export type ChangeOutcome =
-  | { readonly kind: 'ok' }
-  | { readonly kind: 'refused' | 'unknown'; readonly reason: string };
+  { readonly kind: 'ok' } | { readonly kind: 'refused' | 'unknown'; readonly reason: string };
 
 /** One member's own view of the group. A member that is cut off from the others still reports one. */
 export interface MemberView {

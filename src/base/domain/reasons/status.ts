@@ -201,5 +201,4 @@ type KeysOfEach<T> = T extends unknown ? keyof T : never;
 
 /** The reason of a condition of any kind. */
 export type ConditionReason =
-  | KeysOfEach<(typeof CONDITION_REASONS)[keyof typeof CONDITION_REASONS]>
-  | IncidentReason;
+  KeysOfEach<(typeof CONDITION_REASONS)[keyof typeof CONDITION_REASONS]> | IncidentReason;

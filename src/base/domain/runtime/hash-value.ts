@@ -46,7 +46,7 @@ export const hashBytes = (
   const end = offset + length;
   let high = (hash / 2 ** 32) ^ mix(length);
   let low = hash | 0;
-  for (let at = offset; at < end; ) {
+  for (let at = offset; at < end;) {
     const isWhole = at + 4 <= end;
     const word = isWhole ? bytes.getInt32(at, true) : bytes.getUint8(at);
     at += isWhole ? 4 : 1;

@@ -11,12 +11,7 @@ import type { WorkloadRef } from '../cluster/entity.ts';
  * - `activeRequests`: the metric `http.server.active_requests`
  */
 export type Sent =
-  | 'sql'
-  | 'keys'
-  | 'commits'
-  | 'acquisitions'
-  | 'stableConventions'
-  | 'activeRequests';
+  'sql' | 'keys' | 'commits' | 'acquisitions' | 'stableConventions' | 'activeRequests';
 
 /** A row of `/telemetry/concurrency`. */
 export interface ConcurrencyCoverage {

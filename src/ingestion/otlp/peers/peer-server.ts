@@ -93,7 +93,7 @@ export class PeerServer {
       session.on('error', () => {});
       session.setLocalWindowSize(SESSION_WINDOW_BYTES);
     });
-    server.on('stream', (stream, headers) => this.#serve(stream, headers));
+    server.on('stream', (stream: ServerHttp2Stream, headers) => this.#serve(stream, headers));
     // Without listeners a broken connection would end the thread.
     server.on('sessionError', () => {});
     server.on('error', () => {});

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import { createPublicKey, type KeyObject, type webcrypto } from 'node:crypto';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 
 /** How the API server may sign the token of a ServiceAccount; there is no other way. */
@@ -35,6 +35,9 @@ const CURVES: Readonly<Record<string, SigningAlgorithm>> = {
   'P-384': 'ES384',
   'P-521': 'ES512',
 };
+
+/** A key as an issuer publishes it. Web Crypto's type has no key ID. */
+export type JsonWebKey = webcrypto.JsonWebKey & { readonly kid?: unknown };
 
 /** The key decides the algorithm, never the token: else a public key could be taken for a shared secret. */
 const algorithmOf = ({ kty, crv = '' }: JsonWebKey): SigningAlgorithm | undefined => {

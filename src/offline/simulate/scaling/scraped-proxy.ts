@@ -78,7 +78,7 @@ export class ScrapedProxy {
       const intervals: ScrapedInterval[] = [];
       const read = (at: number) => lastBeat(scrape, lastBeat(surgePoll, at) - TRANSIT_SECONDS);
       const needed = 2 * (seconds + scrape.seconds);
-      for (let to = read(time); intervals.length < KEPT_INTERVALS && read(time) - to < needed; ) {
+      for (let to = read(time); intervals.length < KEPT_INTERVALS && read(time) - to < needed;) {
         const from = read(to - 1 + TRANSIT_SECONDS);
         const ended = this.#ended(from, to);
         intervals.unshift({ from, to, ...scaled(ended, 1 / scrapes.length) });

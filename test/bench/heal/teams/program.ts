@@ -50,7 +50,7 @@ const priceAt = async (url: string): Promise<string> => {
 
 const compute = (ms: number): void => {
   const start = process.cpuUsage();
-  for (let used = 0; used < 1_000 * ms; ) {
+  for (let used = 0; used < 1_000 * ms;) {
     const { user, system } = process.cpuUsage(start);
     used = user + system;
   }

@@ -5,8 +5,8 @@
  */
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import * as ast from 'typescript/unstable/ast';
-import { API, type Checker, type Type, TypeFlags } from 'typescript/unstable/sync';
+import * as ast from 'typescript/ast';
+import { API, type Checker, type Type, TypeFlags } from 'typescript/sync';
 
 const SRC = join(import.meta.dirname, '../../../../src');
 const CONFIG = join(import.meta.dirname, 'tsconfig.json');
@@ -101,7 +101,7 @@ const parametersIn = (node: ast.Node): readonly string[] => [
 export const httpAndJsonEntries = (): Readonly<Record<'routes' | 'json', readonly string[]>> => {
   const api = new API({ cwd: SRC });
   try {
-    const project = api.updateSnapshot({ openProjects: [CONFIG] }).getProject(CONFIG)!;
+    const project = api.createSnapshot({ openProjects: [CONFIG] }).getConfiguredProject(CONFIG)!;
     const keysOf = keyLister(project.checker);
     const keys = (subject: string, node: ast.Node | undefined) =>
       node === undefined ? [] : keysOf(node).map((key) => `${subject} $${key}`);

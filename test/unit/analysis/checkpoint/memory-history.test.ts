@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   ReadingHistory,
@@ -50,7 +50,7 @@ const lineOf = (podUid: string, readings?: number[][]): string => {
   return `${JSON.stringify({ kind: 'container', podUid, container: 'app', startedMs, windows, readings })}\n`;
 };
 
-it('keeps a reading in the older half of every window', () => {
+it('keeps a reading in the older half of every window', async () => {
   const property = fc.property(fc.integer({ min: 20, max: 40_000 }), (minutes) => {
     const history = new ReadingHistory(
       Array.from({ length: minutes }, (_, at) => ({ timeMs: at * MINUTE, bytes: at })),
@@ -60,7 +60,7 @@ it('keeps a reading in the older half of every window', () => {
     for (let window = 20; window <= minutes; window *= 1.05)
       expect(ages.some((age) => age >= window / 2 && age <= window)).toBe(true);
   });
-  fc.assert(property, { seed: 1, numRuns: 20 });
+  await fc.assert(property, { seed: 1, numRuns: 20 });
 });
 
 it('passes on a history before it has samples of its own, with or without readings', () => {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OnDemand } from '../../../../src/analysis/core/on-demand.ts';
 import { throttle } from '../../../../src/analysis/core/throttle.ts';
@@ -43,13 +43,13 @@ const applyLast = (table: OnDemand<string, number>, log: readonly Event[]): void
 };
 
 describe('OnDemand', () => {
-  it('keeps exactly what was read lately, and reports each entry that it drops once', () => {
+  it('keeps exactly what was read lately, and reports each entry that it drops once', async () => {
     const event = fc.record({
       kind: fc.constantFrom('read', 'set', 'peek', 'delete', 'expire'),
       key: fc.constantFrom(...KEYS),
       afterMs: fc.nat(6),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 60, size: 'max' }), (events) => {
         const table = new OnDemand<string, number>(KEPT_MS);
         const log: Event[] = [];

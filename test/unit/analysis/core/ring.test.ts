@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Ring } from '../../../../src/analysis/core/ring.ts';
 
@@ -67,13 +67,13 @@ const apply = (ring: Ring, oracle: Oracle, ms: number, write: Write): void => {
 };
 
 describe('Ring', () => {
-  it('reads as a table of all buckets does, to the last bit', () => {
+  it('reads as a table of all buckets does, to the last bit', async () => {
     const shape = fc.record({
       buckets: fc.integer({ min: 1, max: 9 }),
       empty: fc.constantFrom(0, -1),
       startMs: fc.constantFrom(0, 1_800_000_000_000),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(shape, writes, ({ buckets, empty, startMs }, all) => {
         const ring = new Ring({ stepMs: STEP_MS, buckets, columns: COLUMNS.length, empty });
         const oracle = new Oracle(buckets, empty);

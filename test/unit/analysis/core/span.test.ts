@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Span } from '../../../../src/analysis/core/span.ts';
 import { fingerprint } from '../../../../src/analysis/core/statement-fingerprint.ts';
@@ -13,14 +13,14 @@ const read = <Value>(spans: readonly TestSpan[], pick: (span: Span) => Value): V
 };
 
 describe('the view of a span', () => {
-  it('shows each span its own sender, name and links, whichever spans are read', () => {
+  it('shows each span its own sender, name and links, whichever spans are read', async () => {
     const arbitrary = fc.record({
       podUid: fc.constantFrom('a', 'b'),
       name: fc.constantFrom('GET /', 'SELECT'),
       linked: fc.array(fc.integer({ min: 1, max: 99 }), { maxLength: 3 }),
       usable: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(arbitrary), (all) => {
         const spans = all.map((each, at) => ({
           ...each,
@@ -63,7 +63,7 @@ describe('the view of a span', () => {
     expect(read(spans, (span) => span.readStatement(both))).toEqual(all);
   });
 
-  it('has the fingerprint of its own statement, whatever came before', () => {
+  it('has the fingerprint of its own statement, whatever came before', async () => {
     const word = fc.constantFrom(
       'GET',
       'select',
@@ -77,10 +77,13 @@ describe('the view of a span', () => {
       'x'.repeat(30),
     );
     const text = fc.array(word, { maxLength: 4 }).map((words) => words.join(' '));
-    const all = fc.sample(fc.record({ statement: text, name: fc.constantFrom('GET', 'GET a 1') }), {
-      seed: 1,
-      numRuns: 2_000,
-    });
+    const all = await fc.sample(
+      fc.record({ statement: text, name: fc.constantFrom('GET', 'GET a 1') }),
+      {
+        seed: 1,
+        numRuns: 2_000,
+      },
+    );
     const spans = all.map((each, at) => ({ ...each, trace: 1, id: at + 1 }));
     expect(read(spans, (span) => span.fingerprint)).toEqual(
       all.map(({ statement, name }) => fingerprint(statement, name)),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fingerprint } from '../../../../src/analysis/core/statement-fingerprint.ts';
 
@@ -23,9 +23,9 @@ describe('fingerprint', () => {
     expect(fingerprint(text, 'HSET')).toBe(form);
   });
 
-  it('keeps nothing of a quoted value, in either way of escaping', () => {
+  it('keeps nothing of a quoted value, in either way of escaping', async () => {
     const part = fc.constantFrom('secret', "'", '"', '\\', '--', '/*', '*/', '$$', '\n', ' ');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), fc.boolean(), (parts, doubles) => {
         const value = parts.join('');
         const quoted = doubles ? value.replaceAll("'", "''") : value.replace(/['\\]/g, '\\$&');

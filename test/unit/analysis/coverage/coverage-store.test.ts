@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CoverageStore } from '../../../../src/analysis/coverage/coverage-store.ts';
 import type { ContainerFacts, ObjectDelta } from '../../../../src/base/domain/cluster/entity.ts';
@@ -109,13 +109,13 @@ describe('CoverageStore', () => {
     expect(book.workloads(START_MS)).toEqual([]);
   });
 
-  it('never counts more pods than there are, and is present exactly if some pod is', () => {
+  it('never counts more pods than there are, and is present exactly if some pod is', async () => {
     const event = fc.record({
       pod: fc.integer({ min: 0, max: 5 }),
       signal: fc.constantFrom(...COVERAGE_SIGNALS),
       afterMs: fc.integer({ min: 0, max: 20 * MINUTE_MS }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 60 }), (events) => {
         const book = new CoverageStore();
         apply(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { disturbancesOf } from '../../../../src/analysis/diagnosis/disturbances.ts';
 import {

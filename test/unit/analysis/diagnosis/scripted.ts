@@ -103,7 +103,7 @@ export class Scripted {
   /** Sends requests to some services for a time. */
   async run(seconds: number, ...entries: readonly Callee[]): Promise<void> {
     const { stage } = this;
-    for (const endMs = stage.nowMs + 1_000 * seconds; stage.nowMs < endMs; ) {
+    for (const endMs = stage.nowMs + 1_000 * seconds; stage.nowMs < endMs;) {
       for (let ms = 0; ms < EXPORT_MS; ms += 1_000 / this.perSecond) {
         for (const entry of entries) {
           this.#traceId = this.#id().repeat(2);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { disturbancesOf } from '../../../../src/analysis/diagnosis/disturbances.ts';
 import { FAMILIES, type Family, type Finding } from '../../../../src/analysis/diagnosis/finding.ts';
@@ -286,8 +286,8 @@ describe('any findings on any graph', () => {
       }),
     );
 
-  it('give probabilities that add up to at most 1, and no party two roles', () => {
-    fc.assert(
+  it('give probabilities that add up to at most 1, and no party two roles', async () => {
+    await fc.assert(
       fc.property(anySituation, (situation) => {
         const found = disturbancesOf(situation);
         for (const { suspects, victims } of found) {
@@ -303,7 +303,7 @@ describe('any findings on any graph', () => {
     );
   });
 
-  it('name no cause as sure because of rises, nor another kind of fault or more victims', () => {
+  it('name no cause as sure because of rises, nor another kind of fault or more victims', async () => {
     const anyRise = fc
       .tuple(
         anyParty,
@@ -319,7 +319,7 @@ describe('any findings on any graph', () => {
           `${party.name} ${kind}`,
           ...victims.map((each) => `${party.name} harms ${each.party.name}`),
         ]);
-    fc.assert(
+    await fc.assert(
       fc.property(anySituation, fc.array(anyRise, { maxLength: 6 }), (situation, rises) => {
         expect(sureIn(situation)).toEqual(expect.arrayContaining(sureIn({ ...situation, rises })));
       }),
@@ -327,9 +327,9 @@ describe('any findings on any graph', () => {
     );
   });
 
-  it('give the same answer beside the trouble of an unconnected namespace', () => {
+  it('give the same answer beside the trouble of an unconnected namespace', async () => {
     const far = party('far', 'other');
-    fc.assert(
+    await fc.assert(
       fc.property(anySituation, anyFinding, (situation, { call: _, ...finding }) => {
         fc.pre(disturbancesOf(situation).length > 0);
         const findings = [...situation.findings, { ...finding, at: far, namespace: 'other' }];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ClusterAddresses } from '../../../../src/analysis/graph/cluster-addresses.ts';
 import { NodeTable } from '../../../../src/analysis/graph/node-table.ts';
@@ -185,8 +185,8 @@ const expectedOf = (oracle: Oracle) => [
 ];
 
 describe('ClusterAddresses', () => {
-  it('says at any time what a look at every pod and Service would say', () => {
-    fc.assert(
+  it('says at any time what a look at every pod and Service would say', async () => {
+    await fc.assert(
       fc.property(anyChanges, (changes) => {
         const [resolver, oracle] = [new Resolver(), new Oracle()];
         for (const change of changes) {
@@ -198,9 +198,9 @@ describe('ClusterAddresses', () => {
     );
   });
 
-  it('says the same after a restart, whatever the order in which objects come again', () => {
-    const anyRun = fc.tuple(anyChanges, fc.infiniteStream(fc.nat()));
-    fc.assert(
+  it('says the same after a restart, whatever the order in which objects come again', async () => {
+    const anyRun = fc.tuple(anyChanges, fc.iterator(fc.nat(), { minLength: Infinity }));
+    await fc.assert(
       fc.property(anyRun, ([changes, order]) => {
         const [resolver, oracle] = [new Resolver(), new Oracle()];
         for (const change of changes) change(resolver, oracle);
@@ -213,7 +213,7 @@ describe('ClusterAddresses', () => {
           ...[...oracle.services.values()].map((service) => () => restarted.putService(service)),
         ];
         const shuffled = replay
-          .map((again) => ({ again, at: order.next().value }))
+          .map((again) => ({ again, at: order.next().value! }))
           .sort((a, b) => a.at - b.at);
         for (const { again } of shuffled) again();
         expect(answersOf(restarted)).toEqual(answersOf(resolver));

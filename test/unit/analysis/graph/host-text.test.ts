@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { SocketAddress } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { canonicalHost } from '../../../../src/analysis/graph/host-text.ts';
 
@@ -31,9 +31,9 @@ describe('canonicalHost', () => {
     expect(canonicalHost(text)).toBe(host);
   });
 
-  it('gives every spelling of an IPv6 address one text, which is still that address', () => {
+  it('gives every spelling of an IPv6 address one text, which is still that address', async () => {
     const spelling = fc.ipV6().filter((text) => !text.toLowerCase().includes('ffff:'));
-    fc.assert(
+    await fc.assert(
       fc.property(spelling, (text) => {
         const host = canonicalHost(text);
         expect(sameAddress(host, text)).toBe(true);
@@ -43,8 +43,8 @@ describe('canonicalHost', () => {
     );
   });
 
-  it('never throws', () => {
-    fc.assert(
+  it('never throws', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...'[]:%.@/?#a1f \0é') }), (text) => {
         expect(typeof canonicalHost(text)).toBe('string');
       }),

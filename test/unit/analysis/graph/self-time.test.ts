@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MAX_CHILDREN, SelfTime } from '../../../../src/analysis/graph/self-time.ts';
 
@@ -15,10 +15,10 @@ const bruteForce = (children: readonly (readonly [number, number])[]): number =>
 };
 
 describe('SelfTime', () => {
-  it('is what no child covers, as counting each nanosecond says', () => {
+  it('is what no child covers, as counting each nanosecond says', async () => {
     const child = fc.tuple(fc.integer({ min: -20, max: 70 }), fc.integer({ min: 0, max: 90 }));
     const selfTime = new SelfTime();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(child, { maxLength: 60 }), (children) => {
         selfTime.begin(LENGTH);
         for (const [start, duration] of children) selfTime.add(start, duration);

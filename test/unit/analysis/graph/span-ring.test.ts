@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BLOCK, SpanRing, WORD } from '../../../../src/analysis/graph/span-ring.ts';
 import { spanRows, type TestSpan } from '../../../fixtures/traces/span-rows.ts';
@@ -21,7 +21,7 @@ const push = (ring: SpanRing, spans: readonly TestSpan[]): number[] => {
 
 const childrenOf = (ring: SpanRing, sequence: number): number[] => {
   const found: number[] = [];
-  for (let row = ring.firstChild(ring.ownHash(sequence)); ring.isHeld(row); ) {
+  for (let row = ring.firstChild(ring.ownHash(sequence)); ring.isHeld(row);) {
     if (ring.isChild(row, sequence)) found.push(row);
     row = ring.word(row, WORD.nextChild);
   }
@@ -29,14 +29,14 @@ const childrenOf = (ring: SpanRing, sequence: number): number[] => {
 };
 
 describe('SpanRing', () => {
-  it('finds the newest spans by their ids and by their parents, as a plain list does', () => {
+  it('finds the newest spans by their ids and by their parents, as a plain list does', async () => {
     const span = fc.record({
       trace: fc.integer({ min: 1, max: 3 }),
       id: fc.integer({ min: 1, max: 400 }),
       parent: fc.integer({ min: 0, max: 400 }),
     });
     const MAX = 1_024;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(span, { maxLength: 3_000, size: 'max' }),
         fc.integer(),

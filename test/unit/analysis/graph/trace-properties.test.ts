@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What must hold whatever spans come: order, batches and duplicates change nothing, weights add up. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type GraphStore, PAIRING_MS } from '../../../../src/analysis/graph/graph-store.ts';
 import {
@@ -72,14 +72,14 @@ const heard = (batches: readonly (readonly TestSpan[])[]): GraphStore => {
 };
 
 describe('GraphStore', () => {
-  it('says the same in whatever order spans come, within the time of pairing', () => {
+  it('says the same in whatever order spans come, within the time of pairing', async () => {
     const orders = anySpans.chain((spans) =>
       fc.tuple(
         fc.constant(spans),
         fc.shuffledSubarray(spans, { minLength: spans.length, maxLength: spans.length }),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(orders, ([spans, shuffled]) => {
         const expected = said(heard([spans]));
         expect(said(heard([shuffled]))).toEqual(expected);
@@ -89,8 +89,8 @@ describe('GraphStore', () => {
     );
   });
 
-  it('counts a span once, however often and in whatever company it comes', () => {
-    fc.assert(
+  it('counts a span once, however often and in whatever company it comes', async () => {
+    await fc.assert(
       fc.property(anySpans, fc.array(fc.nat(29), { maxLength: 40 }), (spans, again) => {
         const copies = again.flatMap((index) => spans[index % Math.max(1, spans.length)] ?? []);
         const traces = heard([[...spans, ...copies], copies, spans]);
@@ -102,8 +102,8 @@ describe('GraphStore', () => {
     );
   });
 
-  it('means the same by symbols, by other symbols, and without', () => {
-    fc.assert(
+  it('means the same by symbols, by other symbols, and without', async () => {
+    await fc.assert(
       fc.property(anySpans, (spans) => {
         const without = knowledge();
         const symbols = new TestSymbols();
@@ -125,8 +125,8 @@ describe('GraphStore', () => {
     );
   });
 
-  it('adds weights up: what one span of weight 4 says, four spans say', () => {
-    fc.assert(
+  it('adds weights up: what one span of weight 4 says, four spans say', async () => {
+    await fc.assert(
       fc.property(anySpans, (spans) => {
         const weighed = heard([spans]);
         const total = spans.reduce((sum, { weight = 1 }) => sum + weight, 0);
@@ -147,8 +147,8 @@ describe('GraphStore', () => {
     );
   });
 
-  it('leaves out spans that the rules of OTLP refuse', () => {
-    fc.assert(
+  it('leaves out spans that the rules of OTLP refuse', async () => {
+    await fc.assert(
       fc.property(anySpans, anySpans, (good, bad) => {
         const refused = bad.map((span) => ({ ...span, usable: false }));
         expect(said(heard([[...refused, ...good]]))).toEqual(said(heard([good])));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { merge, subtract } from '../../../../src/analysis/histograms/distribution.ts';
 import {
@@ -95,8 +95,8 @@ const bounds = fc
   .map((some) => some.sort((a, b) => a - b));
 
 describe('explicit histograms', () => {
-  it('merge over the bounds that both have, as if the raw values had been counted there', () => {
-    fc.assert(
+  it('merge over the bounds that both have, as if the raw values had been counted there', async () => {
+    await fc.assert(
       fc.property(values, bounds, values, bounds, (left, leftBounds, right, rightBounds) => {
         const common = leftBounds.filter((bound) => rightBounds.includes(bound));
         expect(merge(explicit(left, leftBounds), explicit(right, rightBounds)).buckets).toEqual(
@@ -107,8 +107,8 @@ describe('explicit histograms', () => {
     );
   });
 
-  it('differ by what came in between, also when the bounds changed', () => {
-    fc.assert(
+  it('differ by what came in between, also when the bounds changed', async () => {
+    await fc.assert(
       fc.property(values, bounds, values, bounds, (before, oldBounds, more, newBounds) => {
         const common = oldBounds.filter((bound) => newBounds.includes(bound));
         const difference = subtract(
@@ -132,8 +132,8 @@ describe('explicit histograms', () => {
 describe('exponential histograms', () => {
   const scale = fc.integer({ min: -4, max: 6 });
 
-  it('are at a smaller scale what the raw values give there', () => {
-    fc.assert(
+  it('are at a smaller scale what the raw values give there', async () => {
+    await fc.assert(
       fc.property(values, scale, fc.integer({ min: 0, max: 10 }), (raw, from, by) => {
         const fine = exponential(raw, from);
         const coarse = { ...exponential([1], from - by), zeroCount: 0 };
@@ -147,7 +147,7 @@ describe('exponential histograms', () => {
     );
   });
 
-  it('merge and differ as the raw values do, on both sides and with a zero bucket', () => {
+  it('merge and differ as the raw values do, on both sides and with a zero bucket', async () => {
     const signed = fc.array(
       fc.oneof(
         value,
@@ -157,7 +157,7 @@ describe('exponential histograms', () => {
       { maxLength: 30 },
     );
     const threshold = fc.constantFrom(0, 0.001, 0.5);
-    fc.assert(
+    await fc.assert(
       fc.property(signed, scale, threshold, signed, scale, (a, scaleA, zero, b, scaleB) => {
         const left = distributionOf(exponential(a, scaleA, zero), a.length);
         const right = distributionOf(exponential(b, scaleB), b.length);
@@ -180,7 +180,7 @@ describe('exponential histograms', () => {
     );
   });
 
-  it('stay small and keep their counts, whatever scale and offsets a sender writes', () => {
+  it('stay small and keep their counts, whatever scale and offsets a sender writes', async () => {
     const int32 = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
     const anySide = fc.record({
       offset: int32,
@@ -199,7 +199,7 @@ describe('exponential histograms', () => {
       positive: anySide,
       negative: anySide,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(any, any, (left, right) => {
         const merged = merge(distributionOf(left, 0), distributionOf(right, 0));
         const buckets = merged.buckets as ExponentialBuckets;
@@ -230,8 +230,8 @@ describe('quantiles', () => {
   const some = fc.array(value, { minLength: 1, maxLength: 40 });
   const share = fc.constantFrom(0, 0.01, 0.5, 0.9, 0.99, 1);
 
-  it('have the true one between their bounds, over parts of different kinds and bounds', () => {
-    fc.assert(
+  it('have the true one between their bounds, over parts of different kinds and bounds', async () => {
+    await fc.assert(
       fc.property(some, bounds, some, fc.integer({ min: -2, max: 5 }), share, (a, at, b, s, q) => {
         const parts = [explicit(a, at), distributionOf(exponential(b, s), b.length)];
         const found = quantileOf(parts, q)!;
@@ -243,8 +243,8 @@ describe('quantiles', () => {
     );
   });
 
-  it('lie within what sum and count allow, and have a value only near the true one', () => {
-    fc.assert(
+  it('lie within what sum and count allow, and have a value only near the true one', async () => {
+    await fc.assert(
       fc.property(
         fc.array(some, { minLength: 1, maxLength: 4 }),
         fc.option(bounds),

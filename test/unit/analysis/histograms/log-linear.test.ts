@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   BUCKETS,
@@ -12,8 +12,8 @@ const MIN_NS = 1_024;
 const HOUR_NS = 3.6e12;
 
 describe('bucketOf', () => {
-  it('puts a duration between the bounds of its bucket', () => {
-    fc.assert(
+  it('puts a duration between the bounds of its bucket', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: MIN_NS, max: HOUR_NS, noNaN: true }), (ns) => {
         const bucket = bucketOf(ns);
         expect(lowerBoundNs(bucket)).toBeLessThanOrEqual(ns);
@@ -45,12 +45,12 @@ describe('bucketOf', () => {
 });
 
 describe('quantileNs', () => {
-  it('differs from the exact quantile by no more than the stated part', () => {
+  it('differs from the exact quantile by no more than the stated part', async () => {
     const durations = fc.array(fc.double({ min: MIN_NS, max: HOUR_NS, noNaN: true }), {
       minLength: 1,
       maxLength: 200,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(durations, fc.double({ min: 0, max: 1, noNaN: true }), (values, quantile) => {
         const weights = new Float64Array(BUCKETS);
         for (const ns of values) weights[bucketOf(ns)]! += 1;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { findBursts } from '../../../../src/analysis/leaks/bursts.ts';
 import { gaugeOf } from '../view-of.ts';
@@ -27,9 +27,9 @@ const jumping = (sizes: readonly number[]): number[] => {
 };
 
 describe('findBursts', () => {
-  it('counts the bursts and finds the largest, in the fine window or before it', () => {
+  it('counts the bursts and finds the largest, in the fine window or before it', async () => {
     const sizes = fc.array(fc.integer({ min: 25, max: 80 }), { minLength: 2, maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (each) => {
         const found = burstsIn(jumping(each));
         expect(found).toMatchObject({ count: each.length, fastestBytes: Math.max(...each) });
@@ -49,13 +49,13 @@ describe('findBursts', () => {
     },
   );
 
-  it('takes no gap in the samples for a burst', () => {
+  it('takes no gap in the samples for a burst', async () => {
     const gap = fc.record({
       from: fc.integer({ min: 40, max: 70 }),
       length: fc.integer({ min: 3, max: 40 }),
       after: fc.integer({ min: 1, max: 10 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(gap, ({ from, length, after }) => {
         const steps = Array.from({ length: from + length + after }, (_, i) => i).filter(
           (i) => i < from || i >= from + length,

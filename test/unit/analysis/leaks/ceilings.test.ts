@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { HeapCeiling } from '../../../../src/base/domain/cluster/heap-ceiling.ts';
 import { ofLength } from '../../../length.ts';
@@ -31,7 +31,7 @@ const leaking = (minutes: number): Run => ({
 const timesLeft = (...runs: Run[]) => playRuns(runs).map(({ leftMs }) => leftMs);
 
 describe('a declared heap ceiling', () => {
-  it('may be filled at any rate, with the overhead of its runtime', () => {
+  it('may be filled at any rate, with the overhead of its runtime', async () => {
     const runtime = fc.constantFrom(
       { ...GO, top: 0.89 },
       { ...JVM, top: 0.93 },
@@ -44,7 +44,7 @@ describe('a declared heap ceiling', () => {
       quantity: fc.constantFrom('container.memory.working_set', 'metrics.k8s.io' as const),
       params: fc.constantFrom({}, { horizon: '1h' }, { resolution: '10s', horizon: '10m' }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(runtime, fc.integer({ min: 4, max: 30 }), options, (each, minutes, how) => {
         const [outcome] = playRuns([{ ...filling(each.top, minutes), facts: each.facts }], how);
         expect(outcome?.evidence.filter(({ firing }) => firing)).toEqual([]);

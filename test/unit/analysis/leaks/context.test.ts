@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LEAK_CLASSES } from '../../../../src/analysis/leaks/assess.ts';
 import { memoryLeak } from '../../../../src/analysis/leaks/detector.ts';
@@ -61,8 +61,8 @@ const anyPlant = fc
   });
 
 describe('MemoryLeak, whatever the memory does', () => {
-  it('fires only for the classes of a leak, after three confirmations, with sound numbers', () => {
-    fc.assert(
+  it('fires only for the classes of a leak, after three confirmations, with sound numbers', async () => {
+    await fc.assert(
       fc.property(anyPlant, (drawn) => {
         for (const { evidence } of play(drawn)) {
           everyNumberIsSound(evidence);
@@ -76,7 +76,7 @@ describe('MemoryLeak, whatever the memory does', () => {
     );
   });
 
-  it('says the same when time, resolution and horizon are scaled together', () => {
+  it('says the same when time, resolution and horizon are scaled together', async () => {
     // The 60 s of freshness do not scale, so here every seventh sample is missing, never the newest.
     const gappy = anyPlant.map((drawn): Plant => {
       const memory: Plant['memory'] = (age, random) =>
@@ -86,7 +86,7 @@ describe('MemoryLeak, whatever the memory does', () => {
       return { ...drawn, memory, lost: 0 };
     });
     const factor = fc.constantFrom(1 / 300, 1 / 8, 0.37, 2, 12);
-    fc.assert(
+    await fc.assert(
       fc.property(gappy, factor, (drawn, scale) => {
         const other = {
           ...drawn,
@@ -269,7 +269,7 @@ describe('MemoryLeak and what it does not know', () => {
     );
   });
 
-  it('survives buckets with gaps, repeated and shuffled samples and wild values', () => {
+  it('survives buckets with gaps, repeated and shuffled samples and wild values', async () => {
     const value = fc.oneof(
       fc.double({ min: 0, max: 1e9, noNaN: true }),
       fc.constantFrom(0, 1e300, Number.MAX_VALUE, 5e-324),
@@ -278,7 +278,7 @@ describe('MemoryLeak and what it does not know', () => {
       minLength: 1,
       maxLength: 400,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(hostile, fc.double({ min: 1, max: 1e12, noNaN: true }), (rows, limit) => {
         const doubled = [...rows, ...rows.toReversed()];
         const wild = gaugeOf(

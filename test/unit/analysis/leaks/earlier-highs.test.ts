@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { usualHigh } from '../../../../src/analysis/leaks/earlier-highs.ts';
 import { factsOf, gaugeOf, viewOf } from '../view-of.ts';
@@ -19,12 +19,12 @@ const viewAfter = (values: readonly number[], startedAtMs = 0) => {
 };
 
 describe('usualHigh', () => {
-  it('is the third highest figure of this life before the moment', () => {
+  it('is the third highest figure of this life before the moment', async () => {
     const anyLife = fc.array(fc.oneof(fc.integer({ min: 0, max: 9 }), fc.constant(Number.NaN)), {
       minLength: 1,
       maxLength: 40,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anyLife, fc.nat(40), fc.nat(40), (values, born, until) => {
         const before = values.slice(born, until).filter((value) => !Number.isNaN(value));
         const expected = before.sort((a, b) => b - a)[2] ?? Number.NEGATIVE_INFINITY;

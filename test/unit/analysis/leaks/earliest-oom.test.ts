@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { earliestOomMs } from '../../../../src/analysis/leaks/ladder.ts';
 import { factsOf, gaugeOf, type Samples } from '../view-of.ts';
@@ -27,8 +27,8 @@ const life = fc.array(fc.double({ min: 0, max: LIMIT, noNaN: true }), {
 });
 
 describe('earliestOomMs', () => {
-  it('is the end of a straight line', () => {
-    fc.assert(
+  it('is the end of a straight line', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 8, max: 100 }),
         fc.double({ min: 1, max: 9, noNaN: true }),
@@ -41,8 +41,8 @@ describe('earliestOomMs', () => {
     );
   });
 
-  it('is never later than the pace of the whole life says', () => {
-    fc.assert(
+  it('is never later than the pace of the whole life says', async () => {
+    await fc.assert(
       fc.property(life, (values) => {
         const [first, newest] = [values[0] as number, values.at(-1) as number];
         const tookMs = (values.length - 1) * STEP_MS;
@@ -52,8 +52,8 @@ describe('earliestOomMs', () => {
     );
   });
 
-  it('does not look at a former life', () => {
-    fc.assert(
+  it('does not look at a former life', async () => {
+    await fc.assert(
       fc.property(life, life, (values, former) => {
         expect(glance(values, former)).toBe(glance(values));
       }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   adjustedToGrowth,
@@ -67,8 +67,8 @@ const gaugeAt = (bytes: number) =>
   );
 
 describe('choose', () => {
-  it('says what is to be acted on first, else the verdict of the longest view', () => {
-    fc.assert(
+  it('says what is to be acted on first, else the verdict of the longest view', async () => {
+    await fc.assert(
       fc.property(fc.array(anyLook, { minLength: 1, maxLength: 5 }), (looks) => {
         const chosen = chooseEvaluation(looks, NOW_MS) as Evaluation;
         const firing = looks.filter(({ evidence }) => evidence.firing);
@@ -87,8 +87,8 @@ describe('choose', () => {
 });
 
 describe('asOfNow', () => {
-  it('takes the time that has passed off the time that was left', () => {
-    fc.assert(
+  it('takes the time that has passed off the time that was left', async () => {
+    await fc.assert(
       fc.property(anyLook, (look) => {
         const { evidence, atMs } = look;
         const told = asOfNow(look, gaugeAt(500), NOW_MS);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { urgentFastLeak } from '../../../../src/analysis/leaks/fast-leaks.ts';
 import type { RecentMemory } from '../../../../src/analysis/leaks/pace.ts';
@@ -26,8 +26,8 @@ const endingAt = (share: number, perMinute: number) =>
 const PROVEN = { isProven: true, usualHighBytes: () => 0.6 * LIMIT };
 
 describe('is a steady rise a leak?', () => {
-  it('finds when a proven leak reaches the limit, however far away that is', () => {
-    fc.assert(
+  it('finds when a proven leak reaches the limit, however far away that is', async () => {
+    await fc.assert(
       fc.property(
         fc.double({ min: 0.3, max: 3.5, noNaN: true }),
         fc.double({ min: 0.012, max: 0.1, noNaN: true }),

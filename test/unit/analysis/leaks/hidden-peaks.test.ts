@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hiddenPeaks } from '../../../../src/analysis/leaks/hidden-peaks.ts';
 import { gaugeOf } from '../view-of.ts';
@@ -42,9 +42,9 @@ const collected =
   };
 
 describe('hiddenPeaks', () => {
-  it('finds a leak in time whose collections are nearly in step with the samples', () => {
+  it('finds a leak in time whose collections are nearly in step with the samples', async () => {
     const periods = fc.constantFrom(27, 28, 32, 33);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 600, max: 1_000 }), periods, (killS, periodS) => {
         const leftS = killS - firesAfter(collected(killS, periodS), killS);
         expect(leftS).toBeGreaterThan(60);
@@ -61,13 +61,13 @@ describe('hiddenPeaks', () => {
     expect(young(true)).toBeLessThanOrEqual(540);
   });
 
-  it('leaves alone a cache that fills evenly, along a curve or in bursts', () => {
+  it('leaves alone a cache that fills evenly, along a curve or in bursts', async () => {
     const shapes: readonly Course[] = [
       (part) => Math.min(1, part),
       (part) => 1 - Math.exp(-3 * part),
       (part) => Math.min(1, Math.floor(5 * part) / 5),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...shapes),
         fc.integer({ min: 600, max: 900 }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { memoryLeak } from '../../../../src/analysis/leaks/detector.ts';
 import { detectorOf } from '../../../../src/api/healing-policy.ts';
@@ -56,9 +56,9 @@ const anyParams = fc.record(
 );
 
 describe('parameters of MemoryLeak', () => {
-  it('mean the same in the short form and in that of the first release', () => {
+  it('mean the same in the short form and in that of the first release', async () => {
     const seen = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(anyParams, (params) => {
         const short = outcome({ memoryLeak: params });
         expect(outcome({ detector: { type: 'MemoryLeak', params } })).toEqual(short);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   matchingPace,
@@ -23,8 +23,8 @@ const growing = (bytesPerMs: number, points: number, startBytes = 100_000) => {
 const pace = fc.double({ min: 0.1, max: 5, noNaN: true });
 
 describe('likeness', () => {
-  it('finds a life that grows as fast as the former one, and when it ends', () => {
-    fc.assert(
+  it('finds a life that grows as fast as the former one, and when it ends', async () => {
+    await fc.assert(
       fc.property(pace, fc.double({ min: 0.55, max: 2.4, noNaN: true }), (former, factor) => {
         const lesson = { bytesPerMs: former, podUid: 'other', killedMs: 0 };
         const gauge = growing(former * factor, 5);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../../src/analysis/registry.ts';
@@ -78,13 +78,13 @@ describe('replicas that grow in step', () => {
     expect(replacedAt({ memory: risingTo(0.9), minutes: 22 })).toHaveLength(1);
   });
 
-  it('are all gone before a leak reaches the limit', () => {
+  it('are all gone before a leak reaches the limit', async () => {
     const workload = fc.record({
       replicas: fc.integer({ min: 2, max: 4 }),
       turnMs: fc.constantFrom(10_000, 20_000, 30_000),
       sampleMs: fc.constantFrom(10_000, 30_000, 60_000),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(workload, (each) => {
         expect(replacedAt({ ...LEAK, ...each })).toHaveLength(each.replicas);
       }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ofLength } from '../../../length.ts';
 import { MINUTE_MS, playRuns, type Run } from './replica.ts';
@@ -19,7 +19,7 @@ const leaking = (...minutes: number[]): Run => ({
 });
 
 describe('growth before a pod is Ready', () => {
-  it('is no evidence of a leak, then or later, whenever the operator started', () => {
+  it('is no evidence of a leak, then or later, whenever the operator started', async () => {
     const start = fc.record({
       minutes: fc.integer({ min: 3, max: 40 }),
       top: fc.constantFrom(0.7, 0.85, 0.95),
@@ -28,7 +28,7 @@ describe('growth before a pod is Ready', () => {
       sampleMs: fc.constantFrom(10_000, 60_000),
       params: fc.constantFrom({}, { horizon: '1h' }, { resolution: '10s', horizon: '10m' }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(start, ({ minutes, top, kept, unwatched, ...options }) => {
         const watchedFromMs = unwatched * minutes * MINUTE_MS;
         const [outcome] = playRuns(

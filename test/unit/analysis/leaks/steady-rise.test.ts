@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ofLength } from '../../../length.ts';
 import { MINUTE_MS, playRuns } from './replica.ts';
@@ -14,12 +14,12 @@ const rising = (top: number, forMs: number) => (ageMs: number) =>
   (top - BASE) * Math.min(1, Math.max(0, ageMs - ONSET_MS) / forMs) +
   0.001 * Math.sin(ageMs);
 
-it('a fast leak that begins in a flat container is replaced in time, whatever garbage it makes', () => {
+it('a fast leak that begins in a flat container is replaced in time, whatever garbage it makes', async () => {
   const shape = fc.record({
     seconds: fc.integer({ min: 450, max: 900 }),
     garbage: fc.constantFrom(0, 0.05, 0.1),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(shape, sampling, ({ seconds, garbage }, sampleMs) => {
       const live = rising(1 - garbage, 1_000 * seconds);
       const memory = (ageMs: number) =>
@@ -31,8 +31,8 @@ it('a fast leak that begins in a flat container is replaced in time, whatever ga
   );
 });
 
-it('a cache that is full while a little over twice the replacement time is left is not replaced', () => {
-  fc.assert(
+it('a cache that is full while a little over twice the replacement time is left is not replaced', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 300, max: 800 }), sampling, (seconds, sampleMs) => {
       const [forMs, leftMs] = [1_000 * seconds, 2.2 * (70_000 + sampleMs)];
       const top = BASE + ((1 - BASE) * forMs) / (forMs + leftMs);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Assessment } from '../../../../src/analysis/leaks/assess.ts';
 import {
@@ -39,8 +39,8 @@ describe('asLateAsSafe', () => {
   const needed = fc.integer({ min: 60_000, max: 1_200_000 });
   const left = fc.double({ min: 0, max: 1_000, noNaN: true });
 
-  it('wants fewer looks to agree near the end, and at least two', () => {
-    fc.assert(
+  it('wants fewer looks to agree near the end, and at least two', async () => {
+    await fc.assert(
       fc.property(needed, left, left, (neededTime, one, other) => {
         const { confirmations } = asLateAsSafe(neededTime, LIMIT);
         const [sooner, later] = [Math.min(one, other), Math.max(one, other)].map((buckets) =>
@@ -63,8 +63,8 @@ describe('asLateAsSafe', () => {
     return leak.time.lower80 * RESOLUTION_MS < horizonMs(leak, RESOLUTION_MS);
   };
 
-  it('acts when about the needed time is left, and not long before', () => {
-    fc.assert(
+  it('acts when about the needed time is left, and not long before', async () => {
+    await fc.assert(
       fc.property(needed, (neededTime) => {
         expect(acts(neededTime, neededTime)).toBe(true);
         expect(acts(neededTime, neededTime + 3 * RESOLUTION_MS)).toBe(false);
@@ -119,8 +119,8 @@ describe('the time that a replacement needs', () => {
     { requiredKeys: ['readyAfterMs', 'graceMs'] },
   );
 
-  it('is that of the quickest replica: the others were hindered', () => {
-    fc.assert(
+  it('is that of the quickest replica: the others were hindered', async () => {
+    await fc.assert(
       fc.property(fc.array(replica, { minLength: 1, maxLength: 9 }), (replicas) => {
         const least = (name: keyof (typeof replicas)[number]): number =>
           Math.min(...replicas.map((each) => each[name]));

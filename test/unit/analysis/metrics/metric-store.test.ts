@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Histogram } from '../../../../src/analysis/histograms/histogram.ts';
 import { redByMetrics, redOfEntities } from '../../../../src/analysis/metrics/service-red.ts';
@@ -70,15 +70,15 @@ describe('levels', () => {
     });
   });
 
-  it('do not depend on the order of points, nor on how they are split into requests', () => {
+  it('do not depend on the order of points, nor on how they are split into requests', async () => {
     const samples = fc.uniqueArray(
       fc.record({ at: fc.nat({ max: 200_000 }), value: fc.nat({ max: 9 }) }),
       { minLength: 1, maxLength: 20, selector: ({ at }) => at },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         samples,
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         fc.nat({ max: 5 }),
         (some, random, size) => {
           const end = NOW + 200_000;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { PodDirectory } from '../../../../src/analysis/core/pod-directory.ts';
 import { createEngine } from '../../../../src/analysis/engine.ts';
@@ -59,7 +59,7 @@ const slicesAfter = (batches: readonly (readonly TestSpan[])[]) => {
   return read('a', NOW_MS + 10_000);
 };
 
-it("sums the spans of any split of a batch as it does one by one, and without another namespace's", () => {
+it("sums the spans of any split of a batch as it does one by one, and without another namespace's", async () => {
   const property = fc.property(
     fc.array(fc.array(SPAN, { size: 'medium', maxLength: 40 })),
     (drawn) => {
@@ -86,10 +86,10 @@ it("sums the spans of any split of a batch as it does one by one, and without an
       }
     },
   );
-  fc.assert(property, { seed: 1, numRuns: 10 });
+  await fc.assert(property, { seed: 1, numRuns: 10 });
 });
 
-it('passes on the load of each second once, in order', () => {
+it('passes on the load of each second once, in order', async () => {
   const property = fc.property(fc.array(fc.integer({ min: 95_000, max: 102_000 })), (times) => {
     const found: number[][] = [];
     const load = new BatchLoad((...sum) => found.push(sum), 100_500);
@@ -101,5 +101,5 @@ it('passes on the load of each second once, in order', () => {
     );
     expect(found).toEqual([...seconds].map(([endMs, { length }]) => [endMs, 2 * length]));
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NOW_MS, type TestSpan } from '../../../fixtures/traces/span-rows.ts';
 import { type Counted, LOCAL, like, REMOTE, Shop } from './shop.ts';
@@ -51,8 +51,8 @@ describe('all readers', () => {
       shop.export(podUid, ...counted.map((each) => ({ ...each, program: 'envoy' })));
   };
 
-  it('count the same requests and errors, whoever reports them', () => {
-    fc.assert(
+  it('count the same requests and errors, whoever reports them', async () => {
+    await fc.assert(
       fc.property(pipelines, (pipeline) => {
         const { perStep, hasMetric, spans } = pipeline;
         const shop = new Shop(PROBED);

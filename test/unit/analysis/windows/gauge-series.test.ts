@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { BucketSeries } from '../../../../src/analysis/core/gauge-view.ts';
 import { sampleCap } from '../../../../src/analysis/windows/bucket-sample.ts';
@@ -87,8 +87,8 @@ const counting = (apartMs: number): GaugeSeries => {
 };
 
 describe('GaugeSeries', () => {
-  it('takes and shows what a plain map of all samples does, whatever their pace and order', () => {
-    fc.assert(
+  it('takes and shows what a plain map of all samples does, whatever their pace and order', async () => {
+    await fc.assert(
       fc.property(fc.array(stretch, { maxLength: 5 }), (stretches) => {
         const series = new GaugeSeries(specsOf(FINE, COARSE));
         const taken = new Map<number, number>();

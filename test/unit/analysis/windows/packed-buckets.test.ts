@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PackedBuckets } from '../../../../src/analysis/windows/packed-buckets.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
@@ -13,8 +13,8 @@ const row = fc.record({
 });
 
 describe('PackedBuckets', () => {
-  it('gives back every figure of a sliding window as it came, within its bound', () => {
-    fc.assert(
+  it('gives back every figure of a sliding window as it came, within its bound', async () => {
+    await fc.assert(
       fc.property(fc.array(row, { maxLength: 100, size: 'max' }), (rows) => {
         const packed = new PackedBuckets();
         const plain: number[][] = [];

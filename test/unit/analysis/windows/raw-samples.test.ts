@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   RawSamples,
@@ -103,8 +103,8 @@ const mayBeUnknown = (
 };
 
 describe('RawSamples', () => {
-  it('judges and interpolates as a sorted array does while nothing is thinned', () => {
-    fc.assert(
+  it('judges and interpolates as a sorted array does while nothing is thinned', async () => {
+    await fc.assert(
       fc.property(
         times(RECENT_SAMPLES),
         fc.array(fc.integer({ min: 499_000, max: 520_000 }), { maxLength: 40 }),
@@ -132,8 +132,8 @@ describe('RawSamples', () => {
     );
   });
 
-  it('reads a straight line exactly where old samples are thinned, and never across a real hole', () => {
-    fc.assert(
+  it('reads a straight line exactly where old samples are thinned, and never across a real hole', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.record({
@@ -172,8 +172,8 @@ describe('RawSamples', () => {
     expect(raw.at(850_000)).toBeNull();
   });
 
-  it('calls a sample late when it can no longer be told from a duplicate', () => {
-    fc.assert(
+  it('calls a sample late when it can no longer be told from a duplicate', async () => {
+    await fc.assert(
       fc.property(times(1_200), (input) => {
         const raw = new RawSamples(RETAIN_MS);
         const naive = new Naive();

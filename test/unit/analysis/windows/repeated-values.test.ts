@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A reader that asks more often than its source looks sends figures again, each time as of now. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GaugeSeries } from '../../../../src/analysis/windows/gauge-series.ts';
 
@@ -49,12 +49,12 @@ describe('a repeated value', () => {
     expect(made.since(timeOf(9))).toMatchObject({ count: 8 });
   });
 
-  it('never counts, whatever the source sees and when it looks', () => {
+  it('never counts, whatever the source sees and when it looks', async () => {
     const looks = fc.array(fc.tuple(fc.integer({ min: 1, max: 1e9 }), fc.boolean()), {
       minLength: 1,
       maxLength: 60,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(looks, (figures) => {
         // A figure differs from the one before it, and is told once or twice.
         const told = figures.flatMap(([figure, isTwice], i) => {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OPEN_BUCKETS } from '../../../../src/analysis/core/bucket-frame.ts';
 import { RequestRing } from '../../../../src/analysis/windows/request-ring.ts';
@@ -65,9 +65,9 @@ describe('RequestRing', () => {
     return [...series.count].map((count, index) => [series.startMs + index * STEP, count]);
   };
 
-  it('adds up increments per bucket, shows 0 where none were reported, and forgets on demand', () => {
+  it('adds up increments per bucket, shows 0 where none were reported, and forgets on demand', async () => {
     const drops = fc.array(fc.integer({ min: 0, max: 60 }), { minLength: 1, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(samples, drops, fc.integer({ min: 5, max: 90 }), (input, back, every) => {
         const ring = new RequestRing({ resolutionMs: STEP, windowBuckets: 30 });
         const naive = new NaiveRing(30);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RequestRing } from '../../../../src/analysis/windows/request-ring.ts';
 
@@ -24,9 +24,9 @@ describe('RequestRing', () => {
     expect(counts(ring)).toEqual([20, 20, 10]);
   });
 
-  it('shows an even load as even, however late a reader comes', () => {
+  it('shows an even load as even, however late a reader comes', async () => {
     const lateness = fc.array(fc.integer({ min: 0, max: 700 }), { minLength: 40, maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(lateness, (late) => {
         const ring = open();
         let before = START;
@@ -42,7 +42,7 @@ describe('RequestRing', () => {
     );
   });
 
-  it('loses and invents no request', () => {
+  it('loses and invents no request', async () => {
     const reports = fc.array(
       fc.record({
         ms: fc.integer({ min: 1, max: 40_000 }),
@@ -50,7 +50,7 @@ describe('RequestRing', () => {
       }),
       { minLength: 1, maxLength: 6 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(reports, (all) => {
         const ring = open();
         let before: number | null = null;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ResourceMetricsStore } from '../../../../src/analysis/windows/resource-metrics.ts';
 
@@ -14,8 +14,8 @@ describe('ResourceMetricsStore', () => {
     expect(store.series('a', 'c', everything).map(({ timeMs }) => timeMs)).toEqual([10, 20, 30]);
   });
 
-  it('keeps the first and the newest sample and stays bounded, however long it runs', () => {
-    fc.assert(
+  it('keeps the first and the newest sample and stays bounded, however long it runs', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5_000 }), (count) => {
         const store = new ResourceMetricsStore();
         for (let i = 1; i <= count; i += 1) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SampleColumn } from '../../../../src/analysis/windows/sample-column.ts';
 
@@ -21,8 +21,8 @@ const step = fc.oneof(
 );
 
 describe('SampleColumn', () => {
-  it('holds what a sorted array of rows holds, gaps included', () => {
-    fc.assert(
+  it('holds what a sorted array of rows holds, gaps included', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 600, size: 'max' }), (steps) => {
         const column = new SampleColumn(LIMIT, true);
         const naive: { t: number; v: number; gap: number }[] = [];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { selectWindows } from '../../../../src/analysis/windows/selection.ts';
 
@@ -22,8 +22,8 @@ const triggers = fc.array(
 );
 
 describe('selectWindows', () => {
-  it('gives each container the longest window of each resolution that any trigger asks for', () => {
-    fc.assert(
+  it('gives each container the longest window of each resolution that any trigger asks for', async () => {
+    await fc.assert(
       fc.property(triggers, (asked) => {
         const selection = selectWindows(asked);
         for (const key of KEYS) {
@@ -41,8 +41,8 @@ describe('selectWindows', () => {
     );
   });
 
-  it('holds one map for all containers that the same triggers ask about', () => {
-    fc.assert(
+  it('holds one map for all containers that the same triggers ask about', async () => {
+    await fc.assert(
       fc.property(triggers, (asked) => {
         const selection = selectWindows(asked);
         const askers = (key: string): string =>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DROP_REASONS, reportToSender } from '../../../../src/analysis/core/drop-reason.ts';
 import { GaugeSeries } from '../../../../src/analysis/windows/gauge-series.ts';
@@ -358,7 +358,7 @@ describe('WindowStore', () => {
     },
   );
 
-  it('accounts for every row, stays inside its bounds and never throws, whatever is sent', () => {
+  it('accounts for every row, stays inside its bounds and never throws, whatever is sent', async () => {
     const claim = fc.record(
       {
         podUid: fc.constantFrom('a', 'b', 'c', 'z', ''),
@@ -392,7 +392,7 @@ describe('WindowStore', () => {
       rate: { samplesPerSecond: 1, burst: 30 },
       futureToleranceMs: 5_000,
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(gauges, requests), { maxLength: 5 }), (batches) => {
         const one = store(limits, ['a', 'b', 'c']);
         let rows = 0;

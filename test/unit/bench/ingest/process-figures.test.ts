@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   cpuMs,
@@ -13,9 +13,9 @@ const statLine = (name: string, user: number, system: number): string =>
   `4711 (${name}) S 1 4711 4711 0 -1 4194304 1500 0 0 0 ${user} ${system} 7 9 20 0 11 0 8700 1 2 18446744073709551615\n`;
 
 describe('parseStat', () => {
-  it('finds the times behind any name, also one of blanks, brackets and numbers', () => {
+  it('finds the times behind any name, also one of blanks, brackets and numbers', async () => {
     const name = fc.string({ maxLength: 15 }).filter((text) => !text.includes('\n'));
-    fc.assert(
+    await fc.assert(
       fc.property(name, fc.nat(), fc.nat(), (text, user, system) => {
         expect(parseStat(statLine(text, user, system))).toEqual({
           name: text,

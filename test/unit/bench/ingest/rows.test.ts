@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   median,
@@ -15,8 +15,8 @@ const cost = fc.double({ min: 0.001, max: 1e6, noNaN: true });
 const rounds = fc.array(fc.tuple(cost, cost), { minLength: 1, maxLength: 15 });
 
 describe('median', () => {
-  it('has as many values below as above, in whatever order they come', () => {
-    fc.assert(
+  it('has as many values below as above, in whatever order they come', async () => {
+    await fc.assert(
       fc.property(fc.array(cost, { minLength: 1, maxLength: 20 }), (values) => {
         const middle = median(values);
         const below = values.filter((value) => value < middle).length;
@@ -31,8 +31,8 @@ describe('median', () => {
 });
 
 describe('medianRatio', () => {
-  it('does not change when the machine is slower in some rounds, or for all', () => {
-    fc.assert(
+  it('does not change when the machine is slower in some rounds, or for all', async () => {
+    await fc.assert(
       fc.property(rounds, fc.array(cost, { minLength: 15, maxLength: 15 }), (pairs, slowness) => {
         const ratio = (by: (round: number) => number) =>
           medianRatio(

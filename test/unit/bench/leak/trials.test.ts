@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { drawCourse } from '../../../bench/leak/course.ts';
 import {
@@ -13,11 +13,11 @@ import {
 } from '../../../bench/leak/trials.ts';
 
 describe('wilson', () => {
-  it('ends where the observed share is 1.96 deviations from the true one', () => {
+  it('ends where the observed share is 1.96 deviations from the true one', async () => {
     const counts = fc
       .tuple(fc.integer({ min: 1, max: 2_000 }), fc.nat(2_000))
       .map(([trials, hits]) => [Math.min(hits, trials), trials] as const);
-    fc.assert(
+    await fc.assert(
       fc.property(counts, ([hits, trials]) => {
         const share = hits / trials;
         const [low, high] = wilson(hits, trials);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Charge } from '../../../../src/base/domain/actions/scaling.ts';
 import type { ApiReply } from '../../../../src/base/domain/cluster/cluster.ts';
@@ -21,7 +21,7 @@ const open = (send = async () => EMPTY) => {
 
 it('hands out each unit once, however reads, writes and the watch interleave', () =>
   fc.assert(
-    fc.asyncProperty(fc.scheduler(), fc.nat(4), async (scheduler, max) => {
+    fc.property(fc.scheduler(), fc.nat(4), async (scheduler, max) => {
       const { ledger, watched } = open(() => scheduler.schedule(Promise.resolve(EMPTY)));
       const take = async (id: string) => {
         await scheduler.schedule(Promise.resolve());

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { RE2JS } from '@bufbuild/re2';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   compileSteps,
@@ -11,9 +11,9 @@ import { plainPattern } from '../../../fuzz/patterns.ts';
 import { ofLength } from '../../../length.ts';
 
 describe('matchesPattern', () => {
-  it('agrees with the matcher of the RE2 package', () => {
+  it('agrees with the matcher of the RE2 package', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'b', 'A', ' ', '\n', '😀'), maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(plainPattern, fc.array(text, { minLength: 4 }), (pattern, texts) => {
         const oracle = RE2JS.compile(pattern);
         fc.pre(oracle.re2().prog.numInst() <= 256);

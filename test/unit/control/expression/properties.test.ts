@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compile } from '../../../../src/control/expression/expression.ts';
 import { Meter } from '../../../../src/control/expression/meter.ts';
@@ -136,7 +136,7 @@ const isCertain = ({ types }: Program): boolean =>
   ![...types.values()].some((schema) => nameOf(schema).includes('unknown'));
 
 describe('a checked expression', () => {
-  it('never fails for its types, and never takes more steps than its bound', () => {
+  it('never fails for its types, and never takes more steps than its bound', async () => {
     const seen = { accepted: 0, values: 0, faults: 0 };
     const judge = (text: string, given: Record<string, unknown>): void => {
       const { program } = compile(text, variables, { isVerdict: false, maxSteps: Infinity });
@@ -151,7 +151,7 @@ describe('a checked expression', () => {
         expect(outcome.fault).toMatch(OF_VALUES);
       }
     };
-    fc.assert(fc.property(expression, values, judge), { numRuns: ofLength(5000, 50_000) });
+    await fc.assert(fc.property(expression, values, judge), { numRuns: ofLength(5000, 50_000) });
     expect(seen.accepted).toBeGreaterThan(800);
     expect(seen.values).toBeGreaterThan(500);
     expect(seen.faults).toBeGreaterThan(3);

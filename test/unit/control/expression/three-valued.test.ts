@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compile, evaluate } from '../../../../src/control/expression/expression.ts';
 import { Missing } from '../../../../src/control/expression/outcome.ts';
@@ -83,9 +83,9 @@ const valuesOf = ({ a, b, xs }: State) => {
 };
 
 describe('missing telemetry', () => {
-  it('follows the tables of Kleene, in operators and macros', () => {
+  it('follows the tables of Kleene, in operators and macros', async () => {
     const seen = { true: 0, false: 0, unknown: 0, fault: 0, overLimit: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(formula, state, ({ text, truth: expected }, given) => {
         const { program } = compile(text, variables);
         if (program === undefined) throw new Error(`refused: ${text}`);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whose files the commits of a release change.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { readRange } from '../../../../src/control/gitops/commit-range.ts';
@@ -89,7 +89,7 @@ it("never restores a neighbour's change, and never loses the workload's, in any 
     { minLength: 1 },
   );
   return fc.assert(
-    fc.asyncProperty(
+    fc.property(
       neighbours,
       fc.array(place, { minLength: 5, maxLength: 5 }),
       fc.boolean(),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { nextRunMs } from '../../../../src/control/healing/detect/availability/next-run.ts';
 
@@ -29,10 +29,10 @@ it.each([
   expect(next(schedule, zone, 1e12)).toBe(Infinity);
 });
 
-it('is never early, whatever time zone the controller manager has', () => {
+it('is never early, whatever time zone the controller manager has', async () => {
   const zones = fc.constantFrom('UTC', 'Asia/Shanghai', 'America/New_York', 'Asia/Kolkata');
   const schedules = fc.constantFrom('0 9-17 * * 1-5', '15 4 * * *', '0 * * * *', '0 0 1 * *');
-  fc.assert(
+  await fc.assert(
     fc.property(zones, schedules, fc.integer({ min: 0, max: 9_000 }), (zone, schedule, hours) => {
       const lastMs = next(schedule, zone, Date.UTC(2026, 0, 1, hours));
       return next(schedule, '', lastMs) >= next(schedule, zone, lastMs);

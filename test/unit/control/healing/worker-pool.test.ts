@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { WorkerPool } from '../../../../src/control/healing/worker-pool.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
@@ -24,7 +24,7 @@ const run = async (workers: number, jobs: readonly (readonly [string, number])[]
 describe('WorkerPool', () => {
   it('starts each job once, in the order of its namespace, as soon as a worker is free', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 1, max: 4 }),
         fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 1, max: 300 }))),
         async (workers, jobs) => {

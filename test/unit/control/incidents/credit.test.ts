@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../../src/api/healing-action.ts';
 import type { ActionSummary } from '../../../../src/base/domain/actions/healing.ts';
@@ -76,7 +76,7 @@ describe('an action without credit for the recovery', () => {
   const EFFECTIVE = { phase: 'Succeeded', reason: 'Effective' };
   const UNVERIFIED = { phase: 'Inconclusive', reason: 'TooFewSamples' };
 
-  it('leaves the circuit breaker as a success would', () => {
+  it('leaves the circuit breaker as a success would', async () => {
     const limits = { failures: 3, windowMs: 4 * HOUR, openForMs: HOUR };
     const property = fc.property(fc.array(fc.boolean()), (recoveries) => {
       const stateWith = (ending: typeof DENIED) => {
@@ -89,7 +89,7 @@ describe('an action without credit for the recovery', () => {
       };
       expect(stateWith(DENIED)).toEqual(stateWith(EFFECTIVE));
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 
   it('does not prevent a restart if a deadlock returns', () => {

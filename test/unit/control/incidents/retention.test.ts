@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../../src/api/healing-action.ts';
 import type { HealingPolicy } from '../../../../src/api/healing-policy.ts';
@@ -156,7 +156,7 @@ describe('expire', () => {
     expect(names({ records: [undated] }).records).toEqual([]);
   });
 
-  it('bounds growth: the history limits and what lies inside the longest window', () => {
+  it('bounds growth: the history limits and what lies inside the longest window', async () => {
     const arrivals = fc.array(
       fc.record({
         ageMs: fc.integer({ min: 0, max: 400 * HOUR }),
@@ -165,7 +165,7 @@ describe('expire', () => {
       }),
       { maxLength: 300 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(arrivals, fc.nat(10), fc.nat(10), (all, good, bad) => {
         const limits = { successfulActionsLimit: good, failedActionsLimit: bad };
         const policies = [policy(limits), policy(limits, 'policy-2')];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { HealingAction } from '../../../../src/api/healing-action.ts';
 import {
@@ -57,10 +57,10 @@ const leak = (status: Partial<IncidentStatus>, actions: HealingAction[] = []): I
   actions,
 });
 
-it('gives the count of kills, the outcome, and an estimate only while it holds', () => {
+it('gives the count of kills, the outcome, and an estimate only while it holds', async () => {
   const outcomes = fc.option(fc.constantFrom(...INCIDENT_OUTCOMES), { nil: undefined });
   const [killed, now] = [fc.integer({ min: 1, max: 110 }), fc.integer({ min: 110, max: 160 })];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 2, max: 500 }),
       killed,

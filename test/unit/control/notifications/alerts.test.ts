@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What an Alertmanager gets over time. The real one reads the same messages in test/contract/notices.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
 import { ofLength } from '../../../length.ts';
 import { HOUR, MINUTE, Night, SECOND } from '../../../model/night.ts';
@@ -59,7 +59,7 @@ const effectOf = (step: keyof typeof STEPS, firing: Set<string>): readonly strin
 it('begins and ends each alert with its own condition, whoever leads', async () => {
   const steps = fc.array(fc.constantFrom('escalate', 'ask', 'answer', 'lead'), { maxLength: 8 });
   await fc.assert(
-    fc.asyncProperty(steps, async (names) => {
+    fc.property(steps, async (names) => {
       await begin();
       const expected: string[] = [];
       const firing = new Set<string>();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Post } from '../../../../src/control/notifications/notification.ts';
 import { parseReceivers } from '../../../../src/control/notifications/receivers.ts';
@@ -69,7 +69,7 @@ describe('Notices', () => {
       changesLeader: fc.boolean(),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 10 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 5, maxLength: 10 }), async (steps) => {
         night = new Night(MINUTE);
         for (const each of steps) await night.pass(each);
         night.closeAll();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formats } from '../../../../src/control/notifications/formats/index.ts';
 import type { Notification } from '../../../../src/control/notifications/notification.ts';
@@ -88,8 +88,8 @@ describe('slack', () => {
     );
   });
 
-  it('never lets a text begin anything, whatever stands in it', () => {
-    fc.assert(
+  it('never lets a text begin anything, whatever stands in it', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom(...'<>&!@*_~`:/[]()ab\n\u202e') }),
         (summary) => {
@@ -119,12 +119,12 @@ describe('slack', () => {
     expect(bodyOf('slack', quoting).text).not.toContain(`\`${command}\``);
   });
 
-  it('keeps any text inert and within the limit, and cuts no command', () => {
+  it('keeps any text inert and within the limit, and cuts no command', async () => {
     const unit = fc.constantFrom(...'<>&@*_`[]( a😀', '`kubectl ', ': kubectl ', '://', '@here');
     const text = fc
       .tuple(fc.string({ unit }), fc.constantFrom(1, 300))
       .map(([some, times]) => some.repeat(times));
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, fc.nat(16), (summary, doing, count) => {
         const questions = Array.from({ length: count }, () => ({ ...question, what: doing }));
         const sent: string = bodyOf('slack', { summary, response: doing, questions }).text;
@@ -212,8 +212,8 @@ const numRuns = ofLength(25, 500);
 describe('a link', () => {
   it.each(Object.keys(formats) as (keyof typeof formats)[])(
     'is whole in %s, whatever else is said',
-    (format) => {
-      fc.assert(
+    async (format) => {
+      await fc.assert(
         fc.property(crowded, (change) => {
           const body = bodyOf(format, change);
           expect(JSON.stringify(body).replaceAll('&amp;', '&')).toContain(LINK);
@@ -240,8 +240,8 @@ describe('teams', () => {
       ? [value as Record<string, unknown>, ...Object.values(value).flatMap(nodesOf)]
       : [];
 
-  it('has text only where no Markdown is read, starts nothing with it, and keeps to 28 KB', () => {
-    fc.assert(
+  it('has text only where no Markdown is read, starts nothing with it, and keeps to 28 KB', async () => {
+    await fc.assert(
       fc.property(crowded, (change) => {
         const body = bodyOf('teams', change);
         expect(2 * Buffer.byteLength(JSON.stringify(body))).toBeLessThanOrEqual(28_000);
@@ -263,8 +263,8 @@ describe('teams', () => {
 });
 
 describe('pagerduty', () => {
-  it('keeps the summary and the event within their limits', () => {
-    fc.assert(
+  it('keeps the summary and the event within their limits', async () => {
+    await fc.assert(
       fc.property(crowded, (change) => {
         const body = bodyOf('pagerduty', change);
         expect(body.payload.summary).toMatch(/^.{1,1024}$/u);

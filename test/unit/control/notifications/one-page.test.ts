@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Receivers with `onePage`, against models of what PagerDuty and Alertmanager do with the messages.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
 import { ofLength } from '../../../length.ts';
 import { MINUTE, Night, SECOND, TAKEN } from '../../../model/night.ts';
@@ -138,7 +138,7 @@ it('has one open alert while users fail, one severity everywhere, and nothing op
     ...Object.keys(STEPS).filter((each) => each !== 'other' && each !== 'close'),
   );
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(steps, { maxLength: 8 }),
       fc.constantFrom('warning', 'error'),
       async (story, minSeverity) => {

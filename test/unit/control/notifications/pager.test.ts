@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What PagerDuty and Teams get over time, and what routing lets through.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { PostReply } from '../../../../src/control/notifications/notification.ts';
 import { ofLength } from '../../../length.ts';
@@ -117,7 +117,7 @@ describe('PagerDuty', () => {
       ),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 10 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 4, maxLength: 10 }), async (steps) => {
         begin();
         const service = new Service();
         for (const each of steps) await service.pass(each);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ActionSummary } from '../../../../src/base/domain/actions/healing.ts';
 import { type BreakerState, breakerState } from '../../../../src/control/safety/breaker-state.ts';
@@ -111,8 +111,8 @@ describe('breakerState', () => {
     { maxLength: 30 },
   );
 
-  it('does not depend on the order in which records are listed', () => {
-    fc.assert(
+  it('does not depend on the order in which records are listed', async () => {
+    await fc.assert(
       fc.property(story, fc.integer({ min: 0, max: 50 * 60 }), (events, minute) => {
         const records = events.map(([m, phase]) => at(m / 60, phase));
         const state = stateAt(
@@ -128,8 +128,8 @@ describe('breakerState', () => {
     );
   });
 
-  it('agrees with a breaker that lives through the story', () => {
-    fc.assert(
+  it('agrees with a breaker that lives through the story', async () => {
+    await fc.assert(
       fc.property(story, (events) => {
         const living = new LivingBreaker();
         const records: ActionSummary[] = [];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Budget } from '../../../../src/api/safety.ts';
 import { budgetUsage, highestBudgetUsage } from '../../../../src/control/safety/budget-usage.ts';
@@ -50,9 +50,9 @@ describe('budgetUsage', () => {
     });
   });
 
-  it('has room exactly from the time on that it says', () => {
+  it('has room exactly from the time on that it says', async () => {
     const ages = fc.array(fc.integer({ min: 0, max: 59 }), { minLength: 2, maxLength: 9 });
-    fc.assert(
+    await fc.assert(
       fc.property(ages, fc.integer({ min: 1, max: 4 }), (minutes, max) => {
         const records = minutes.map((each) => recordAged(each * MINUTE));
         const usage = (nowMs: number) => budgetUsage({ ...budget, max }, records, SCOPE, nowMs);
@@ -76,8 +76,8 @@ describe('budgetUsage of any records', () => {
   });
   const WINDOWS = { '1h': 60, '30m': 30, '90m': 90 } as const;
 
-  it('is what counting minute by minute gives', () => {
-    fc.assert(
+  it('is what counting minute by minute gives', async () => {
+    await fc.assert(
       fc.property(randomRecords, limits, (records, { max, scope, window }) => {
         const isOurs = ({ policyUid, workloadUid }: (typeof records)[number]): boolean =>
           ({

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { resize } from '../../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../../src/control/healing/actions/restart/action.ts';
@@ -235,9 +235,9 @@ describe('firstRefusal', () => {
     expect(decide(input)).toMatchObject({ guard: 'leader' });
   });
 
-  it('never goes when any guard objects or any fact is unknown, and never throws', () => {
+  it('never goes when any guard objects or any fact is unknown, and never throws', async () => {
     let went = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(randomInput, (input) => {
         deepFreeze(input);
         const decision = decide(input);
@@ -253,8 +253,8 @@ describe('firstRefusal', () => {
     expect(went).toBeGreaterThan(20);
   });
 
-  it('gives each refusal a sentence that is short enough for an Event', () => {
-    fc.assert(
+  it('gives each refusal a sentence that is short enough for an Event', async () => {
+    await fc.assert(
       fc.property(randomInput, (input) => {
         const decision = decide(input);
         const text = decision?.reason === 'FactMissing' ? '' : (decision?.message ?? '');

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { healthyFloor, isAbove } from '../../../../src/control/safety/healthy-floor.ts';
 
@@ -21,8 +21,8 @@ describe('healthyFloor', () => {
     expect(healthyFloor(limit, desired)).toBe(floor);
   });
 
-  it('is the smallest count that is at least the percentage', () => {
-    fc.assert(
+  it('is the smallest count that is at least the percentage', async () => {
+    await fc.assert(
       fc.property(percent, replicas, (share, desired) => {
         const floor = healthyFloor(`${share}%`, desired);
         expect(floor * 100).toBeGreaterThanOrEqual(share * desired);
@@ -37,8 +37,8 @@ describe('healthyFloor', () => {
 });
 
 describe('isAbove', () => {
-  it('compares a percentage without rounding, a count as it is', () => {
-    fc.assert(
+  it('compares a percentage without rounding, a count as it is', async () => {
+    await fc.assert(
       fc.property(percent, replicas, replicas, (share, part, rest) => {
         const total = part + rest;
         expect(isAbove(part, total, `${share}%`)).toBe(BigInt(part) * 100n > BigInt(share * total));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ActionSummary } from '../../../../src/base/domain/actions/healing.ts';
 import { lastAncestor } from '../../../../src/control/safety/lineage.ts';
@@ -44,10 +44,10 @@ describe('lastAncestor', () => {
     expect(lineageGeneration([waited], question)).toBe(1);
   });
 
-  it('refuses no first restart of a replica, and every replacement after `max`', () => {
+  it('refuses no first restart of a replica, and every replacement after `max`', async () => {
     // Replicas leak in any order; each restart replaces the pod. The oracle counts each chain.
     const order = fc.array(fc.integer({ min: 0, max: 3 }), { minLength: 1, maxLength: 24 });
-    fc.assert(
+    await fc.assert(
       fc.property(order, (replicas) => {
         const records: ActionSummary[] = [];
         const pods = [0, 1, 2, 3].map(() => ({ createdAtMs: NOW - 24 * HOUR, restarts: 0 }));

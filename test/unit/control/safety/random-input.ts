@@ -4,7 +4,7 @@
  * absurd. Mostly valid, so that a good part of them still goes.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { known, unknown } from '../../../../src/base/domain/actions/fact.ts';
 import type { ActionSummary, PodFacts } from '../../../../src/base/domain/actions/healing.ts';
 import type { GuardInput } from '../../../../src/control/safety/guard.ts';

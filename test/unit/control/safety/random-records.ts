@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Random records as the protocol leaves them: every phase, with the times that belong to it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ActionSummary } from '../../../../src/base/domain/actions/healing.ts';
 import { MINUTE, NOW, record } from './valid-input.ts';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { HealingPolicy } from '../../../../src/api/healing-policy.ts';
 import {
@@ -53,8 +53,8 @@ describe('a storm in which nothing recovers', () => {
     isFirstStart: fc.constant(false),
   });
 
-  it('ends when it says, within an hour', () => {
-    fc.assert(
+  it('ends when it says, within an hour', async () => {
+    await fc.assert(
       fc.property(fc.array(failed, { maxLength: 6 }), fc.nat(4), (all, healthy) => {
         const dated = all.map((each) => ({
           ...each,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { Cron } from 'croner';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { scheduleOf } from '../../../../src/api/schedule.ts';
 import { nearestStartMs } from '../../../../src/control/safety/window-starts.ts';
@@ -22,12 +22,12 @@ const CHANGES = [
 ] as const;
 
 describe('nearestStartMs', () => {
-  it('finds the starts that croner finds', () => {
+  it('finds the starts that croner finds', async () => {
     const minutes = fc.oneof(
       fc.integer({ min: -150, max: 150 }),
       fc.integer({ min: -3e5, max: 3e5 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(schedule, fc.constantFrom(...CHANGES), minutes, (text, [zone, change], away) => {
         const atMs = Date.parse(change) + away * MINUTE;
         const cron = new Cron(text, { timezone: zone, mode: '5-part' });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MaintenanceWindow } from '../../../../src/api/maintenance-window.ts';
 import { windowBlockOf } from '../../../../src/control/safety/window-state.ts';
@@ -98,8 +98,8 @@ const randomWindow = fc.record({
 });
 
 describe('windowBlockOf', () => {
-  it('agrees with the clock on the wall, whatever windows overlap and whenever clocks are set', () => {
-    fc.assert(
+  it('agrees with the clock on the wall, whatever windows overlap and whenever clocks are set', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...WALLS.keys()),
         fc.array(randomWindow, { minLength: 1, maxLength: 4 }),

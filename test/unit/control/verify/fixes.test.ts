@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { verifyNamespace } from '../../../../src/control/verify/condition.ts';
 import { objectText } from '../../../../src/control/verify/finding.ts';
@@ -137,7 +137,7 @@ describe('a fix spares the neighbours', () => {
   });
 });
 
-it('suggests no fix after which a full check warns of more, or data is multiplied', () => {
+it('suggests no fix after which a full check warns of more, or data is multiplied', async () => {
   const member = (name: string) =>
     fc
       .record({
@@ -163,7 +163,7 @@ it('suggests no fix after which a full check warns of more, or data is multiplie
     findingsOf(manifests)
       .filter(({ level }) => level === 'warning')
       .flatMap(({ rule, workloads }) => workloads.map((id) => `${rule} ${objectText(id)}`));
-  fc.assert(
+  await fc.assert(
     fc.property(member('web'), member('api'), budget, restart, (web, api, budgets, restart) => {
       const targets = ['Deployment', 'StatefulSet'].map(all);
       const manifests = manifestsOf([

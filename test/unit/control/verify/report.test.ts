@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { verifyNamespace } from '../../../../src/control/verify/condition.ts';
@@ -343,13 +343,13 @@ const pathsIn = (node: unknown, path: Field['path'] = []): readonly Field['path'
 
 it(
   'gives a verdict whatever a field holds',
-  () => {
+  async () => {
     const values = [undefined, null, -1, 0, 1.5, 1e12, '', 'x', '200%', true, [], [null], {}];
     const junk = fc.constantFrom<unknown>(...values, {
       matchExpressions: [null, { key: 'a', values: 1 }],
     });
     const inputs = planted.map(([, fault]) => manifestsOf(fault.objects(false)));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...inputs),
         fc.noBias(fc.nat()),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whatever comes in whatever order, the index says what a look at all objects would say.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { selectingTarget } from '../../../../src/api/policy-target.ts';
 import { containerKey, type ObjectDelta } from '../../../../src/base/domain/cluster/entity.ts';
@@ -146,8 +146,8 @@ class Everything {
 }
 
 describe('ClusterIndex', () => {
-  it('knows who owns which pods and what policies select, whatever is heard of first', () => {
-    fc.assert(
+  it('knows who owns which pods and what policies select, whatever is heard of first', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const [index, everything, bindings] = [
           new ClusterIndex(),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { KubernetesEvent } from '../../../../src/base/domain/cluster/told-event.ts';
 import { EventMemory } from '../../../../src/kubernetes/cache/event-memory.ts';
@@ -57,11 +57,11 @@ describe('EventMemory', () => {
     expect(memory.find({ namespace: 'quiet', names: ['web'] })).toHaveLength(1);
   });
 
-  it('holds as many as it can find, after any events', () => {
+  it('holds as many as it can find, after any events', async () => {
     const some = fc.array(fc.tuple(fc.nat(80), fc.constantFrom('a', 'b', 'a-1')), {
       maxLength: 300,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(some, (said) => {
         const memory = new EventMemory();
         for (const [id, name] of said) memory.remember(event(id, name));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type ClusterHealingPolicy,
@@ -104,13 +104,13 @@ describe('PolicyExpansion', () => {
     expect(c?.cluster?.own).toEqual([own]);
   });
 
-  it('gives what a look at everything gives, whatever changes in whatever order', () => {
+  it('gives what a look at everything gives, whatever changes in whatever order', async () => {
     const NAMES = ['a', 'b', 'c'] as const;
     const change = fc.oneof(
       fc.record({ name: fc.constantFrom(...NAMES), team: fc.constantFrom('x', 'y') }),
       fc.record({ wanted: fc.constantFrom('x', 'y', null) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 20 }), (changes) => {
         const { index, put, places } = indexOf({});
         const teams = new Map<string, string>();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   isOlder,
@@ -9,8 +9,8 @@ import {
 const big = fc.bigInt({ min: 0n, max: 2n ** 80n });
 
 describe('isOlder', () => {
-  it('orders decimal versions as numbers, also beyond 2^53', () => {
-    fc.assert(
+  it('orders decimal versions as numbers, also beyond 2^53', async () => {
+    await fc.assert(
       fc.property(big, big, (a, b) => {
         expect(isOlder(String(a), String(b))).toBe(a < b);
       }),
@@ -31,8 +31,8 @@ describe('isOlder', () => {
 });
 
 describe('newerResourceVersion', () => {
-  it('never goes back, and keeps what it has when the next one is empty', () => {
-    fc.assert(
+  it('never goes back, and keeps what it has when the next one is empty', async () => {
+    await fc.assert(
       fc.property(fc.array(big), (versions) => {
         const seen = versions.map(String);
         const newest = seen.reduce(newerResourceVersion, '');

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   handBackPatch,
@@ -27,9 +27,9 @@ const handedBack = (before: unknown, after: unknown) =>
   handBackPatch(after, TEMPLATE, previousManagers(before, TEMPLATE))?.metadata.managedFields;
 
 describe('handing fields back', () => {
-  it('restores what the appliers managed, however the fields were divided and whichever we changed', () => {
+  it('restores what the appliers managed, however the fields were divided and whichever we changed', async () => {
     const fields = fc.array(fc.tuple(fc.constantFrom('helm', 'kubectl', 'flux'), fc.boolean()));
-    fc.assert(
+    await fc.assert(
       fc.property(fields, (drawn) => {
         const all = drawn.map(([owner, isChanged], index) => ({ owner, isChanged, index }));
         const stateOf = (ownerOf: (field: (typeof all)[number]) => string) =>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JsonReader } from '../../../../src/kubernetes/client/transport/read-json.ts';
 import { podFacts } from '../../../../src/kubernetes/objects/pod-facts.ts';
@@ -96,8 +96,8 @@ describe('the heap ceiling of a container with a limit of 1Gi', () => {
     expect(watched(watched(pod))).toEqual(watched(pod));
   });
 
-  it('is all that the watch cache keeps of the environment and the command line', () => {
-    fc.assert(
+  it('is all that the watch cache keeps of the environment and the command line', async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         const secret = `-Dpassword=hunter2${text}`;
         const pod = podWith({ JAVA_OPTS: `-Xmx512m ${secret}` }, { args: [secret] });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   controllerOf,
@@ -149,8 +149,8 @@ describe('podFacts', () => {
     });
   });
 
-  it('never throws, whatever the object is', () => {
-    fc.assert(
+  it('never throws, whatever the object is', async () => {
+    await fc.assert(
       fc.property(fc.anything(), (raw) => {
         podFacts(raw);
         observedPod(raw);
@@ -160,8 +160,8 @@ describe('podFacts', () => {
     );
   });
 
-  it('never throws when any part of a pod is something else', () => {
-    fc.assert(
+  it('never throws when any part of a pod is something else', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.nat(200), (value, at) => {
         let index = 0;
         const replaced = JSON.parse(JSON.stringify(rawPod()), (_, each) =>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JsonReader } from '../../../../src/kubernetes/client/transport/read-json.ts';
 import { replicaSetOwners } from '../../../../src/kubernetes/objects/ownership.ts';
@@ -129,8 +129,8 @@ const pod = fc.record({
 });
 
 describe('a trimmed object', () => {
-  it('says the same of any pod', () => {
-    fc.assert(
+  it('says the same of any pod', async () => {
+    await fc.assert(
       fc.property(pod, (raw) => {
         const less = trimmed(PODS, raw);
         expect(observedPod(less)).toEqual(observedPod(raw));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { markingOf, type Net } from '../../../../src/offline/nets/net.ts';
 import { pnmlOf } from '../../../../src/offline/nets/pnml.ts';
@@ -49,9 +49,9 @@ const bruteForce = ({ places, transitions }: Net) => {
   return [...all.values()];
 };
 
-it('agrees with a search of all markings, and its firing sequence ends in a dead one', () => {
+it('agrees with a search of all markings, and its firing sequence ends in a dead one', async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(nets, fc.integer({ min: 1, max: 40 }), (net, few) => {
       const states = bruteForce(net);
       const dead = states.find(({ enabled }) => enabled === 0);
@@ -81,8 +81,8 @@ it('agrees with a search of all markings, and its firing sequence ends in a dead
   expect(seen.size).toBe(3);
 });
 
-it('writes PNML from which the same net is read', () => {
-  fc.assert(
+it('writes PNML from which the same net is read', async () => {
+  await fc.assert(
     fc.property(nets, name, (net, title) => {
       expect(readPnml(pnmlOf(net, title))).toEqual(net);
     }),

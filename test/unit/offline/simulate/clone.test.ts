@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { clone } from '../../../../src/offline/simulate/answers.ts';
 
@@ -11,9 +11,9 @@ const anything = fc.anything({
   withNullPrototype: true,
 });
 
-it('copies a value as JSON does, with its keys in the same order', () => {
+it('copies a value as JSON does, with its keys in the same order', async () => {
   const odd = [-0, Number.NaN, undefined, new Array(2), () => 1, { toJSON: () => 1 }];
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (value) => {
       const [copy, text] = [clone({ value }), JSON.stringify({ value })];
       expect(copy).toStrictEqual(JSON.parse(text));

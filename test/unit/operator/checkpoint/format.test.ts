@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Checkpoint,
@@ -45,13 +45,13 @@ describe('a checkpoint', () => {
     }
   });
 
-  it('is never half read, whatever has a correct checksum', () => {
+  it('is never half read, whatever has a correct checksum', async () => {
     const header = encode({ ...CHECKPOINT, pieces: [] }).subarray(
       'homeostat-checkpoint 1\n'.length + 32,
     );
     const frame = fc.uint8Array().map((data) => Buffer.from([0, 0, 0, data.length, ...data]));
     const part = fc.oneof(frame, fc.uint8Array(), fc.constant(header));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), (parts) => {
         const body = Buffer.concat(parts);
         const digest = createHash('sha256').update(body).digest();

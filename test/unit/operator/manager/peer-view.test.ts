@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../../../src/kubernetes/client/resource.ts';
 import {
@@ -93,9 +93,9 @@ describe('peerView', () => {
     expect(peers[0]).toEqual(b);
   });
 
-  it('never lets two replicas that see the same Lease both believe that they lead', () => {
+  it('never lets two replicas that see the same Lease both believe that they lead', async () => {
     const names = ['a', 'b', 'c'];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom('', 'a_1', 'b_1', 'c_1', 'a_0', 'b_0', 'z_1', null),
         fc.subarray(names),
@@ -122,8 +122,8 @@ describe('peerView', () => {
 });
 
 describe('readAnnouncement', () => {
-  it('takes any annotation without throwing, and gives back only what it understands', () => {
-    fc.assert(
+  it('takes any annotation without throwing, and gives back only what it understands', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         const read = readAnnouncement(pod('c', text));
         if (read !== null) expect(readAnnouncement(pod('c', read))).toEqual(read);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   decodePlot,
@@ -72,11 +72,11 @@ it('adds demand, forecast and replicas from the ReplicaHold, until that is delet
   expect(await linesOf(query)).toEqual({});
 });
 
-it('covers any period with a bounded grid, whose values an Incident can store to four digits', () => {
+it('covers any period with a bounded grid, whose values an Incident can store to four digits', async () => {
   const value = fc.option(fc.double({ min: 0, max: 1e300, noNaN: true }));
   const size = { minStepMs: 1_000, maxPoints: PLOT_LIMITS.points };
   const values = fc.array(value, { minLength: PLOT_LIMITS.points, maxLength: PLOT_LIMITS.points });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(2e9), values, (lengthMs, all) => {
       const grid = gridOver(NOW_MS + 7, NOW_MS + 7 + lengthMs, size);
       expect(grid.fromMs <= NOW_MS + 7 && endOf(grid) + grid.stepMs > NOW_MS + 7 + lengthMs).toBe(

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a tenant is answered must not depend on what other namespaces hold.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
 import type { GraphAnswer } from '../../../../src/console/reader.ts';
@@ -140,7 +140,7 @@ const graphOf = async (get: ReturnType<typeof operatorWith>, readable?: readonly
 
 it('answers the same, byte for byte, whatever namespaces hold that do not call this one', () =>
   fc.assert(
-    fc.asyncProperty(calls([OWN], [OWN]), calls(OTHERS, OTHERS), async (own, others) => {
+    fc.property(calls([OWN], [OWN]), calls(OTHERS, OTHERS), async (own, others) => {
       const alone = await answersOf(operatorWith([OWN], own.flatMap(spansOf)));
       expect(alone.map(({ status }) => status)).toEqual(PATHS.map(() => 200));
       // The others come first, so they take the names.
@@ -152,7 +152,7 @@ it('answers the same, byte for byte, whatever namespaces hold that do not call t
 
 it('shows all peers in other namespaces as one node, without their names and durations', () =>
   fc.assert(
-    fc.asyncProperty(calls(NAMESPACES, NAMESPACES), async (all) => {
+    fc.property(calls(NAMESPACES, NAMESPACES), async (all) => {
       const get = operatorWith(NAMESPACES, all.flatMap(spansOf));
       expect(JSON.stringify(await answersOf(get))).not.toContain('secret');
       const edges = await graphOf(get);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseFigures } from '../../../rig/collector/figures.ts';
 import { isReadyLine, parseLog } from '../../../rig/collector/log.ts';
@@ -35,10 +35,10 @@ describe('parseFigures', () => {
     ]);
   });
 
-  it('reads back any labels', () => {
+  it('reads back any labels', async () => {
     const escaped = (value: string) =>
       value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme-ascii' }), fc.integer(), (label, value) => {
         const { all } = parseFigures(`up{a="${escaped(label)}",b="x"} ${value}`);
         expect(all).toEqual([{ name: 'up', labels: { a: label, b: 'x' }, value }]);

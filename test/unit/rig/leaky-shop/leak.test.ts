@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   bytesAt,
@@ -20,8 +20,8 @@ const POD: ShopPod = {
 const NOISE = 0.3 * 2 ** 20;
 
 describe('bytesAt', () => {
-  it('says the same to whoever asks, and rises by the leak alone', () => {
-    fc.assert(
+  it('says the same to whoever asks, and rises by the leak alone', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 600_000 }), (age) => {
         const timeMs = POD.startedAtMs + age;
         const leaking = bytesAt(POD, true, timeMs);
@@ -44,8 +44,8 @@ describe('bytesAt', () => {
 });
 
 describe('sampleTimes', () => {
-  it('lists every time of the grid in the range, and no other', () => {
-    fc.assert(
+  it('lists every time of the grid in the range, and no other', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 10_000 }), fc.nat({ max: 10_000 }), (fromMs, toMs) => {
         const times = sampleTimes(fromMs, toMs);
         const all = Array.from({ length: 30 }, (_, index) => index * SAMPLE_MS);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CausalOrder, type Moment } from '../../../../src/theory/causality/causal-order.ts';
 
@@ -46,8 +46,8 @@ const reachedFrom = (from: Moment, edges: readonly (readonly [Moment, Moment])[]
 };
 
 describe('CausalOrder', () => {
-  it('equals the transitive closure of its edges', () => {
-    fc.assert(
+  it('equals the transitive closure of its edges', async () => {
+    await fc.assert(
       fc.property(executions, (execution) => {
         const { moments, edges, threads, order } = build(execution);
         const all = [
@@ -64,8 +64,8 @@ describe('CausalOrder', () => {
     );
   });
 
-  it('never contradicts the true order, and finds it beyond twice the skew', () => {
-    fc.assert(
+  it('never contradicts the true order, and finds it beyond twice the skew', async () => {
+    await fc.assert(
       fc.property(executions, (execution) => {
         const { moments, order, skewMs } = build(execution);
         const trueMs = ({ clock, timeMs }: Moment): number =>

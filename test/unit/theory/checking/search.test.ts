@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { findLasso } from '../../../../src/theory/checking/lasso.ts';
 import { explore, type System, shortestTrace } from '../../../../src/theory/checking/search.ts';
@@ -61,8 +61,8 @@ const edgesOf = (moves: readonly { to: number; label: string }[]): readonly Edge
 describe('the search, on random graphs', () => {
   const runs = { numRuns: ofLength(500, 20_000) };
 
-  it('finds a shortest path to every reachable state, and to no other', () => {
-    fc.assert(
+  it('finds a shortest path to every reachable state, and to no other', async () => {
+    await fc.assert(
       fc.property(edgeLists, node, (edges, goal) => {
         const trace = shortestTrace(explore(systemOf(edges), UNLIMITED), (each) => each === goal);
         expect(trace?.moves.length ?? Number.POSITIVE_INFINITY).toBe(distancesFrom(0, edges)[goal]);
@@ -72,9 +72,9 @@ describe('the search, on random graphs', () => {
     );
   });
 
-  it('finds the nearest fair cycle or dead end exactly if there is one', () => {
+  it('finds the nearest fair cycle or dead end exactly if there is one', async () => {
     const subsets = fc.subarray(NODES, { minLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(edgeLists, subsets, fc.boolean(), (edges, within, countsDeadEnds) => {
         const quiet = edges.filter(([, , actor]) => actor !== 'environment');
         const lasso = findLasso(explore(systemOf(edges), UNLIMITED), {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type DemandState,
@@ -128,8 +128,8 @@ describe('withYesterday', () => {
 });
 
 describe('observeDemand', () => {
-  it('goes on after it was written out and read back as if nothing had happened', () => {
-    fc.assert(
+  it('goes on after it was written out and read back as if nothing had happened', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.double({ min: 0, max: 1e5, noNaN: true }), { maxLength: 60 }),
         (rates) => {

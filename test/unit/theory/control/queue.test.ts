@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { podsFor, waitingShare, waitQuantile } from '../../../../src/theory/control/queue.ts';
 
@@ -18,8 +18,8 @@ const servers = fc.integer({ min: 1, max: 150 });
 const busyShare = fc.double({ min: 0.01, max: 0.999, noNaN: true });
 
 describe('waitingShare', () => {
-  it('is the weight of the states in which all servers are busy', () => {
-    fc.assert(
+  it('is the weight of the states in which all servers are busy', async () => {
+    await fc.assert(
       fc.property(servers, busyShare, (count, share) => {
         expect(waitingShare(count, share * count)).toBeCloseTo(byStates(count, share * count), 9);
       }),
@@ -42,8 +42,8 @@ describe('podsFor', () => {
   const capacity = { serviceSeconds: 0.08, concurrency: 4 };
   const goal = { seconds: 0.5, percentile: 0.95 };
 
-  it('finds the smallest number that answers in time', () => {
-    fc.assert(
+  it('finds the smallest number that answers in time', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0.01, max: 4_000, noNaN: true }), (rate) => {
         const patience = goal.seconds + Math.log(0.05) * capacity.serviceSeconds;
         let pods = 1;

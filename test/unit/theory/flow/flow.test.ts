@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { criticalPath } from '../../../../src/theory/flow/critical-path.ts';
 import { Form, type Taken } from '../../../../src/theory/flow/form.ts';
@@ -28,8 +28,8 @@ describe('the path of a trace', () => {
     step(6, 5, 'b', 'calls'),
   ];
 
-  it('takes nested client spans for one call, in whatever order they come', () => {
-    fc.assert(
+  it('takes nested client spans for one call, in whatever order they come', async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray(trace, { minLength: 6 }), (steps) => {
         expect(pathOf(steps)).toEqual(['a>b', 'b>?']);
       }),
@@ -66,9 +66,9 @@ describe('the path of a trace', () => {
 });
 
 describe('the critical path', () => {
-  it('gives each moment to the running call that ends last', () => {
+  it('gives each moment to the running call that ends last', async () => {
     const call = fc.record({ startMs: fc.integer({ min: -5, max: 25 }), durationMs: fc.nat(15) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(call), (calls) => {
         const expected = { selfMs: 0, waitsMs: calls.map(() => 0) };
         for (let ms = 0.5; ms < 20; ms += 1) {

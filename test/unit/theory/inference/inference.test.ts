@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GOOD_START } from '../../../../src/analysis/diagnosis/pod-contrast.ts';
 import { probabilitiesOf } from '../../../../src/theory/inference/choice.ts';
@@ -124,8 +124,8 @@ describe('a good start', () => {
 });
 
 describe('a choice among candidates', () => {
-  it('gives the odds of the scores, and leaves the rest to "none of these"', () => {
-    fc.assert(
+  it('gives the odds of the scores, and leaves the rest to "none of these"', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.double({ min: -20, max: 20, noNaN: true }), { minLength: 1 }),
         (scores) => {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { classifyReplication } from '../../../../src/theory/replication/classify.ts';
 import {
@@ -38,8 +38,8 @@ const check = (progress: Progress, silentSeconds: number, behindSeconds: number)
   if (silentSeconds === 0) expect(verdict).toBe('Healthy');
 };
 
-it('takes a replica for caught up only if its link just delivered, and for cut only if it did not', () => {
-  fc.assert(
+it('takes a replica for caught up only if its link just delivered, and for cut only if it did not', async () => {
+  await fc.assert(
     fc.property(histories, (history) => {
       let [written, received, deliveredAt, behindSince, progress] = [
         0n,
@@ -82,8 +82,8 @@ const report = (name: string): fc.Arbitrary<MemberReport> =>
     isListed: fc.boolean(),
   });
 
-it('never acts against the agreed primary, or calls a group Healthy that is not, whatever the members claim', () => {
-  fc.assert(
+it('never acts against the agreed primary, or calls a group Healthy that is not, whatever the members claim', async () => {
+  await fc.assert(
     fc.property(fc.tuple(report('a'), report('b'), report('c')), (members) => {
       const progress = [0, 30_000].reduce(
         (before, nowMs) => track(before, probeOf(members), nowMs),

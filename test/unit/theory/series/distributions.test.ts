@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   incompleteBeta,
@@ -18,10 +18,10 @@ describe('studentTQuantile', () => {
     close(studentTQuantile(p, freedom), value, 1e-9);
   });
 
-  it('inverts the distribution function', () => {
+  it('inverts the distribution function', async () => {
     const p = fc.double({ min: 0.001, max: 0.999, noNaN: true });
     const freedom = fc.double({ min: 1, max: 400, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(p, freedom, (level, v) => {
         expect(studentTCdf(studentTQuantile(level, v), v)).toBeCloseTo(level, 9);
       }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   effectiveSampleSize,
@@ -54,8 +54,8 @@ describe('fitLeastSquares', () => {
     }
   });
 
-  it('leaves residuals orthogonal to every column', () => {
-    fc.assert(
+  it('leaves residuals orthogonal to every column', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 5, max: 40 }), fc.nat(), (n, seed) => {
         const random = new Random(seed);
         const columns = [
@@ -84,8 +84,8 @@ describe('fitLeastSquares', () => {
 });
 
 describe('fitRobust', () => {
-  it('finds the line although a fifth of the values is wild', () => {
-    fc.assert(
+  it('finds the line although a fifth of the values is wild', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const random = new Random(seed);
         const x = Float64Array.from({ length: 60 }, (_, i) => i);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Level } from '../../../../src/theory/series/level.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
@@ -16,9 +16,9 @@ const stepOf = (stretches: readonly (readonly [slots: number, value: number])[],
 };
 
 describe('a level', () => {
-  it('finds the onset and the factor of a step, however long it has lasted', () => {
+  it('finds the onset and the factor of a step, however long it has lasted', async () => {
     const slots = fc.integer({ min: 8, max: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(slots, slots, fc.integer({ min: 13, max: 999 }), (before, since, value) => {
         const { step } = stepOf(
           [

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { studentTQuantile } from '../../../../src/theory/series/distributions.ts';
 import {
@@ -96,9 +96,9 @@ describe('firstPassageQuantiles', () => {
     expect(firstPassageQuantiles({ ...passage, distance: -1 }, [0.5], new Random(1))).toEqual([0]);
   });
 
-  it('gives ordered quantiles and no NaN whatever the model', () => {
+  it('gives ordered quantiles and no NaN whatever the model', async () => {
     const positive = fc.double({ min: 0, max: 1e9, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.record({
           distance: fc.double({ min: -1e9, max: 1e9, noNaN: true }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   effectiveSampleSize,
@@ -32,8 +32,8 @@ describe('quantile', () => {
     }
   });
 
-  it('is a whole order statistic where the place is whole, also with ties', () => {
-    fc.assert(
+  it('is a whole order statistic where the place is whole, also with ties', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           floats(60),
@@ -79,8 +79,8 @@ describe('theilSenSlope', () => {
     }
   });
 
-  it('equals the brute force, also where slopes tie by the hundred', () => {
-    fc.assert(
+  it('equals the brute force, also where slopes tie by the hundred', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 90 }),
         fc.nat(),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fitLeastSquares, fitLine } from '../../../../src/theory/series/least-squares.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
@@ -56,8 +56,8 @@ describe('fitShifts', () => {
     return rss;
   };
 
-  it('equals the brute force over all places', () => {
-    fc.assert(
+  it('equals the brute force over all places', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 9, max: 24 }), fc.nat(), (n, seed) => {
         const { y } = noisy(n, seed);
         let one = Number.POSITIVE_INFINITY;
@@ -94,8 +94,8 @@ describe('fitShifts', () => {
 });
 
 describe('fitBentLine', () => {
-  it('equals the brute force over all knots, with and without a covariate', () => {
-    fc.assert(
+  it('equals the brute force over all knots, with and without a covariate', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 14, max: 40 }), fc.nat(), fc.boolean(), (n, seed, withLoad) => {
         const { x, y } = noisy(n, seed);
         const extra = withLoad ? [noisy(n, seed + 1).y] : [];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Random formulas over three conditions. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   always,
   atMost,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   atMost,
@@ -78,9 +78,9 @@ const compared = function* (formula: Formula, trace: readonly Step[], maxChanges
 
 describe('a monitor', () => {
   const seeds = Array.from({ length: ofLength(1, 50) }, (_, index) => 100 + index);
-  it.each(seeds)('agrees with the definition after every sample: seed %i', (seed) => {
+  it.each(seeds)('agrees with the definition after every sample: seed %i', async (seed) => {
     const verdicts = new Set<Truth>();
-    fc.assert(
+    await fc.assert(
       fc.property(formulas(4, true), traces, (formula, trace) =>
         [...compared(formula, trace, OPTIONS.maxChanges)].every((each) => {
           const { observation, found, expected, isSeen, decidedNow } = each;
@@ -95,8 +95,8 @@ describe('a monitor', () => {
     expect(verdicts.size).toBe(3);
   });
 
-  it('only loses results when it drops changes, and never gives a wrong one', () => {
-    fc.assert(
+  it('only loses results when it drops changes, and never gives a wrong one', async () => {
+    await fc.assert(
       fc.property(
         formulas(3, true),
         traces,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Formula, reachOf } from '../../../../src/theory/temporal/formula.ts';
 import { MAX_WINDOW_HOURS, parseFormula } from '../../../../src/theory/temporal/parse.ts';
@@ -29,13 +29,13 @@ const reread = (text: string): string => {
 };
 
 describe('parseFormula', () => {
-  it('reads what was written, whatever the conditions contain', () => {
+  it('reads what was written, whatever the conditions contain', async () => {
     const names = [
       'a.until > (1 + 2)',
       `b["and )"] == r'\\' + 'or\\' F'`,
       '(c.all(x, x && [1][0] > 0) || d)',
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(formulas(3, false), (formula) => {
         const text = written(formula, names);
         const said = reread(text);
@@ -85,7 +85,7 @@ describe('parseFormula', () => {
     });
   });
 
-  it('answers any text with a bounded formula or with a position in it', () => {
+  it('answers any text with a bounded formula or with a position in it', async () => {
     const pieces = `always eventually once until since not and or implies -> G U ( ( ) ) [ ] { } , . a b && ! " ' """ r" \\ // \n 0 5s [1m] [2s,9s] [99999999999h] constructor`;
     const soup = fc
       .array(fc.constantFrom(...pieces.split(' ')), { maxLength: 12 })
@@ -102,7 +102,7 @@ describe('parseFormula', () => {
         return `${text.slice(0, at)}${inserted}${text.slice(at + cut)}`;
       });
     const outcomes = new Set<boolean>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(soup, damaged), (text) => {
         const parsed = parseFormula(text);
         outcomes.add('message' in parsed);

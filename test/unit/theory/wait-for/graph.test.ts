@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { blockersIn, type Vertex } from '../../../../src/theory/wait-for/graph.ts';
 import { ofLength } from '../../../length.ts';
@@ -48,9 +48,9 @@ const graphOf = (...vertices: readonly (readonly [needs: number, waitsFor: numbe
   new Map(vertices.map(([needs, waitsFor], id) => [id, { needs, waitsFor }]));
 
 describe('blockersIn', () => {
-  it('agrees with the definition of a deadlock on random graphs', () => {
+  it('agrees with the definition of a deadlock on random graphs', async () => {
     const vertex = fc.tuple(fc.nat(3), fc.array(fc.nat(7), { maxLength: 4 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(vertex, { maxLength: 7, size: 'max' }), (vertices) => {
         expect(found(graphOf(...vertices))).toEqual(oracle(graphOf(...vertices)));
       }),

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, readFile, readlink, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   completeTree,
@@ -68,7 +68,7 @@ describe('tarChunks', () => {
       selector: ([name]) => name,
     });
     await fc.assert(
-      fc.asyncProperty(files, async (tree) => {
+      fc.property(files, async (tree) => {
         const into = await mkdtemp(join(folder, 'case-'));
         await unpack(await pack(tree.map(([name, content]) => ({ path: name, content }))), into);
         for (const [name, content] of tree) {

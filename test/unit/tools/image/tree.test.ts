@@ -2,7 +2,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { assert, asyncProperty, constantFrom, dictionary, record, string } from 'fast-check';
+import { assert, constantFrom, dictionary, property, record, string } from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { completeTree, type TarEntry } from '../../../../tools/image/tar.ts';
 import { readTree, writeTree } from '../../../../tools/image/tree.ts';
@@ -31,7 +31,7 @@ describe('writeTree and readTree', () => {
     const umask = process.umask(0o077);
     try {
       await assert(
-        asyncProperty(dictionary(names, file), async (files) => {
+        property(dictionary(names, file), async (files) => {
           const entries = Object.entries(files).map(([path, rest]) => ({ path, ...rest }));
           const folder = join(scratch, 'tree');
           await writeTree(folder, entries);

@@ -47,7 +47,7 @@ const MIN_RANDOM = 24;
  * the last space or punctuation.
  */
 const hasLongWord = (text: string): boolean => {
-  for (let start = 0; start + MIN_RANDOM <= text.length; ) {
+  for (let start = 0; start + MIN_RANDOM <= text.length;) {
     let at = start + MIN_RANDOM - 1;
     while (at >= start && (text.charAt(at) >= '/' || text[at] === '+')) at -= 1;
     if (at < start) return true;

@@ -15,8 +15,7 @@ import { periodMs } from '../../../incidents/recurrence.ts';
 
 /** The last evidence that fired, as an Incident or a HealingAction stores it. */
 type RecordedLeak =
-  | Pick<NonNullable<IncidentStatus['evidence']>[number], 'measures' | 'observedAt'>
-  | undefined;
+  Pick<NonNullable<IncidentStatus['evidence']>[number], 'measures' | 'observedAt'> | undefined;
 
 /** A leak does not take exactly the same time in each run, so waits are this much longer. */
 const MARGIN = 1.25;

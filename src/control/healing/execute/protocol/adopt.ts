@@ -43,10 +43,7 @@ export interface PartialAdoption {
 
 /** The adopted record, or why it was not adopted; `null` if it has finished or is gone. */
 type AdoptionResult =
-  | HealingAction
-  | { readonly fencedBy: number }
-  | { readonly failed: string }
-  | null;
+  HealingAction | { readonly fencedBy: number } | { readonly failed: string } | null;
 
 /** A few conflicts with other writers are normal, but the retries must end. */
 const MAX_CONFLICTS = 5;

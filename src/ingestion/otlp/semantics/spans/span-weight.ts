@@ -63,7 +63,7 @@ export class SpanWeights {
     this.#hasRandomness = false;
     this.#power = -1;
     this.#oldRandomness = -1;
-    for (let at = start; at < stop; ) {
+    for (let at = start; at < stop;) {
       let end = at;
       while (end < stop && bytes[end] !== SEMICOLON) end += 1;
       if (isField(bytes, at, end, 0x74, 0x68)) {

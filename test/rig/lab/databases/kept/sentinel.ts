@@ -9,8 +9,7 @@ import { createSentinel, MASTER_NAME, SENTINEL, SERVER, type SentinelGroup } fro
 import type { Store, Writer } from './store.ts';
 
 type Where =
-  | { host: string; port: number }
-  | { name: string; sentinels: { host: string; port: number }[] };
+  { host: string; port: number } | { name: string; sentinels: { host: string; port: number }[] };
 
 /** The library's defaults, with timeouts and the handler for READONLY that its manual recommends. */
 export const redisWriter = async (where: Where): Promise<Writer> => {

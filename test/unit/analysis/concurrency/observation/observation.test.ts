@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { MemoryQuota } from '../../../../../src/analysis/concurrency/observation/memory-quota.ts';
@@ -77,7 +77,7 @@ describe('the observation of requests', () => {
     const { send, finished, seen, analysis } = observe();
     let trace = 0;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.shuffledSubarray([0, 1, 2, 3, 4], { minLength: 5 }),
         fc.nat(4),
         async (order, cut) => {

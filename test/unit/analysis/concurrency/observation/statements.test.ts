@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseRedis } from '../../../../../src/analysis/concurrency/observation/redis-command.ts';
 import {
@@ -41,7 +41,7 @@ describe('parseSql', () => {
     expect(parseSql(text)?.form).toMatchObject(form);
   });
 
-  it('keeps no quoted value in the form, wherever the statement is truncated', () => {
+  it('keeps no quoted value in the form, wherever the statement is truncated', async () => {
     const part = fc.constantFrom(
       ' from secret ',
       "''",
@@ -52,7 +52,7 @@ describe('parseSql', () => {
       '(',
       ')',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), fc.nat(200), (parts, cut) => {
         const text = `UPDATE a SET n = '${parts.join('')}' WHERE id = 1`.slice(0, cut);
         expect(JSON.stringify(parseSql(text)?.form ?? '')).not.toContain('secret');

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   CHANGE_KINDS,
@@ -185,7 +185,7 @@ it.each<[boolean, number, Partial<FaultFacts>]>([
   },
 );
 
-it('never suspects a change that came after the fault, or that healthy pods have too', () => {
+it('never suspects a change that came after the fault, or that healthy pods have too', async () => {
   const candidate = fc
     .tuple(
       fc.constantFrom(...(Object.keys(CHANGE_KINDS) as ChangeKind[])),
@@ -201,7 +201,7 @@ it('never suspects a change that came after the fault, or that healthy pods have
     kind: fc.constantFrom('Code', 'Rollout', 'Configuration', 'Silent'),
     isConfirmed: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(candidate), fault, (all, own) =>
       suspectsAmong(verdictsOn(all, { ...FAULT, ...own }), FAULT).every(
         ({ change, pods }) => change.atMs <= FAULT.untilMs && pods === undefined,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ObservedChange } from '../../../../../src/base/domain/diagnosis/change.ts';
 import { deploysIn } from '../../../../../src/base/domain/diagnosis/deploy.ts';
@@ -15,9 +15,9 @@ const write = (name: string, atMs: number, manager: string, release: string): Ob
   atMs,
 });
 
-it('finds the upgrades of interleaved releases, with their deletions and without edits by hand', () => {
+it('finds the upgrades of interleaved releases, with their deletions and without edits by hand', async () => {
   const pauses = fc.array(fc.integer({ min: 1, max: 50_000 }), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(pauses, pauses), { maxLength: 3 }), (rounds) => {
       const upgrades = rounds.flatMap((round, index) =>
         round.map((own, release) => {
@@ -60,7 +60,7 @@ it.each([
   expect(migrationAmong([job], { ...deploy, newImages: [] })).toBeUndefined();
 });
 
-it('counts a migration until 15 minutes after the last hook of its release, however long each ran', () => {
+it('counts a migration until 15 minutes after the last hook of its release, however long each ran', async () => {
   const deploy = { newImages: ['web:2'], oldImages: ['web:1'], release: 'shop' };
   const hook = (name: string, createdMs: number, endedMs: number) => ({
     name,
@@ -69,7 +69,7 @@ it('counts a migration until 15 minutes after the last hook of its release, howe
     images: [],
     releases: ['shop'],
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e8), fc.nat(1e8), fc.nat(1_800_000), (first, second, gapMs) => {
       const jobs = [hook('migrate', 0, first), hook('reindex', first, first + second)];
       const found = migrationAmong(jobs, { ...deploy, fromMs: first + second + gapMs });

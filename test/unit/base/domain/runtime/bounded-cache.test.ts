@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { BoundedCache, setNewest } from '../../../../../src/base/domain/runtime/bounded-cache.ts';
 
-it('a BoundedCache keeps everything that fits, and never more than its weight', () => {
-  fc.assert(
+it('a BoundedCache keeps everything that fits, and never more than its weight', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 30 }), { maxLength: 40 }), (weights) => {
       const cache = new BoundedCache<{ weight: number }>(100, ({ weight }) => weight);
       for (const [key, weight] of weights.entries()) cache.get(`${key}`, () => ({ weight }));
@@ -16,8 +16,8 @@ it('a BoundedCache keeps everything that fits, and never more than its weight', 
   );
 });
 
-it('setNewest keeps the keys that were set last', () => {
-  fc.assert(
+it('setNewest keeps the keys that were set last', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(9)), fc.nat(6), (keys, max) => {
       const map = new Map<number, number>();
       for (const [index, key] of keys.entries()) setNewest(map, key, index, max);

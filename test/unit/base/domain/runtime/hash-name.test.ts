@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hashName } from '../../../../../src/base/domain/runtime/hash-name.ts';
 
 const part = fc.oneof(fc.string(), fc.integer(), fc.boolean());
 
 describe('hashName', () => {
-  it('is a DNS label of at most 63 characters, whatever goes in', () => {
-    fc.assert(
+  it('is a DNS label of at most 63 characters, whatever goes in', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'grapheme', maxLength: 80 }),
         fc.array(part),
@@ -25,8 +25,8 @@ describe('hashName', () => {
     expect(hashName('MemoryLeak', ['a'])).toMatch(/^memory-leak-[a-z2-7]{20}$/);
   });
 
-  it('differs whenever a part differs, or the border between two parts', () => {
-    fc.assert(
+  it('differs whenever a part differs, or the border between two parts', async () => {
+    await fc.assert(
       fc.property(fc.array(part), fc.array(part), (a, b) => {
         expect(hashName('x', a) === hashName('x', b)).toBe(JSON.stringify(a) === JSON.stringify(b));
       }),

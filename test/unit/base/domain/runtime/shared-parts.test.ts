@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sharingParts } from '../../../../../src/base/domain/runtime/shared-parts.ts';
 
-const value = fc.jsonValue({ maxDepth: 3, noUnicodeString: true });
+const value = fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme-ascii' });
 
 describe('sharingParts', () => {
-  it('says what it is given, and is the same object exactly when it says the same', () => {
-    fc.assert(
+  it('says what it is given, and is the same object exactly when it says the same', async () => {
+    await fc.assert(
       fc.property(value, value, (before, now) => {
         const told = structuredClone(now);
         const shared = sharingParts(before, structuredClone(now));

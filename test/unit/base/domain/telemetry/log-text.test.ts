@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   errorLine,
@@ -41,8 +41,8 @@ describe('a masked log', () => {
     'with a1B2c3D4e5F6g7H8%',
     'user %@example.com',
     '-----BEGIN RSA PRIVATE KEY-----\n%\n-----END RSA PRIVATE KEY-----',
-  ])('hides the secret in %j', (form) => {
-    fc.assert(
+  ])('hides the secret in %j', async (form) => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^Z[A-Za-z0-9]{9,14}$/), (secret) => {
         expect(maskedLines(form.replace('%', secret)).join()).not.toContain(secret);
       }),
@@ -61,8 +61,8 @@ describe('a masked log', () => {
     '  /go/pkg/mod/k8s.io/client-go@v0.31.0/rest/request.go:12',
   ])('keeps %j', (line) => expect(maskedLines(line)).toEqual([line]));
 
-  it('has no control character', () => {
-    fc.assert(
+  it('has no control character', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary-ascii' }), (text) => {
         expect(maskedLines(`${text}\u009b\u202e`).join()).not.toMatch(/[\p{Cc}\p{Cf}]/u);
       }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   durationMs,
@@ -22,9 +22,9 @@ describe('durationMs', () => {
     expect(() => durationMs(text)).toThrow(RangeError);
   });
 
-  it('adds up its parts', () => {
+  it('adds up its parts', async () => {
     const part = fc.tuple(fc.nat(999), fc.constantFrom('ms', 's', 'm', 'h'));
-    fc.assert(
+    await fc.assert(
       fc.property(part, part, ([a, unitA], [b, unitB]) => {
         const sum = durationMs(`${a}${unitA}`) + durationMs(`${b}${unitB}`);
         expect(durationMs(`${a}${unitA}${b}${unitB}`)).toBe(sum);
@@ -34,8 +34,8 @@ describe('durationMs', () => {
 });
 
 describe('durationText', () => {
-  it('is read back as the same time', () => {
-    fc.assert(
+  it('is read back as the same time', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (ms) => {
         expect(durationMs(durationText(ms))).toBe(ms);
       }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { LogPatterns } from '../../../../../src/analysis/signals/logs/log-patterns.ts';
 import { placeOf, wordsOf } from '../../../../../src/analysis/signals/logs/template.ts';
@@ -57,9 +57,9 @@ it('keeps the cause that follows a credential, however often it is applied', () 
   expect(lost.slice(0, 12)).toEqual([]);
 });
 
-it('finds the same hints as a search for each', () => {
+it('finds the same hints as a search for each', async () => {
   const words = fc.array(fc.stringMatching(/^[ab-]{1,4}$/), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(words), fc.stringMatching(/^[abAB á-]*$/), (lists, text) => {
       const bits = hintSearch(lists)(text);
       for (const [at, list] of lists.entries())
@@ -189,8 +189,8 @@ it.each([
   ['ACL SETUSER app on >% ~*', 'SETUSER app'],
   ['echo "app:%" | chpasswd', 'chpasswd'],
   ['vault operator unseal %', 'unseal'],
-])('masks %j, and keeps %j', (form, kept) => {
-  fc.assert(
+])('masks %j, and keeps %j', async (form, kept) => {
+  await fc.assert(
     fc.property(fc.stringMatching(/^Z[a-z\d!#^]{5,12}$/), (secret) => {
       const masked = redact(form.replaceAll('%', secret));
       expect(masked).not.toContain(secret);

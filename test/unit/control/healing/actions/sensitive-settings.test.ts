@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each setting is put into every place where a setting can live. The expected reasons are model-labelled.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { caseOf } from '../../../../../src/base/domain/actions/approval-case.ts';
 import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';
@@ -149,8 +149,8 @@ it('asks after a logged migration', () => {
   expect(rollbackAfter(() => {}, { migrationLogs }).reasons).toEqual(['Migration']);
 });
 
-it('quotes no value, whatever a file holds', () => {
-  fc.assert(
+it('quotes no value, whatever a file holds', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string()), (lines) => {
       const file = [...lines, 'password: hunter2', 'url: mysql://hunter2'].join('\n');
       const changed = changedInKey({ configMap: 'web', key: 'app.conf' }, file, undefined);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each action begins with facts in which its type is its only reason to ask. Any set of risks is then added.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { structuralSchema } from '../../../../../src/api/crd-schema.ts';
 import { known } from '../../../../../src/base/domain/actions/fact.ts';
@@ -214,12 +214,7 @@ it.each(CASES)('runs alone only if $own and every other reason is waived', async
   for (const risks of [[], ...all.map((risk) => [risk])]) await check(risks, everything, true);
   await check([], everything, false);
   await fc.assert(
-    fc.asyncProperty(
-      fc.subarray(all, { maxLength: 3 }),
-      fc.subarray(everything),
-      fc.boolean(),
-      check,
-    ),
+    fc.property(fc.subarray(all, { maxLength: 3 }), fc.subarray(everything), fc.boolean(), check),
     { seed: 1, numRuns: 300 },
   );
 });
@@ -282,7 +277,7 @@ const waivedRevertOf = (added: Json, play: (facts: Json) => unknown) => {
 
 it('never takes back alone a setting of any name with which the new pods may have worked', () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...PLACES),
       fc.stringMatching(/^[A-Z]{3,9}(_[A-Z]{2,9}){0,2}$/),
       fc.stringMatching(/^[a-z0-9]{1,12}$/),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ActionSummary } from '../../../../../src/base/domain/actions/healing.ts';
 import { cooldown } from '../../../../../src/control/safety/guards/cooldown.ts';
@@ -135,9 +135,9 @@ describe('cooldown', () => {
     ],
   );
 
-  it('passes when no effect of any record lies inside its time, and says when it will', () => {
+  it('passes when no effect of any record lies inside its time, and says when it will', async () => {
     const minutes = fc.integer({ min: 0, max: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(randomRecords, minutes, minutes, (records, perTarget, perAction) => {
         const limits = { perTarget: `${perTarget}m`, perAction: `${perAction}m` };
         const safety = { cooldown: limits, recurrence: { window: '6h' } };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { known } from '../../../../../src/base/domain/actions/fact.ts';
 import type { CorroborationSeries } from '../../../../../src/base/domain/actions/healing.ts';
@@ -309,8 +309,8 @@ describe('corroborated', () => {
     });
   });
 
-  it('refuses every forged rise that ends at the value of a pod that does not grow', () => {
-    fc.assert(
+  it('refuses every forged rise that ends at the value of a pod that does not grow', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 50, max: 400 }),
         fc.double({ min: 0.01, max: 0.9, noNaN: true }),
@@ -370,17 +370,17 @@ describe('corroborated', () => {
     }
   });
 
-  it('passes every true growth that the kubelet measures within 5 %', () => {
-    fc.assert(
+  it('passes every true growth that the kubelet measures within 5 %', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 50, max: 400 }),
         fc.double({ min: 0.3, max: 3, noNaN: true }),
-        fc.infiniteStream(fc.double({ min: -0.05, max: 0.05, noNaN: true })),
+        fc.iterator(fc.double({ min: -0.05, max: 0.05, noNaN: true }), { minLength: Infinity }),
         (baseMib, growth, noise) => {
           const leak = each((_, i) => {
             const bytes = baseMib * MIB * (1 + (growth * i) / points.length);
             return {
-              independentBytes: bytes * (1 + noise.next().value),
+              independentBytes: bytes * (1 + noise.next().value!),
               telemetryBytes: bytes,
             };
           });

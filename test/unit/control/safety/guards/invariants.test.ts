@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Binding, bindingKey } from '../../../../../src/api/binding.ts';
 import { type Fact, known, unknown } from '../../../../../src/base/domain/actions/fact.ts';
@@ -181,9 +181,9 @@ describe('invariants', () => {
     ...factsOf({ nodes }),
   };
 
-  it('passes exactly what makes no invariant worse in any state', () => {
+  it('passes exactly what makes no invariant worse in any state', async () => {
     const seen = { Pass: 0, Refuse: 0, Unknown: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(randomState, { minLength: 2, maxLength: 4 }), (predicted) => {
         const { kind } = invariants.check(having({ predicted, invariantInputs }));
         seen[kind]++;
@@ -198,11 +198,11 @@ describe('invariants', () => {
     expect(Math.min(seen.Pass, seen.Refuse)).toBeGreaterThan(100);
   });
 
-  it('passes what changes nothing, however broken it is', () => {
+  it('passes what changes nothing, however broken it is', async () => {
     const all = {
       specs: [...invariantInputs.specs, invariantOf(spread), invariantOf({ noSingleNode: {} })],
     };
-    fc.assert(
+    await fc.assert(
       fc.property(randomState, fc.constantFrom('a', 'b'), (state, nodeName) => {
         const pods = state.pods.map((each) => ({ ...each, nodeName }));
         const same = { ...state, pods };
@@ -246,7 +246,7 @@ describe('invariants', () => {
       containers: pod.containers.map((each) => ({ ...each, restartCount })),
     });
 
-    it('holds back exactly what adds to them', () => {
+    it('holds back exactly what adds to them', async () => {
       const others = fc.array(
         fc
           .record({ ready: fc.boolean(), restartCount: fc.nat(5) })
@@ -254,7 +254,7 @@ describe('invariants', () => {
         { maxLength: 4 },
       );
       const seen = { Pass: 0, Refuse: 0, Unknown: 0 };
-      fc.assert(
+      await fc.assert(
         fc.property(others, fc.nat(3), fc.subarray([isBusy, isUp]), (rest, least, parts) => {
           const isServed = `pods.filter(p, p.ready).size() >= ${least}`;
           const pods = [pod, ...rest];

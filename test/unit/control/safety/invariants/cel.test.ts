@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Binding, bindingKey } from '../../../../../src/api/binding.ts';
 import { known, unknown } from '../../../../../src/base/domain/actions/fact.ts';
@@ -34,8 +34,8 @@ describe('Cel', () => {
     [{ minReady: { replicas: 2 } }, 'pods.filter(p, p.ready).size() >= 2'],
     [{ minReady: { replicas: '50%' } }, '2 * pods.filter(p, p.ready).size() >= replicas'],
     [{ replicasWithin: { min: 2, max: 4 } }, 'replicas >= 2 && replicas <= 4'],
-  ])('says the same as %o', (template, expression) => {
-    fc.assert(
+  ])('says the same as %o', async (template, expression) => {
+    await fc.assert(
       fc.property(state, ({ pods, desiredReplicas }) => {
         const judged = { desiredReplicas, pods: pods.map((each) => ({ ...pod, ...each })) };
         expect(say(rule(expression), judged).verdict).toBe(say(template, judged).verdict);
@@ -43,9 +43,9 @@ describe('Cel', () => {
     );
   });
 
-  it('says the same as the templates over requests', () => {
+  it('says the same as the templates over requests', async () => {
     const count = fc.nat(5);
-    fc.assert(
+    await fc.assert(
       fc.property(count, fc.option(count), fc.option(fc.nat(600)), (total, errors, p99) => {
         const facts = requests(served(total, errors, p99));
         const now = { pods: [pod] };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SignalKind } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
@@ -58,10 +58,10 @@ const RUNS = ofLength(100, 300);
 
 describe('decodeRequest', () => {
   for (const signal of SIGNALS) {
-    it(`reads every field of ${signal} as the oracle does`, () => {
+    it(`reads every field of ${signal} as the oracle does`, async () => {
       const columns = new Columns();
       let items = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(requests[signal], (message: Message) => {
           const body = encode(REQUEST_TYPES[signal], message);
           expect(read(signal, body, columns).kind).toBe('decoded');
@@ -75,9 +75,12 @@ describe('decodeRequest', () => {
       expect(items).toBeGreaterThan(RUNS / 2);
     });
 
-    it(`gives an error or a shorter request at every truncation of ${signal}`, () => {
+    it(`gives an error or a shorter request at every truncation of ${signal}`, async () => {
       const columns = new Columns();
-      for (const message of fc.sample(requests[signal], { numRuns: ofLength(3, 8), seed: SEED })) {
+      for (const message of await fc.sample(requests[signal], {
+        numRuns: ofLength(3, 8),
+        seed: SEED,
+      })) {
         const body = encode(REQUEST_TYPES[signal], message);
         for (let length = 0; length < body.length; length += 1) {
           const part = body.subarray(0, length);
@@ -93,9 +96,9 @@ describe('decodeRequest', () => {
       }
     });
 
-    it(`never throws and never reads outside on flipped bits of ${signal}`, () => {
+    it(`never throws and never reads outside on flipped bits of ${signal}`, async () => {
       const columns = new Columns();
-      fc.assert(
+      await fc.assert(
         fc.property(
           requests[signal],
           fc.array(fc.tuple(fc.nat(), fc.nat({ max: 7 })), { minLength: 1, maxLength: 4 }),
@@ -402,8 +405,8 @@ describe('decodeRequest', () => {
 });
 
 describe('WireReader', () => {
-  it('reads varints as BigInt arithmetic does', () => {
-    fc.assert(
+  it('reads varints as BigInt arithmetic does', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (value) => {
         const bytes = varint(value);
         const reader = new WireReader();
@@ -416,8 +419,8 @@ describe('WireReader', () => {
     );
   });
 
-  it('reads zigzag numbers of the whole 32-bit range', () => {
-    fc.assert(
+  it('reads zigzag numbers of the whole 32-bit range', async () => {
+    await fc.assert(
       fc.property(fc.integer(), (value) => {
         const bytes = varint(BigInt(((value << 1) ^ (value >> 31)) >>> 0));
         const reader = new WireReader();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JsonNumber } from '../../../../../src/ingestion/otlp/decode/json-number.ts';
 
@@ -31,9 +31,9 @@ const decimal = fc
   );
 
 describe('JsonNumber', () => {
-  it('reads as much as the grammar says, or nothing', () => {
+  it('reads as much as the grammar says, or nothing', async () => {
     const soup = fc.string({ unit: fc.constantFrom(...'0123456789.-+eE,'), maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(soup, (text) => {
         // The grammar takes the longest number; a begun fraction or exponent must not end early.
         const longest = GRAMMAR.exec(text)?.[0] ?? '';
@@ -49,8 +49,8 @@ describe('JsonNumber', () => {
     );
   });
 
-  it('rounds doubles as the language does, the sign of zero included', () => {
-    fc.assert(
+  it('rounds doubles as the language does, the sign of zero included', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(decimal, fc.double({ noNaN: true, noDefaultInfinity: true }).map(String)),
         (text) => {
@@ -66,7 +66,7 @@ describe('JsonNumber', () => {
     }
   });
 
-  it('splits integers as BigInt does, up to 2^64 - 1', () => {
+  it('splits integers as BigInt does, up to 2^64 - 1', async () => {
     const near = [2n ** 32n, 2n ** 53n, 2n ** 63n, 2n ** 64n, 10n ** 15n, 10n ** 16n, 10n ** 19n];
     const values = fc.oneof(
       fc.bigInt({ min: 0n, max: 2n ** 64n + 10n ** 9n }),
@@ -74,7 +74,7 @@ describe('JsonNumber', () => {
         .tuple(fc.constantFrom(...near), fc.bigInt({ min: -300n, max: 300n }))
         .map(([a, b]) => a + b),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.boolean(), fc.nat({ max: 30 }), (value, isNegative, zeros) => {
         const text = `${isNegative ? '-' : ''}${'0'.repeat(zeros)}${value}`;
         const { number, length } = scan(text, true);
@@ -89,9 +89,9 @@ describe('JsonNumber', () => {
     );
   });
 
-  it('reads an integer in exponent notation as the same integer, up to 2^64 - 1', () => {
+  it('reads an integer in exponent notation as the same integer, up to 2^64 - 1', async () => {
     const values = fc.bigInt({ min: 1n, max: 2n ** 64n + 10n ** 18n });
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.nat({ max: 25 }), fc.boolean(), (value, places, isPlain) => {
         const padded = String(value).padStart(places + 1, '0');
         const [whole, fraction] = [padded.slice(0, -places || undefined), padded.slice(-places)];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { transcodeShortNumbers } from '../../../../../src/ingestion/otlp/decode/json-numbers.ts';
 import { ProtobufWriter } from '../../../../../src/ingestion/otlp/decode/protobuf-writer.ts';
@@ -16,12 +16,12 @@ const read = (text: string, isDouble: boolean) => {
 };
 
 describe('transcodeShortNumbers', () => {
-  it('reads short doubles and counts as the language does', () => {
+  it('reads short doubles and counts as the language does', async () => {
     const scaled = fc
       .tuple(fc.nat({ max: 9_999_999 }), fc.nat({ max: 6 }))
       .map(([value, digits]) => (value / 10 ** digits).toFixed(digits).slice(0, 9))
       .filter((text) => !text.endsWith('.'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(scaled, { minLength: 1 }), (texts) => {
         const list = `${texts.join(',')}]}}`;
         expect(read(list, true)).toEqual({ numbers: texts.map(Number), left: ']}}' });

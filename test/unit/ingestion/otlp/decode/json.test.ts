@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SignalKind } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
@@ -58,9 +58,9 @@ const readValue = (value: string): unknown =>
 
 describe('JsonTranscoder', () => {
   for (const signal of SIGNALS) {
-    it(`gives ${signal} the meaning that the same message has in protobuf`, () => {
+    it(`gives ${signal} the meaning that the same message has in protobuf`, async () => {
       const columns = new Columns();
-      fc.assert(
+      await fc.assert(
         fc.property(requests[signal], (message) => {
           const body = encode(REQUEST_TYPES[signal], message);
           expect(read(signal, 'protobuf', body, columns).kind).toBe('decoded');
@@ -75,9 +75,12 @@ describe('JsonTranscoder', () => {
       );
     });
 
-    it(`never throws on truncated or mutated JSON of ${signal}`, () => {
+    it(`never throws on truncated or mutated JSON of ${signal}`, async () => {
       const columns = new Columns();
-      for (const message of fc.sample(requests[signal], { numRuns: ofLength(1, 6), seed: SEED })) {
+      for (const message of await fc.sample(requests[signal], {
+        numRuns: ofLength(1, 6),
+        seed: SEED,
+      })) {
         const body = Buffer.from(toJson(message));
         for (let length = 0; length < body.length; length += 1) {
           expect(read(signal, 'json', body.subarray(0, length), columns).kind).toBe('invalid');
@@ -214,8 +217,8 @@ describe('JsonTranscoder', () => {
     }
   });
 
-  it('reads strings with every escape, as JSON.parse does', () => {
-    fc.assert(
+  it('reads strings with every escape, as JSON.parse does', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 30 }), (value) => {
         expect(readSpan(`{"name":${JSON.stringify(value)}}`)['name']).toBe(value.toWellFormed());
       }),

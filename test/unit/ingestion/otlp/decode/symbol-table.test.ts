@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   MAX_SYMBOL_BYTES,
@@ -34,8 +34,8 @@ const ascii = (text: string): Buffer => Buffer.from(text);
 
 describe('SymbolTable', () => {
   for (const hashBits of [32, 3, 1]) {
-    it(`gives equal bytes equal symbols and different bytes different ones, by ${hashBits} bits of hash`, () => {
-      fc.assert(
+    it(`gives equal bytes equal symbols and different bytes different ones, by ${hashBits} bits of hash`, async () => {
+      await fc.assert(
         fc.property(fc.array(fc.oneof(fewBytes, anyBytes), { maxLength: 40 }), (texts) => {
           const table = new SymbolTable({ hashBits, seed: 7 });
           const symbols = internAll(table, texts);
@@ -55,8 +55,8 @@ describe('SymbolTable', () => {
     });
   }
 
-  it('gives the text back', () => {
-    fc.assert(
+  it('gives the text back', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: 'binary', maxLength: 30 })), (texts) => {
         const table = new SymbolTable();
         const bytes = texts.map((text) => Buffer.from(text));

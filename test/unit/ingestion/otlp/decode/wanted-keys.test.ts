@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { wantedKeys } from '../../../../../src/ingestion/otlp/decode/wanted-keys.ts';
 
@@ -13,8 +13,8 @@ const find = (keys: ReturnType<typeof wantedKeys>, name: string, before = 0): nu
 const name = fc.string({ unit: fc.constantFrom('a', 'b', '.', 'é'), maxLength: 9 });
 
 describe('wantedKeys', () => {
-  it('finds exactly the keys of the set, wherever they lie', () => {
-    fc.assert(
+  it('finds exactly the keys of the set, wherever they lie', async () => {
+    await fc.assert(
       fc.property(
         fc.array(name, { maxLength: 200 }),
         fc.array(name, { maxLength: 50 }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SignalKind } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import {
@@ -80,11 +80,11 @@ const RUNS = ofLength(100, 500);
 
 describe('decodeRequest with wanted keys', () => {
   for (const signal of SIGNALS) {
-    it(`reads every wanted attribute of ${signal} as the oracle does, and no other`, () => {
+    it(`reads every wanted attribute of ${signal} as the oracle does, and no other`, async () => {
       const columns = new Columns();
       columns.want(wantedKeys(NAMES));
       let symbols = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(requests[signal], fc.nat({ max: 1_000 }), (message, salt) => {
           const known = withKnownKeys(message, cycle(KEYS, salt));
           const body = encode(REQUEST_TYPES[signal], known);
@@ -99,11 +99,11 @@ describe('decodeRequest with wanted keys', () => {
     });
   }
 
-  it('gives the same texts when the symbol table has no room', () => {
+  it('gives the same texts when the symbol table has no room', async () => {
     const symbols = new SymbolTable({ maxSymbols: 4, maxPerKey: 1 });
     const columns = new Columns(symbols);
     columns.want(wantedKeys(NAMES));
-    fc.assert(
+    await fc.assert(
       fc.property(requests.traces, (message) => {
         const known = withKnownKeys(message, cycle(NAMES, 0));
         const body = encode(REQUEST_TYPES.traces, known);
@@ -140,9 +140,9 @@ describe('decodeRequest with wanted keys', () => {
     }
   });
 
-  it('computes durations exactly from the halves', () => {
+  it('computes durations exactly from the halves', async () => {
     const columns = new Columns();
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
         fc.bigInt({ min: -(2n ** 53n), max: 2n ** 53n }),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SignalKind } from '../../../../../src/base/domain/telemetry/telemetry.ts';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
@@ -103,8 +103,8 @@ describe('decodeRequest over wire forms', () => {
       }
     });
 
-    it(`reads every field of random ${signal} from any wire form`, () => {
-      fc.assert(
+    it(`reads every field of random ${signal} from any wire form`, async () => {
+      await fc.assert(
         fc.property(requests[signal], fc.nat(), (message, seed) => {
           const body = encode(REQUEST_TYPES[signal], message);
           check(signal, rewriteWire(REQUEST_TYPES[signal], body, drawOf(seed)));
@@ -114,9 +114,9 @@ describe('decodeRequest over wire forms', () => {
       );
     });
 
-    it(`accepts and refuses broken ${signal} alike in both ways but for values that are not wanted`, () => {
+    it(`accepts and refuses broken ${signal} alike in both ways but for values that are not wanted`, async () => {
       let refused = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(requests[signal], fc.nat(), (message, seed) => {
           const body = flipped(encode(REQUEST_TYPES[signal], message), drawOf(seed));
           const inAll = read(signal, body, all).kind;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createHmac, createPrivateKey, createPublicKey, diffieHellman } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   createPeerKeys,
@@ -49,9 +49,9 @@ describe('presharedKey', () => {
     expect(presharedKey(createPeerKeys(), base64url(hex))).toBeNull();
   });
 
-  it('refuses what is no key', () => {
+  it('refuses what is no key', async () => {
     const own = createPeerKeys();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         fc.pre(!isPeerKey(text));
         expect(presharedKey(own, text)).toBeNull();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   readAnswer,
@@ -36,8 +36,8 @@ const delivered = (headers: object) =>
   Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)]));
 
 describe('the headers between replicas', () => {
-  it('carry a request as it is, in printable ASCII', () => {
-    fc.assert(
+  it('carry a request as it is, in printable ASCII', async () => {
+    await fc.assert(
       fc.property(
         request,
         fc.constantFrom('relay' as const, 'copy' as const),
@@ -80,8 +80,8 @@ describe('the headers between replicas', () => {
 });
 
 describe('the answer of a replica', () => {
-  it('arrives as it was given', () => {
-    fc.assert(
+  it('arrives as it was given', async () => {
+    await fc.assert(
       fc.property(answer, (given) => {
         const arrived = readAnswer(writeAnswer(given).toString());
         const isCut = 'message' in given && given.message !== given.message.toWellFormed();
@@ -90,8 +90,8 @@ describe('the answer of a replica', () => {
     );
   });
 
-  it('is none when it is anything else', () => {
-    fc.assert(
+  it('is none when it is anything else', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         const read = readAnswer(text);
         if (read !== null) expect(readAnswer(JSON.stringify(read))).toEqual(read);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteTable } from '../../../../../src/ingestion/otlp/semantics/byte-table.ts';
 
 const bytes = fc.uint8Array({ maxLength: 12 });
 
 describe('ByteTable', () => {
-  it('behaves as a map of the bytes, while nothing is evicted', () => {
-    fc.assert(
+  it('behaves as a map of the bytes, while nothing is evicted', async () => {
+    await fc.assert(
       fc.property(fc.array(bytes, { maxLength: 40 }), (keys) => {
         const table = new ByteTable<number>(200);
         const map = new Map<string, number>();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Old and new conventions, kinds, units and temporalities: what means the same comes out the same. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MetricPoint } from '../../../../../src/base/domain/telemetry/metrics.ts';
 import type { Batch } from '../../../../../src/base/domain/telemetry/telemetry.ts';
@@ -271,13 +271,13 @@ describe('attributes', () => {
     });
   });
 
-  it('make the same series in any order, and the last of two of a key counts', () => {
+  it('make the same series in any order, and the last of two of a key counts', async () => {
     const entries = fc.uniqueArray(fc.tuple(fc.string({ minLength: 1 }), fc.string()), {
       selector: ([key]) => key,
       maxLength: 8,
     });
-    fc.assert(
-      fc.property(entries, fc.infiniteStream(fc.nat()), (list, random) => {
+    await fc.assert(
+      fc.property(entries, fc.iterator(fc.nat(), { minLength: Infinity }), (list, random) => {
         const normaliser = new Normaliser();
         const send = (attributes: Message[], timeMs: number) => {
           const dataPoints = [{ timeUnixNano: nano(timeMs), asInt: '1', attributes }];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Series over time: temporalities, resets, gaps, distributions; raw values are the oracle. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { merge } from '../../../../../src/analysis/histograms/distribution.ts';
 import type {
@@ -39,9 +39,9 @@ const increments = (points: readonly MetricPoint[]): (readonly [number | null, n
     .map(({ fromMs, timeMs, value }) => [fromMs, timeMs, value]);
 
 describe('a counter', () => {
-  it('gives the same increments as deltas and as running totals, however it is split', () => {
+  it('gives the same increments as deltas and as running totals, however it is split', async () => {
     const growth = fc.array(fc.nat({ max: 1_000 }), { minLength: 1, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(growth, fc.nat({ max: 6 }), (steps, split) => {
         let total = 0;
         const at = (index: number) => START + index * 5_000;
@@ -89,9 +89,9 @@ describe('a counter', () => {
     return increments(found).reduce((all, [, , value]) => all + value, 0);
   };
 
-  it('loses nothing by resets that a start tells of, and never counts too much without one', () => {
+  it('loses nothing by resets that a start tells of, and never counts too much without one', async () => {
     const life = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(life, { minLength: 1, maxLength: 5 }), (lives) => {
         const all = lives.flat().reduce((total, step) => total + step, 0);
         expect(countLives(lives, true)).toBe(all);
@@ -233,9 +233,9 @@ describe('a histogram', () => {
   // Sums of these are exact, whatever their order.
   const value = fc.integer({ min: 1, max: 4_000 }).map((n) => n / 256);
 
-  it('gives the same distributions as deltas and as running totals: those of the raw values', () => {
+  it('gives the same distributions as deltas and as running totals: those of the raw values', async () => {
     const reports = fc.array(fc.array(value, { maxLength: 10 }), { minLength: 1, maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(reports, (groups) => {
         const at = (index: number) => START + index * 5_000;
         const deltas = new Normaliser();
@@ -312,7 +312,7 @@ describe('a histogram', () => {
     ]);
   });
 
-  it('of exponential buckets differs as the raw values do, also when its scale falls', () => {
+  it('of exponential buckets differs as the raw values do, also when its scale falls', async () => {
     const indexAt = (scale: number, of: number) => Math.ceil(Math.log2(of) * 2 ** scale) - 1;
     // Powers of two are exact bounds, and everything between is far from any.
     const exact = fc.integer({ min: -8, max: 8 }).map((n) => 1.5 * 2 ** n);
@@ -335,7 +335,7 @@ describe('a histogram', () => {
       };
     };
     const some = fc.array(exact, { minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(some, some, fc.nat({ max: 4 }), fc.nat({ max: 4 }), (before, more, high, by) => {
         const normaliser = new Normaliser();
         send(normaliser, exponential(before, high, timed(NOW)));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../../../src/ingestion/otlp/decode/decode.ts';
@@ -58,7 +58,7 @@ describe.each(Object.entries(CARRIERS))('a flag in %s', (_, read) => {
   });
 });
 
-it('reads the flags of many spans as it reads those of log records, without the repeats', () => {
+it('reads the flags of many spans as it reads those of log records, without the repeats', async () => {
   const attribute = fc.record({
     key: fc
       .constantFrom('key', 'key', 'variant', 'result.variant', 'result.value')
@@ -69,7 +69,7 @@ it('reads the flags of many spans as it reads those of log records, without the 
       { intValue: 1 },
     ),
   });
-  const all = fc.sample(fc.array(attribute, { maxLength: 5 }), { seed: 1, numRuns: 600 });
+  const all = await fc.sample(fc.array(attribute, { maxLength: 5 }), { seed: 1, numRuns: 600 });
   const said = (changes: ReturnType<typeof changesOf>) =>
     changes.map(({ flag, variant }) => `${flag} ${variant}`);
   const logs = logsRequest(all.map((attributes) => ({ timeUnixNano, attributes })));

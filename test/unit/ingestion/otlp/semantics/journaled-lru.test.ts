@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JournaledLru } from '../../../../../src/ingestion/otlp/semantics/journaled-lru.ts';
 
@@ -11,8 +11,8 @@ const step = fc.oneof(
 ) as fc.Arbitrary<{ do: 'set' | 'get' | 'commit' | 'rollback'; key?: string; value?: number }>;
 
 describe('JournaledLru', () => {
-  it('behaves as a plain map of which a copy is kept at each commit, while nothing is evicted', () => {
-    fc.assert(
+  it('behaves as a plain map of which a copy is kept at each commit, while nothing is evicted', async () => {
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const lru = new JournaledLru<number>(10);
         let now = new Map<string, number>();
@@ -40,7 +40,7 @@ describe('JournaledLru', () => {
     );
   });
 
-  it('never holds more than its cap, forgets the least recently used, and counts', () => {
+  it('never holds more than its cap, forgets the least recently used, and counts', async () => {
     const lru = new JournaledLru<number>(4);
     for (const name of ['a', 'b', 'c', 'd']) lru.set(name, 1);
     lru.get('a');
@@ -50,7 +50,7 @@ describe('JournaledLru', () => {
     expect(lru.evicted).toBeGreaterThan(0);
     for (let n = 0; n < 1_000; n += 1) lru.set(`flood ${n}`, n);
     expect([lru.size <= 4, lru.size + lru.evicted]).toEqual([true, 1_005]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const small = new JournaledLru<number>(2);
         for (const each of steps) {

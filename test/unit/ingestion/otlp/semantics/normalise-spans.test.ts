@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nanoToMs } from '../../../../../src/ingestion/otlp/semantics/batch-draft.ts';
 import { Normaliser } from '../../../../../src/ingestion/otlp/semantics/normalise.ts';
@@ -50,8 +50,8 @@ describe('Normaliser, spans and logs', () => {
 });
 
 describe('nanoToMs', () => {
-  it('divides as BigInt does', () => {
-    fc.assert(
+  it('divides as BigInt does', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 0xffffffff }), fc.nat({ max: 0xffffffff }), (lo, hi) => {
         const nanos = (BigInt(hi) << 32n) | BigInt(lo);
         expect(nanoToMs(lo, hi)).toBe(Number(nanos / 1_000_000n));

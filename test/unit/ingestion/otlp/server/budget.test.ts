@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   Budget,
@@ -69,14 +69,14 @@ describe('Budget', () => {
     expect(counters.budgetBytes).toBe(70);
   });
 
-  it('gives back everything once, whatever happens in whatever order', () => {
+  it('gives back everything once, whatever happens in whatever order', async () => {
     const step = fc.record({
       kind: fc.constantFrom('begin', 'grow', 'arrive', 'release', 'reserve'),
       sender: fc.constantFrom('a', 'b', 'c'),
       which: fc.nat(20),
       bytes: fc.nat(60),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const { begin, open, counters, budget } = budgetOf(100, 5);
         const complete: { release(): void }[] = [];

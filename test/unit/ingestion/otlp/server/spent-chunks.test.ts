@@ -2,13 +2,8 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
-import {
-  constants,
-  type NodeGCPerformanceDetail,
-  type PerformanceEntry,
-  PerformanceObserver,
-} from 'node:perf_hooks';
-import fc from 'fast-check';
+import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import {
   freeChunk,
@@ -20,8 +15,8 @@ import { DEADLINE } from '../../../../patience.ts';
 const MIB = 2 ** 20;
 
 describe('SpentChunks', () => {
-  it('collects as soon as 6 MiB have come, whatever their parts, and not without need', () => {
-    fc.assert(
+  it('collects as soon as 6 MiB have come, whatever their parts, and not without need', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 8 * MIB }), { maxLength: 50 }), (chunks) => {
         const collect = vi.fn();
         const spent = new SpentChunks(collect);
@@ -68,7 +63,7 @@ describe('a chunk of HTTP/1.1', () => {
       server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port));
     });
     const reads: Buffer[] = [];
-    server.on('connection', (socket) => socket.on('data', (read) => reads.push(read)));
+    server.on('connection', (socket) => socket.on('data', (read: Buffer) => reads.push(read)));
     const client = connect(port, '127.0.0.1');
     client.write('POST / HTTP/1.1\r\nHost: here\r\nContent-Length: 1000\r\n\r\n');
     const [request] = (await once(server, 'request')) as [IncomingMessage];
@@ -87,7 +82,7 @@ describe('youngCollector', () => {
     const kinds: (number | undefined)[] = [];
     const observer = new PerformanceObserver((list) => {
       for (const entry of list.getEntries()) {
-        kinds.push((entry as PerformanceEntry & { detail: NodeGCPerformanceDetail }).detail.kind);
+        kinds.push((entry as PerformanceEntry & { detail: { kind: number } }).detail.kind);
       }
     });
     const collect = youngCollector();

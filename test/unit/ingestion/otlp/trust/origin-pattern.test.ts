@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   isOriginPattern,
@@ -36,9 +36,9 @@ describe('originMatcher', () => {
     expect(allows(origin)).toBe(expected);
   });
 
-  it('allows nothing that a URL parser takes for another host', () => {
+  it('allows nothing that a URL parser takes for another host', async () => {
     const allows = originMatcher(['https://*.example.com']);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ maxLength: 20, unit: 'binary-ascii' }), (part) => {
         const origin = `https://${part}.example.com`;
         if (!allows(origin)) return;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   cutToBytes,
@@ -268,9 +268,9 @@ describe('SpamFilter', () => {
 });
 
 describe('eventNote', () => {
-  it('is one visible line within its bytes, whatever the text', () => {
+  it('is one visible line within its bytes, whatever the text', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 1_500 });
-    fc.assert(
+    await fc.assert(
       fc.property(text, (input) => {
         const note = eventNote(input, 'Reason');
         expect(Buffer.byteLength(note)).toBeLessThanOrEqual(MAX_NOTE_BYTES);

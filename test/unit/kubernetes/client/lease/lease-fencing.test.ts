@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
 import { ofLength } from '../../../../length.ts';
@@ -162,7 +162,7 @@ describe('LeaseElection: fencing under faults', () => {
   it('O7: no write arrives under an epoch that was superseded, no epoch is used twice, two never answer as the leader', async () => {
     let takeOvers = 0;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(planWith('freeze', 'cut'), { minLength: 2, maxLength: 3 }),
         fc.integer(),
         async (plans, seed) => {
@@ -185,7 +185,7 @@ describe('LeaseElection: fencing under faults', () => {
   it('no write arrives after another one began to lead, however often the Lease is deleted', async () => {
     let terms = 0;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(planWith('freeze', 'cut', 'delete'), { minLength: 2, maxLength: 3 }),
         fc.integer(),
         async (plans, seed) => {

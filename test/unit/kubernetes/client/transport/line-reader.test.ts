@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   LineReader,
@@ -19,9 +19,9 @@ function chunksOf(bytes: Buffer, cuts: readonly number[]): Buffer[] {
 }
 
 describe('LineReader', () => {
-  it('gives the same lines however the bytes are cut, also inside characters', () => {
+  it('gives the same lines however the bytes are cut, also inside characters', async () => {
     const line = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line), fc.array(fc.nat()), (texts, cuts) => {
         const lines = texts.map((text) => JSON.stringify(text));
         const bytes = Buffer.from(lines.map((text) => `${text}\n`).join(''));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Priority,
@@ -13,7 +13,7 @@ describe('RateLimiter', () => {
   it('lets no more through in any window than the burst and the rate allow', async () => {
     const asks = fc.array(fc.constantFrom<Priority>('normal', 'critical'), { maxLength: 120 });
     await fc.assert(
-      fc.asyncProperty(asks, async (priorities) => {
+      fc.property(asks, async (priorities) => {
         const clock = new VirtualClock();
         const limiter = new RateLimiter(clock, { qps: 20, burst: 40, reservedQps: 5 });
         const times: number[] = [];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // JSON.parse is the oracle: what is left out as bytes is what would be left out of the objects.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Unread } from '../../../../../src/base/domain/runtime/unread.ts';
 import { JsonReader } from '../../../../../src/kubernetes/client/transport/read-json.ts';
@@ -37,8 +37,8 @@ const without = (whole: unknown, leftOut: Unread): unknown => {
 };
 
 describe('JsonReader', () => {
-  it('leaves out the named members of any value, however it is written', () => {
-    fc.assert(
+  it('leaves out the named members of any value, however it is written', async () => {
+    await fc.assert(
       fc.property(
         value,
         unread,

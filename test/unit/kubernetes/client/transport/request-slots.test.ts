@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   RequestSlots,
@@ -13,7 +13,7 @@ it('holds a group to its slots, loses none to callers that give up, and lets no 
     maxLength: 120,
   });
   await fc.assert(
-    fc.asyncProperty(calls, async (all) => {
+    fc.property(calls, async (all) => {
       const clock = new VirtualClock();
       const slots = new RequestSlots();
       const count = { running: 0, most: 0, ended: 0 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../../src/base/instrumentation/system-clock.ts';
 import { ApiError } from '../../../../../src/kubernetes/client/api-error.ts';
@@ -72,7 +72,7 @@ describe('createTransport', () => {
 
   it('gives unknown fields back as they came, and sends what it was given', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.jsonValue(), async (value) => {
+      fc.property(fc.jsonValue(), async (value) => {
         const object = { kind: 'Pod', spec: { anotherNew: value, containers: [{ brandNew: 1 }] } };
         server.answer = (_request, response) => json(response, object);
         const { body } = await transport.request({ ...POST, body: object });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../../../../src/kubernetes/client/resource.ts';
 import { ObjectStore, type StoreChange } from '../../../../../src/kubernetes/client/watch/store.ts';
@@ -116,12 +116,12 @@ describe('ObjectStore', () => {
     expect(names()).toEqual(['b']);
   });
 
-  it('ends in the newest state of every object, whatever the order and repetition of events', () => {
+  it('ends in the newest state of every object, whatever the order and repetition of events', async () => {
     const event = fc.record({
       name: fc.constantFrom('a', 'b', 'c'),
       version: fc.integer({ min: 1, max: 40 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 60 }), (events) => {
         const store = new ObjectStore();
         const mirror = new Map<string, string>();

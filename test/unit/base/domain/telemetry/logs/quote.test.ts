@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shownTemplate, wordsOf } from '../../../../../../src/analysis/signals/logs/template.ts';
 import {
@@ -23,8 +23,8 @@ const piecesOf = (datum: string): readonly string[] =>
   datum.match(/\p{L}{3,}|\d{4,}|113\.\d+/gu)?.filter((each) => !/^(?:mail|test)$/.test(each)) ?? [];
 
 describe.each(ERROR_TEMPLATES)('the quote of $line', ({ line, keeps }) => {
-  it('keeps its words and its class, and none of the data', () => {
-    fc.assert(
+  it('keeps its words and its class, and none of the data', async () => {
+    await fc.assert(
       fc.property(fc.record(PERSONAL_DATA), fc.constantFrom(...FORMATS), (data, format) => {
         const pieces: string[] = [];
         const text = line.replace(/<([A-Z]+)>/g, (_, name: keyof typeof data) => {

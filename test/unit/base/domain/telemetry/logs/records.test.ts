@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { getSystemErrorMap } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { errorLine, maskedLines } from '../../../../../../src/base/domain/telemetry/log-text.ts';
 import { classifyError } from '../../../../../../src/base/domain/telemetry/logs/error-classes.ts';
@@ -256,12 +256,12 @@ it('gives the code and the message of a system error the same class', () => {
   for (const [ofCode, ofMessage] of both) expect(ofCode).toBe(ofMessage);
 });
 
-it('gives short, printable quotes for any damaged log', () => {
+it('gives short, printable quotes for any damaged log', async () => {
   const logs = Object.values(FORMATS).map((format) => format('disk full '.repeat(30)));
   const piece = fc
     .tuple(fc.constantFrom(...logs), fc.nat(40), fc.nat(600), fc.string({ unit: 'binary' }))
     .map(([log, from, to, noise]) => log.slice(from, to) + noise);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       for (const { quote } of loggedErrors(pieces.join('\n')))
         expect(quote).toMatch(/^[^\p{Cc}\p{Cf}\p{Cs}]{0,240}$/u);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { known } from '../../../../../../src/base/domain/actions/fact.ts';
 import { raiseLimit } from '../../../../../../src/control/healing/actions/raise-limit/action.ts';
@@ -62,9 +62,9 @@ const quota = (key: string, freeMiB: number, more = {}) => ({
   status: { used: { [key]: '1000Mi' } },
 });
 
-it('takes the highest limit that everything allows for all pods, or refuses', () => {
+it('takes the highest limit that everything allows for all pods, or refuses', async () => {
   const mib = fc.integer({ min: 0, max: 900 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 4 }),
       fc.tuple(mib, mib, mib, mib),

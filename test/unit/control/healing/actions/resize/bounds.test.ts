@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ClusterPort } from '../../../../../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../../../../../src/control/change/budget-ledger.ts';
@@ -85,48 +85,45 @@ describe('the memory of a node', () => {
       shards: fc.integer({ min: 1, max: 3 }),
       isApplied: fc.boolean(),
     });
-    const property = fc.asyncProperty(
-      anyWorld,
-      async ({ pods, size, system, shards, isApplied }) => {
-        const { server, raws, cluster } = nodeWith(size, pods, system);
-        const peaks = pods.map(({ used, request }) => Math.max(used, request));
-        const usages = pods.map(({ used }) => used);
-        const end = (place: { namespace: string; name: string }, phase: string): void =>
-          void server.update(ACTIONS, place, (each) => Object.assign(each, { status: { phase } }));
-        const write = async (index: number, { record, to }: Awaited<ReturnType<typeof decide>>) => {
-          const { refusal } = await decide(cluster, raws[index], { spec: record.spec });
-          seen.withdrawn += Number(refusal !== null);
-          if (refusal !== null) return end(record.metadata, 'Blocked');
-          peaks[index] = Number.parseInt(to!, 10);
-          seen[peaks[index] < 2 * pods[index]!.limit ? 'less' : 'given'] += 1;
-          expect(peaks.reduce((a, b) => a + b, system)).toBeLessThanOrEqual(size);
-          usages[index] = peaks[index];
-          expect(usages.reduce((a, b) => a + b, system)).toBeLessThanOrEqual(0.9 * size);
-          if (!isApplied) return;
-          server.update(
-            PODS,
-            record.metadata,
-            ({
-              spec: {
-                containers: [app],
-              },
-            }) => {
-              app.resources = { ...app.resources, limits: { memory: to } };
+    const property = fc.property(anyWorld, async ({ pods, size, system, shards, isApplied }) => {
+      const { server, raws, cluster } = nodeWith(size, pods, system);
+      const peaks = pods.map(({ used, request }) => Math.max(used, request));
+      const usages = pods.map(({ used }) => used);
+      const end = (place: { namespace: string; name: string }, phase: string): void =>
+        void server.update(ACTIONS, place, (each) => Object.assign(each, { status: { phase } }));
+      const write = async (index: number, { record, to }: Awaited<ReturnType<typeof decide>>) => {
+        const { refusal } = await decide(cluster, raws[index], { spec: record.spec });
+        seen.withdrawn += Number(refusal !== null);
+        if (refusal !== null) return end(record.metadata, 'Blocked');
+        peaks[index] = Number.parseInt(to!, 10);
+        seen[peaks[index] < 2 * pods[index]!.limit ? 'less' : 'given'] += 1;
+        expect(peaks.reduce((a, b) => a + b, system)).toBeLessThanOrEqual(size);
+        usages[index] = peaks[index];
+        expect(usages.reduce((a, b) => a + b, system)).toBeLessThanOrEqual(0.9 * size);
+        if (!isApplied) return;
+        server.update(
+          PODS,
+          record.metadata,
+          ({
+            spec: {
+              containers: [app],
             },
-          );
-          end(record.metadata, 'Succeeded');
-        };
-        for (let first = 0; first < pods.length; first += shards) {
-          const round = raws.slice(first, first + shards);
-          const decisions = await Promise.all(round.map((raw) => decide(cluster, raw)));
-          for (const { refusal, record } of decisions) {
-            if (refusal) seen.refused += 1;
-            else server.put(ACTIONS, record);
-          }
-          await Promise.all(decisions.map((each, at) => each.refusal ?? write(first + at, each)));
+          }) => {
+            app.resources = { ...app.resources, limits: { memory: to } };
+          },
+        );
+        end(record.metadata, 'Succeeded');
+      };
+      for (let first = 0; first < pods.length; first += shards) {
+        const round = raws.slice(first, first + shards);
+        const decisions = await Promise.all(round.map((raw) => decide(cluster, raw)));
+        for (const { refusal, record } of decisions) {
+          if (refusal) seen.refused += 1;
+          else server.put(ACTIONS, record);
         }
-      },
-    );
+        await Promise.all(decisions.map((each, at) => each.refusal ?? write(first + at, each)));
+      }
+    });
     await fc.assert(property, { seed: 1, numRuns: ofLength(80, 2_000) });
     expect(Math.min(...Object.values(seen))).toBeGreaterThan(0);
   });

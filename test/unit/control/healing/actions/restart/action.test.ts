@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readyReplicasIn } from '../../../../../../src/base/domain/actions/healing.ts';
 import { restart } from '../../../../../../src/control/healing/actions/restart/action.ts';
@@ -64,8 +64,8 @@ describe('restart', () => {
     }
   });
 
-  it('never predicts more than is desired or there, nor a loss of more than one', () => {
-    fc.assert(
+  it('never predicts more than is desired or there, nor a loss of more than one', async () => {
+    await fc.assert(
       fc.property(fc.nat(9), fc.nat(9), fc.boolean(), (ready, desired, isReady) => {
         const [present = 0, ...later] = readyThrough(facts({ ready, desired }, isReady));
         for (const count of later) {

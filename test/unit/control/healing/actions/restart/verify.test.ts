@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   evaluateReplacement,
@@ -126,8 +126,8 @@ describe('evaluateReplacement', () => {
     expect(judge(changes)).toBe(expected);
   });
 
-  it('never succeeds without enough samples, whatever else is true', () => {
-    fc.assert(
+  it('never succeeds without enough samples, whatever else is true', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(4),
         fc.double({ min: 0, max: 2_000, noNaN: true }),

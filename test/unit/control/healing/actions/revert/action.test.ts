@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   refusalCause,
@@ -43,8 +43,8 @@ const workload = mapOf(fc.oneof(leaf, mapOf(fc.oneof(leaf, mapOf(leaf))))).map((
   JSON.parse(JSON.stringify({ metadata: { uid: 'u' }, spec: { template } })),
 );
 
-it('turns any template into the healthy one and back, also after it was stored', () => {
-  fc.assert(
+it('turns any template into the healthy one and back, also after it was stored', async () => {
+  await fc.assert(
     fc.property(workload, workload, (healthy, live) => {
       const changed = {
         object: { kind: 'Deployment', namespace: 'shop', name: 'web' },

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type ActionSummary,
@@ -41,7 +41,7 @@ const underGit = (facts: typeof usual) => {
 };
 
 describe('rollback', () => {
-  it('makes any template of any other, and knows when it has', () => {
+  it('makes any template of any other, and knows when it has', async () => {
     const { tree } = fc.letrec((tie) => ({
       tree: fc.oneof(
         { maxDepth: 3 },
@@ -50,7 +50,7 @@ describe('rollback', () => {
         fc.dictionary(fc.constantFrom('a', '0', 'b/c', '~1'), tie('tree')),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(tree, tree, (from, to) => {
         const before = { metadata: { uid: 'u', resourceVersion: '1' }, spec: from };
         const body = difference(from, to, '/spec');

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { masking } from '../../../../../../src/control/healing/actions/rollback/masked-patch.ts';
@@ -35,8 +35,8 @@ const container = fc.record(
 );
 const spec = fc.record({ containers: few(container), initContainers: few(container) });
 
-it('masks values and nothing else, and gets them back from the revision', () => {
-  fc.assert(
+it('masks values and nothing else, and gets them back from the revision', async () => {
+  await fc.assert(
     fc.property(spec, spec, (good, bad) => {
       const { intent, recorded, unmasked } = planned(good, bad);
       expect(masking.isMasked(intent)).toBe(false);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { migrationBefore } from '../../../../../../src/control/healing/actions/rollback/other-half.ts';
@@ -17,9 +17,9 @@ const since = (minutes: number, ...releases: Releases) => {
 const restored = (facts: ReturnType<typeof released>): string =>
   JSON.parse(rollback.intents(facts)[0]?.body ?? '').at(-1).value;
 
-it('asks to return to the release before the fault, whatever has followed', () => {
+it('asks to return to the release before the fault, whatever has followed', async () => {
   const later = fc.uniqueArray(fc.integer({ min: 1, max: 27 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(later, fc.integer({ min: 32, max: 90 }), (times, goodMinutes) => {
       const rest = times
         .sort((a, b) => b - a)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { NO_LOG_QUOTES } from '../../../../../../src/base/domain/cluster/marks.ts';
 import { runbook } from '../../../../../../src/control/healing/actions/runbook/action.ts';
@@ -38,10 +38,10 @@ it('runs one pod once, with a deadline, whatever the template says', () => {
   expect(template.spec.restartPolicy).toBe('Never');
 });
 
-it('passes any summary so that the kubelet expands nothing in it', () => {
+it('passes any summary so that the kubelet expands nothing in it', async () => {
   const expanded = (value: string) =>
     value.replace(/\$\$|\$\(KEY\)/g, (found) => (found === '$$' ? '$' : 'secret'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom('$', '(KEY)', '$(KEY)', 'a') }), (summary) => {
       expect(expanded(jobFor(summary).template.spec.containers[0].env.at(-1).value)).toBe(summary);
     }),

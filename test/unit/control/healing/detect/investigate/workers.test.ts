@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ErrorClue, WorkerClue } from '../../../../../../src/base/domain/diagnosis/clue.ts';
 import { sampleOf } from '../../../../../../src/control/healing/detect/investigate/log-sample.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type HealingActionStatus, PHASES } from '../../../../../../src/api/healing-action.ts';
 import { conditionsSchema } from '../../../../../../src/api/scalars.ts';
@@ -87,7 +87,7 @@ describe('conditionsFor', () => {
     expect(conditionsFor(record())[0]?.lastTransitionTime).toBe(CREATED);
   });
 
-  it('gives what the schema takes, one of each type, for every phase', () => {
+  it('gives what the schema takes, one of each type, for every phase', async () => {
     const time = fc.option(fc.constantFrom(ADMITTED, ACTED, FINISHED), { nil: undefined });
     const statuses = fc.record({
       phase: fc.constantFrom(...PHASES),
@@ -96,7 +96,7 @@ describe('conditionsFor', () => {
       actedAt: time,
       finishedAt: time,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(statuses, (status) => {
         const conditions = conditionsFor(record(status as HealingActionStatus));
         expect(conditionsSchema.safeParse(conditions).success).toBe(true);

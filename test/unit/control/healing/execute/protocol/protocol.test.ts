@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type HealingAction,
@@ -319,10 +319,10 @@ const answerTo = (
 };
 
 describe('the protocol under any replies', () => {
-  it('never throws, writes only what the schema takes, and sends only what it has announced', () => {
+  it('never throws, writes only what the schema takes, and sends only what it has announced', async () => {
     const turn = fc.record({ isGood: fc.boolean(), other: reply, passedMs: fc.nat(20_000) });
     const history = fc.array(turn, { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...PHASES), history, (phase, turns) => {
         let ms = 0;
         let { state, request } = begin(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { TERMINAL_PHASES } from '../../../../../../src/api/healing-action.ts';
 import {
@@ -22,8 +22,8 @@ const KEY: RecordKey = {
 const attempt = (number: number) => ({ spec: { step: { ...SPEC.step, attempt: number } } });
 
 describe('recordName', () => {
-  it('is a DNS label of at most 63 characters, whatever the policy is called', () => {
-    fc.assert(
+  it('is a DNS label of at most 63 characters, whatever the policy is called', async () => {
+    await fc.assert(
       fc.property(fc.string({ maxLength: 253 }), fc.nat(), (policyName, number) => {
         expect(recordName(policyName, KEY, number)).toMatch(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/);
       }),

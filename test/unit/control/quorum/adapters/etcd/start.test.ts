@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { startObstacleOf } from '../../../../../../src/control/quorum/adapters/etcd/start.ts';
 
@@ -21,7 +21,7 @@ const startsEtcd = ({ etcd, sidecar, init }: Pod): boolean =>
 const shell = (script: string) => ({ command: ['/bin/sh'], args: ['-ec', script] });
 const mounted = (mountPath: string) => ({ volumeMounts: [{ name: 'scripts', mountPath }] });
 
-test('a program or image that is not known, anywhere in the pod, forbids an eviction', () => {
+test('a program or image that is not known, anywhere in the pod, forbids an eviction', async () => {
   const unknownName = fc.stringMatching(/^x[a-z-]{0,10}(etcd)?$/);
   const container = unknownName.chain((name) =>
     fc.constantFrom<object>(
@@ -34,7 +34,7 @@ test('a program or image that is not known, anywhere in the pod, forbids an evic
       shell(`mkdir $(${name})`),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('etcd', 'sidecar', 'init'), container, (place, fields) => {
       expect(startsEtcd({ [place]: fields })).toBe(false);
     }),

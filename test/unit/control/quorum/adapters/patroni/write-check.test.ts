@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { loginQuery } from '../../../../../../src/control/quorum/adapters/patroni/login-query.ts';
 import {
@@ -33,7 +33,7 @@ test.for(['N', 'S'])('after the letter %s, malformed messages end the login', as
     .tuple(fc.constantFrom(...Buffer.from('REZNS')), fc.nat(12), fc.nat(12))
     .map(([type, length, code]) => [type, 0, 0, 0, length, 0, 0, 0, code]);
   await fc.assert(
-    fc.asyncProperty(fc.array(message), async (messages) => {
+    fc.property(fc.array(message), async (messages) => {
       bytes = messages.flat();
       expect((await queryOnce(server, LOGIN, '', NEVER)).kind).not.toBe('value');
     }),

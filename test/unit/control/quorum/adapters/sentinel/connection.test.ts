@@ -2,7 +2,7 @@
 // What no real server sends, from a server on loopback.
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicatedGroup } from '../../../../../../src/control/quorum/adapters/replication.ts';
 import { createSentinelAdapter } from '../../../../../../src/control/quorum/adapters/sentinel/adapter.ts';
@@ -23,9 +23,9 @@ const scalar = fc.oneof(
 const flat = fc.oneof(scalar, fc.array(scalar).map(list));
 const anyReply = fc.oneof(flat, fc.array(flat).map(list));
 
-test('passes on exactly the complete replies, however they are split', () => {
+test('passes on exactly the complete replies, however they are split', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyReply), sizes, (replies, chunks) => {
       const filter = new ReplyFilter();
       filter.awaited = replies.length;
@@ -114,7 +114,7 @@ test('survives any damage to the replies', async () => {
     fc.boolean(),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(damage, { maxLength: 3 }), async (damages) => {
+    fc.property(fc.array(damage, { maxLength: 3 }), async (damages) => {
       const replies = repliesOf();
       for (const [at, from, length, inserted, isWhole] of damages) {
         const was = replies[at]!;

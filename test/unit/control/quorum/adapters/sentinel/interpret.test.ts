@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Recorded answers, changed into states that the lab did not produce.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type {
   Sentinel,
@@ -211,8 +211,8 @@ const remembering = (dead: readonly number[]) => {
 const electionRisk = ({ risks }: ReturnType<typeof interpret>) =>
   risks.find(({ setting }) => ['known-sentinel', 'quorum'].includes(setting));
 
-test('a failover is in doubt if any surviving Sentinel cannot win, and impossible if none can', () => {
-  fc.assert(
+test('a failover is in doubt if any surviving Sentinel cannot win, and impossible if none can', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(3), { minLength: 3, maxLength: 3 }), (dead) => {
       const probe = remembering(dead).probe();
       // db-0 is the primary, and the two votes that are left are a majority only of three.
@@ -258,14 +258,14 @@ test('a handover is lossless only if every server and Sentinel is known to be Va
   expect(safetyWith(({ silence }) => silence(2, 'server'))).toBe('manual');
 });
 
-test('whatever the operator fails to hear, the newest primary is never replaced', () => {
+test('whatever the operator fails to hear, the newest primary is never replaced', async () => {
   const frames = ['valkey-s2', 'redis-s3'].flatMap((name) => {
     const { frames: all, frameAt, seconds } = recording(name);
     const last = frameAt(seconds);
     const { authority } = interpret(last.answers, last);
     return all.map((frame) => ({ frame, newest: authority.kind === 'named' && authority.name }));
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(frames.length - 1), fc.subarray([0, 1, 2, 3, 4, 5]), (at, unheard) => {
       const { frame, newest } = frames[at]!;
       const answers = frame.answers.map((each, pod) => ({

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   isFence,
@@ -11,9 +11,9 @@ import {
   outlastsPod,
 } from '../../../../../../src/kubernetes/objects/stores/sentinel-layout.ts';
 
-test('a fence is in force, can be repeated, and holds the settings that it replaced', () => {
+test('a fence is in force, can be repeated, and holds the settings that it replaced', async () => {
   const limits = fc.record({ replicas: fc.nat(999_999), maxLagSeconds: fc.nat(20) });
-  fc.assert(
+  await fc.assert(
     fc.property(limits, (limit) => {
       const fenced = withFence(limit)!;
       expect([isFence(limit), isFence(fenced), fenced.maxLagSeconds > 0]).toEqual([

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { helloObstacleOf } from '../../../../../../src/control/quorum/adapters/sentinel/sidecars.ts';
 
@@ -27,7 +27,7 @@ const getsHello = ({ sentinel, sidecar, init, injected }: Pod): boolean => {
 
 const shell = (script: string) => ({ command: ['bash', '-c'], args: [script] });
 
-test('a program that is not known, and keeps running anywhere in the pod, forbids a hello', () => {
+test('a program that is not known, and keeps running anywhere in the pod, forbids a hello', async () => {
   const pod = fc
     .stringMatching(/^x[a-z-]{0,10}(exporter|proxy)?$/)
     .chain((name) =>
@@ -43,7 +43,7 @@ test('a program that is not known, and keeps running anywhere in the pod, forbid
         { sentinel: { lifecycle: { postStart: { exec: { command: [name] } } } } },
       ),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(pod, (each) => !getsHello(each)),
     { seed: 1 },
   );

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SpanWeights } from '../../../../../../src/ingestion/otlp/semantics/spans/span-weight.ts';
 
@@ -58,9 +58,9 @@ describe('SpanWeights', () => {
     expect(read(state)).toEqual([1, 1]);
   });
 
-  it('gives 1 / (1 - threshold) for any threshold', () => {
+  it('gives 1 / (1 - threshold) for any threshold', async () => {
     const threshold = fc.bigInt({ min: 0n, max: 2n ** 56n - 2n ** 37n });
-    fc.assert(
+    await fc.assert(
       fc.property(threshold, (value) => {
         const digits = value.toString(16).padStart(14, '0').replace(/0+$/, '') || '0';
         const exact = 2 ** 56 / Number(2n ** 56n - value);
@@ -70,10 +70,10 @@ describe('SpanWeights', () => {
     );
   });
 
-  it('reads any bytes without an error and gives a finite weight', () => {
+  it('reads any bytes without an error and gives a finite weight', async () => {
     const weights = new SpanWeights();
     const text = fc.stringMatching(/^[ot=h:;rv,c0f8 ]{0,40}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(text, (state) => {
         const bytes = new TextEncoder().encode(state);
         const weight = weights.read(bytes, 0, bytes.length);
