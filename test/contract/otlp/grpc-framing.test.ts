@@ -234,9 +234,18 @@ describe('GrpcServer', () => {
     const headers = http2Frame(1, 4, 1, Buffer.from([0x83, 0x87, 0x84, 0x41, 1, 0x78]));
     const goaway = http2Frame(7, 0, 0, Buffer.alloc(8));
     const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
-    socket.write(Buffer.concat([preface, settings, headers, goaway, Buffer.alloc(100, 255)]));
+    const call = Buffer.concat([preface, settings, headers]);
+    const rest = Buffer.concat([goaway, Buffer.alloc(100, 255)]);
+    socket.write(call);
     await until(() => rig.counters().refused.badContentType === 1);
+    socket.write(rest);
     await until(() => rig.counters().grpcSessions === 0);
+    // In one read, the connection may end before the call is seen.
+    const hasty = connectSocket(rig.grpcPort, '127.0.0.1');
+    onEnd(() => hasty.destroy());
+    hasty.on('error', () => {}).resume();
+    hasty.write(Buffer.concat([call, rest]));
+    await until(() => hasty.destroyed && rig.counters().grpcSessions === 0);
   });
 
   mistake(6, 'finishes open calls when it stops, sends GOAWAY and takes no new ones', async () => {

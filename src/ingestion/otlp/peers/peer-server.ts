@@ -17,6 +17,7 @@ import type { Reader, Reservation } from '../server/budget.ts';
 import type { ExportJob, ReceiverAnswer } from '../server/port-messages.ts';
 import { isRefused, type ReceiverContext } from '../server/receiver-context.ts';
 import type { Refused } from '../server/rpc-status.ts';
+import { askToStopSending } from '../server/stop-sending.ts';
 import type { PeerCounters } from './peer-counters.ts';
 import { fingerprintOf, type PeerKeys, presharedKey } from './peer-keys.ts';
 import type { PeerEndpoint } from './peer-messages.ts';
@@ -211,8 +212,7 @@ export class PeerServer {
   #refuse(stream: ServerHttp2Stream, refused: Refused): void {
     this.#options.context.countRefusal(refused.reason);
     reply(stream, answerOf(refused));
-    // Tells the peer to stop sending; without an error, so that it reads the answer.
-    stream.close(constants.NGHTTP2_NO_ERROR);
+    askToStopSending(stream);
   }
 }
 

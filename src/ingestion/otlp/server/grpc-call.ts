@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { ACCEPTED_ENCODINGS, isAcceptedEncoding } from '../decode/decompress.ts';
@@ -17,6 +17,7 @@ import { isExportTarget } from './http-export.ts';
 import { takeHttp2Export } from './http2-export.ts';
 import { isRefused, type ReceiverContext } from './receiver-context.ts';
 import { CODE, cut, encodeStatus, type Refused } from './rpc-status.ts';
+import { askToStopSending } from './stop-sending.ts';
 
 const PATHS: Readonly<Record<string, SignalKind>> = {
   '/opentelemetry.proto.collector.trace.v1.TraceService/Export': 'traces',
@@ -151,7 +152,7 @@ export class GrpcCall implements Reader {
     if (status !== 0) {
       this.#finish();
       stream.respond({ ':status': status }, TRAILERS_ONLY);
-      stream.close(constants.NGHTTP2_NO_ERROR);
+      askToStopSending(stream);
       return;
     }
     const refused = this.#identify(headers) ?? this.#readHeaders(headers);
@@ -341,8 +342,7 @@ export class GrpcCall implements Reader {
       headers.push('grpc-status-details-bin', details.replace(/=+$/, ''));
     }
     stream.respond(headers, TRAILERS_ONLY);
-    // Tells the client to stop sending; without an error, so that it reads the trailers.
-    stream.close(constants.NGHTTP2_NO_ERROR);
+    askToStopSending(stream);
   }
 
   /** The client went away, or the stream broke. */

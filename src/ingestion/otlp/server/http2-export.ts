@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { PeerSocket } from '../trust/sender-gate.ts';
 import { type HttpAnswer, refusalOf } from './http-answer.ts';
 import { type HttpExchange, takeExport } from './http-export.ts';
 import type { ReceiverContext } from './receiver-context.ts';
 import type { Refused } from './rpc-status.ts';
+import { askToStopSending } from './stop-sending.ts';
 
 /**
  * Takes a request of OTLP/HTTP in that came by HTTP/2: clients change to it when TLS offers both, and
@@ -41,8 +42,7 @@ export const takeHttp2Export = (
     refuse: (refused: Refused) => {
       context.countRefusal(refused.reason);
       answer(refusalOf(refused, headers));
-      // Tells the client to stop sending; without an error, so that it reads the answer.
-      stream.resume().close(constants.NGHTTP2_NO_ERROR);
+      askToStopSending(stream.resume());
     },
   };
   takeExport(context, exchange);
