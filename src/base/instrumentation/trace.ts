@@ -55,14 +55,16 @@ export const createTracer = async (endpoint: string, identity: string): Promise<
     { OTLPTraceExporter },
     { resourceFromAttributes },
     { batchSettings, providerSettings },
+    { credentialsFor },
   ] = await Promise.all([
     import('@opentelemetry/api'),
     import('@opentelemetry/sdk-trace'),
     import('@opentelemetry/exporter-trace-otlp-grpc'),
     import('@opentelemetry/resources'),
     import('./trace-settings.ts'),
+    import('./trace-credentials.ts'),
   ]);
-  const exporter = new OTLPTraceExporter({ url: endpoint });
+  const exporter = new OTLPTraceExporter({ url: endpoint, ...credentialsFor(endpoint) });
   const provider = new TracerProvider({
     ...providerSettings(),
     resource: resourceFromAttributes({

@@ -120,7 +120,7 @@ describe('OtlpPort with TLS', () => {
       const { ca, cert, key } = client;
       const proof = credentials.createSsl(ca, key, cert);
       await exportOnce(
-        new GrpcMetrics({ url: `https://127.0.0.1:${rig.httpPort}`, credentials: proof }),
+        new GrpcMetrics({ url: `https://localhost:${rig.httpPort}`, credentials: proof }),
       );
       const url = `https://127.0.0.1:${rig.grpcPort}/v1/metrics`;
       await exportOnce(new ProtoMetrics({ url, httpAgentOptions: { ca, cert, key } }));

@@ -220,7 +220,7 @@ describe('the receiver with client certificates', () => {
     const { rig } = await start(true);
     await exportOnce(
       new GrpcMetrics({
-        url: `https://127.0.0.1:${rig.grpcPort}`,
+        url: `https://localhost:${rig.grpcPort}`,
         credentials: credentials.createSsl(await ca(), client.key, client.cert),
       }),
     );

@@ -13,3 +13,16 @@ export const trustOf = <Bundle>(
   ca: ca ?? [...new Set([...read('system'), ...read('default')])],
   allowPartialTrustChain: true,
 });
+
+/**
+ * Returns the TLS options with which Node expects a name in the server's certificate. The name may be an IP address,
+ * which TLS does not send and Node refuses as `servername`.
+ * @param check `checkServerIdentity` of `node:tls`
+ */
+export const expectingName = <Certificate>(
+  name: string,
+  check: (name: string, certificate: Certificate) => Error | undefined,
+) =>
+  /^[\d.]+$|:/.test(name)
+    ? { checkServerIdentity: (_: string, certificate: Certificate) => check(name, certificate) }
+    : { servername: name };

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Opens connections to a server, directly or through a proxy, and trusts the certificates that client-go trusts. */
-import { isIP } from 'node:net';
 import {
   type ConnectionOptions,
   checkServerIdentity,
@@ -8,7 +7,7 @@ import {
   getCACertificates,
 } from 'node:tls';
 import { Agent, type Dispatcher, ProxyAgent, Socks5ProxyAgent } from 'undici';
-import { trustOf } from '../../../base/domain/runtime/tls-trust.ts';
+import { expectingName, trustOf } from '../../../base/domain/runtime/tls-trust.ts';
 
 /** TLS material as Node's `tls.connect` takes it. */
 export interface TlsMaterial {
@@ -41,11 +40,8 @@ const contextOf = ({ ca, cert, key, rejectUnauthorized = true }: TlsMaterial) =>
 };
 
 /** An IP address may be the name to check, but TLS cannot send it as one. */
-const nameOf = ({ servername }: TlsMaterial): ConnectionOptions => {
-  if (servername === undefined) return {};
-  if (isIP(servername) === 0) return { servername };
-  return { checkServerIdentity: (_, peer) => checkServerIdentity(servername, peer) };
-};
+const nameOf = ({ servername }: TlsMaterial): ConnectionOptions =>
+  servername === undefined ? {} : expectingName(servername, checkServerIdentity);
 
 /** @throws Error when the client certificate cannot be used */
 export function buildDispatcher(route: Route, tls: TlsMaterial, connections: number): Dispatcher {

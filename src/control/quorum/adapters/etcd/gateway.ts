@@ -3,6 +3,7 @@
 // alike, and only a refused connection proves that nothing was sent.
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
+import { checkServerIdentity } from 'node:tls';
 import { z } from 'zod';
 import type {
   Answer,
@@ -10,6 +11,7 @@ import type {
   MemberAddress,
 } from '../../../../base/domain/evidence/quorum.ts';
 import { parseJson } from '../../../../base/domain/runtime/json.ts';
+import { expectingName } from '../../../../base/domain/runtime/tls-trust.ts';
 import { redact } from '../../../../base/domain/text/redact.ts';
 
 const MAX_ANSWER_BYTES = 256 * 1024;
@@ -85,7 +87,7 @@ export class EtcdGateway {
       protocol: this.#agent instanceof TlsAgent ? 'https:' : 'http:',
       host: at.host,
       port: at.port,
-      servername: at.serverName,
+      ...expectingName(at.serverName, checkServerIdentity),
       method: call.body === undefined ? 'GET' : 'POST',
       path: call.path,
       headers: {

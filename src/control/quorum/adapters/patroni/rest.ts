@@ -2,6 +2,7 @@
 // Requests to Patroni's REST API. Each uses a new connection, so a failure to connect proves that nothing was sent.
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
+import { checkServerIdentity } from 'node:tls';
 import type {
   Answer,
   ChangeOutcome,
@@ -9,6 +10,7 @@ import type {
   MemberAddress,
 } from '../../../../base/domain/evidence/quorum.ts';
 import { parseJson } from '../../../../base/domain/runtime/json.ts';
+import { expectingName } from '../../../../base/domain/runtime/tls-trust.ts';
 
 const MAX_ANSWER_BYTES = 256 * 1024;
 const MAX_REQUEST_MS = 5_000;
@@ -162,7 +164,7 @@ export class RestApi {
       protocol: isTls ? 'https:' : 'http:',
       host: at.host,
       port: at.port,
-      servername: at.serverName,
+      ...expectingName(at.serverName, checkServerIdentity),
       method: body === undefined ? 'GET' : 'POST',
       path,
       ...(login && { auth: `${login.user}:${login.password}` }),

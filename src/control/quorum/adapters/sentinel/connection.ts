@@ -3,9 +3,15 @@
 // request look alike. Nothing that the other side sends is ever quoted, so no reason can contain a password.
 import { connect, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
+import {
+  checkServerIdentity,
+  connect as connectTls,
+  createSecureContext,
+  type SecureContext,
+} from 'node:tls';
 import type { Redis, RedisOptions } from 'ioredis';
 import type { GroupAccess, MemberAddress } from '../../../../base/domain/evidence/quorum.ts';
+import { expectingName } from '../../../../base/domain/runtime/tls-trust.ts';
 import { ReplyFilter } from './reply-filter.ts';
 
 /** Why there is no answer. `dropped`: the connection was ended, as in a failover or where TLS is required. `full`: `maxclients` is reached. */
@@ -82,7 +88,7 @@ const open = ({ host, port, serverName }: MemberAddress, tls: GroupAccess['tls']
   return connectTls({
     host,
     port,
-    servername: serverName,
+    ...expectingName(serverName, checkServerIdentity),
     secureContext,
     rejectUnauthorized: true,
   });
