@@ -6,8 +6,8 @@ import { getHeapStatistics } from 'node:v8';
 export class TooLarge extends Error {}
 
 const MIB = 2 ** 20;
-/** The part of the heap that only new objects can use. */
-const YOUNG_BYTES = 192 * MIB;
+/** The part of the heap that only new objects can use: three semi-spaces, of at most 32 MiB in Node 26. */
+const YOUNG_BYTES = 96 * MIB;
 /** Measured on pods, while a whole document is parsed. */
 const BYTES_PER_YAML_VALUE = 450;
 /** The evaluation needs the rest. */
