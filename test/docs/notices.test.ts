@@ -10,14 +10,6 @@ const blocks = ['docs/howto/get-notifications.md', 'docs/reference/notifications
 );
 
 describe('the pages about notifications', () => {
-  it('name every released field of the webhook', () => {
-    const page = textOf('docs/reference/notifications.md');
-    const released = textOf('test/fixtures/released/interfaces/json.txt');
-    const fields = new Set(released.match(/(?<=^webhook \$\.(?:questions\[\]\.)?)\w+/gm));
-    // Only Alertmanager gets `alerts`.
-    expect([...fields].filter((field) => !page.includes(`\`${field}\``))).toEqual(['alerts']);
-  });
-
   it('list every kind of problem', () => {
     const page = textOf('docs/reference/notifications.md');
     expect(problemKinds.filter((kind) => !page.includes(`\`${kind}\``))).toEqual([]);

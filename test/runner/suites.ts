@@ -27,7 +27,6 @@ export const PLACES: Readonly<Record<'test' | 'test-loop', readonly string[]>> =
     'contract/detectors.',
     'contract/safety/guards.',
     'contract/safety/invariants.',
-    'contract/released/interfaces.',
     'contract/released/objects.',
     // The way in for telemetry.
     'contract/otlp/sdk-exporters.',
