@@ -8,7 +8,6 @@ import { chartRbac } from './chart-rbac.ts';
 import { chartReadme } from './chart-readme.ts';
 import { chartRecommendedPolicy } from './chart-recommended-policy.ts';
 import { cliCollector } from './cli-collector.ts';
-import { cliRecommendedChanges } from './cli-recommended-changes.ts';
 import { crds } from './crds.ts';
 import type { Generator } from './generator.ts';
 import { kubernetesFields } from './kubernetes-fields.ts';
@@ -37,7 +36,6 @@ export const generators = [
   chartReadme,
   chartRecommendedPolicy,
   cliCollector,
-  cliRecommendedChanges,
   crds,
   kubernetesFields,
   manifestCrds,

@@ -2,7 +2,7 @@
 import type { Plugin } from 'esbuild';
 import { bundledFile } from '../../src/cli/demo/bundled-files.ts';
 import { filesOf, SCENES } from '../../src/cli/demo/scenes.ts';
-import { RECOMMENDED_EXAMPLE } from '../../src/cli/doctor/recommended-changes.ts';
+import { RECOMMENDED_EXAMPLE } from '../../src/cli/watch/policies.ts';
 
 export const BUNDLED = [...SCENES.flatMap(filesOf), RECOMMENDED_EXAMPLE];
 

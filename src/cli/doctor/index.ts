@@ -26,11 +26,9 @@ import { queries } from './queries.ts';
 import { quorumOptions } from './quorum-options.ts';
 import { quorumSetup } from './quorum-setup.ts';
 import { raisedLimits } from './raised-limits.ts';
-import { recommended } from './recommended.ts';
 import { reverts } from './reverts.ts';
 import { runbooks } from './runbooks.ts';
 import { shards } from './shards.ts';
-import { stores } from './stores.ts';
 import { surge } from './surge.ts';
 import { targets } from './targets.ts';
 import { telemetry } from './telemetry.ts';
@@ -70,8 +68,6 @@ export const checks: readonly Check[] = [
   databases,
   quorumSetup,
   quorumOptions,
-  stores,
-  recommended,
   leftoverScaling,
   gitops,
   unlistedRepositories,

@@ -8,9 +8,6 @@ import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { installationOf } from './installation.ts';
 import { allPolicies } from './policies.ts';
-import { RECOMMENDED_EXAMPLE, RECOMMENDED_VERSION } from './recommended-changes.ts';
-
-const NEWEST = `recommendedPolicy.version=${RECOMMENDED_VERSION}`;
 
 /** Returns whether the next step for a policy is `offerFixes`, which also grants the permissions for its fixes. */
 export const awaitsOfferFixes = (policy: KubeObject): boolean =>
@@ -25,7 +22,7 @@ const stepFor = (policy: KubeObject, areRevertsEnabled: boolean) => {
   if (awaitsOfferFixes(policy))
     return {
       why: 'the recommended policy is a dry run. To grant the permissions for fixes and be offered each for your approval',
-      values: `offerFixes=true,${NEWEST}`,
+      values: 'offerFixes=true',
     };
   const hasRevertStep = listAt(policy, 'spec', 'actions').some((each) => at(each, UNDO_OF.Objects));
   if (mode === 'Observe' || !hasRevertStep || areRevertsEnabled) return undefined;
@@ -39,7 +36,8 @@ const stepFor = (policy: KubeObject, areRevertsEnabled: boolean) => {
 export const nextStep: Check = async (context) => {
   const { policies, missing } = await allPolicies(context);
   if (policies.length === 0 && missing === undefined) {
-    const says = `next step: nothing is watched without a policy. For a dry run, set recommendedPolicy.enabled=true,${NEWEST} in the chart, or apply ${RECOMMENDED_EXAMPLE}`;
+    const says =
+      'next step: nothing is watched without a policy. For a dry run, set recommendedPolicy.enabled=true in the chart, or apply examples/policies/recommended.yaml';
     return [{ state: 'warning', says }];
   }
   const policy = policies.find(isRenderedByChart);

@@ -3,7 +3,6 @@
 import { Document, isMap, isScalar, visit } from 'yaml';
 import { RECOMMENDED_WAIVERS } from '../../base/domain/reasons/approval.ts';
 import { TRUSTED_NAMESPACES } from '../../ingestion/prometheus/settings.ts';
-import { RECOMMENDED_VERSION } from '../doctor/recommended-changes.ts';
 import type { Choices } from './choices.ts';
 
 export interface Installation extends Choices {
@@ -47,7 +46,6 @@ const rowsOf = (chosen: Installation): readonly Row[] => {
     ['image', image],
     ['watchNamespaces', namespace && [namespace]],
     ['recommendedPolicy.enabled', true, 'Watches every workload for the usual faults.'],
-    ['recommendedPolicy.version', RECOMMENDED_VERSION],
     ['recommendedPolicy.mode', offersFixes ? 'Approve' : 'DryRun'],
     [
       'recommendedPolicy.waive',

@@ -5,9 +5,10 @@ import { healingPolicySpecSchema, registered } from '../../control/registered.ts
 import type { Manifest } from '../../offline/backtest/replay.ts';
 import { manifestsOf } from '../backtest/question.ts';
 import { bundledFile } from '../demo/bundled-files.ts';
-import { RECOMMENDED_EXAMPLE } from '../doctor/recommended-changes.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
+
+export const RECOMMENDED_EXAMPLE = 'examples/policies/recommended.yaml';
 
 const recommended = async (namespace: string | undefined): Promise<Manifest> => {
   const { apiVersion, kind, metadata, spec } = parse(

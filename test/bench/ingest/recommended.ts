@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { detectorOf, storedPolicySpecSchema } from '../../../src/api/healing-policy.ts';
 import { UNAVAILABLE } from '../../../src/base/domain/evidence/outage.ts';
-import { RECOMMENDED_EXAMPLE } from '../../../src/cli/doctor/recommended-changes.ts';
+import { RECOMMENDED_EXAMPLE } from '../../../src/cli/watch/policies.ts';
 
 export type Trigger = ReturnType<typeof detectorOf>;
 
-/** The triggers of the newest recommended policy that read telemetry. */
+/** The triggers of the recommended policy that read telemetry. */
 export const recommendedTriggers = (): readonly Trigger[] => {
   const { spec } = parse(
     readFileSync(join(import.meta.dirname, '../../..', RECOMMENDED_EXAMPLE), 'utf8'),

@@ -13,10 +13,12 @@ import type { ApiRequest } from '../../../src/kubernetes/client/transport/transp
 import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { type Canned, CannedTransport, type Refusal, say } from './canned-cluster.ts';
 
-const specOf = (version: number) => {
-  const file = `../../../charts/homeostat/files/recommended-policy-v${version}.yaml`;
-  return healingPolicySpecSchema.parse(parse(readFileSync(new URL(file, import.meta.url), 'utf8')));
-};
+const RECOMMENDED = healingPolicySpecSchema.parse(
+  parse(
+    readFileSync(new URL('../../../examples/policies/recommended.yaml', import.meta.url), 'utf8'),
+  ),
+);
+const WITHOUT_REVERT = { ...RECOMMENDED, actions: [{ name: 'restart', restart: {} }] };
 const COPY = { name: 'recommended', namespace: 'shop' };
 const OF_CHART = {
   name: 'ops-recommended',
@@ -42,15 +44,15 @@ const findings = async (
 };
 
 it.each([
-  [1, [], []],
-  [2, [], ['fine']],
-  [2, ['--revert-secret=homeostat-revert'], ['problem']],
+  [[], [], WITHOUT_REVERT],
+  [[], ['fine'], RECOMMENDED],
+  [['--revert-secret=homeostat-revert'], ['problem'], RECOMMENDED],
 ])(
-  'says of reverts with version %i, the flags %j and no admission policy: %j',
-  async (version, args, states) => {
+  'says of reverts with the flags %j and no admission policy: %j (%#)',
+  async (args, states, spec) => {
     const metadata = { ...OF_CHART, namespace: 'homeostat-system' };
     const cluster = new CannedTransport([
-      { in: 'healingpolicies', object: { metadata: COPY, spec: specOf(version) } },
+      { in: 'healingpolicies', object: { metadata: COPY, spec } },
       { in: 'pods', object: { metadata, spec: { containers: [{ args }] } } },
     ]);
     const all: Finding[] = JSON.parse((await say(cluster, ['doctor', '-ojson'])).out);
@@ -84,7 +86,7 @@ it.each([
     permissionPolicies(admissionPlace('homeostat-system', 'homeostat')),
   );
   const cluster = new CannedTransport([
-    { in: 'healingpolicies', object: { metadata: COPY, spec: specOf(2) } },
+    { in: 'healingpolicies', object: { metadata: COPY, spec: RECOMMENDED } },
     {
       in: 'pods',
       object: {
@@ -102,54 +104,6 @@ it.each([
   ]);
   const all: Finding[] = JSON.parse((await say(cluster, ['doctor', '-ojson'])).out);
   expect(all.filter(({ says }) => says.startsWith('reverts'))).toMatchObject([{ state }]);
-});
-
-it('names every field that version 4 of the recommended policy adds to a step', async () => {
-  const [found] = await findings('version 4', { metadata: OF_CHART, spec: specOf(1) });
-  expect(found).toMatchObject({
-    state: 'warning',
-    mend: [expect.stringMatching(/ops .*-n infra .*version=4$/)],
-  });
-  const keysOf = (version: number) =>
-    new Set(JSON.stringify(specOf(version).actions).match(/\w+(?=":)/g));
-  const added = [...keysOf(4)].filter((key) => !keysOf(1).has(key));
-  expect(added).toContain('stateful');
-  for (const key of added) expect(found?.says).toContain(key);
-});
-
-it.each([
-  [1, COPY, specOf(1)],
-  [1, OF_CHART, specOf(2)],
-  [0, OF_CHART, specOf(4)],
-  [0, { ...COPY, name: 'own' }, specOf(1)],
-  [
-    0,
-    COPY,
-    {
-      ...specOf(4),
-      actions: [
-        {
-          name: 'restart',
-          restart: {
-            ...Object(specOf(4).actions[1]).restart,
-            stateful: 'Allow',
-            argoRollouts: 'RequireApproval',
-          },
-        },
-      ],
-    },
-  ],
-])('has %i findings about version 4 for %j', async (count, metadata, spec) => {
-  expect(await findings('version 4', { metadata, spec })).toHaveLength(count);
-});
-
-it('names the stores that a policy restarts, with a patch for its step', async () => {
-  const conditions = [{ type: 'StateProtected', status: 'False', message: 'StatefulSet db' }];
-  expect(
-    await findings('StatefulSet db', { metadata: COPY, spec: specOf(1), status: { conditions } }),
-  ).toMatchObject([
-    { state: 'warning', mend: [expect.stringContaining('/spec/actions/1/restart/stateful')] },
-  ]);
 });
 
 it.each([
@@ -184,16 +138,16 @@ it('says which triggers and permissions a `raiseLimit` step lacks', async () => 
 });
 
 it.each([
-  ['DryRun', 1, OF_CHART, ['offerFixes=true,recommendedPolicy.version=4']],
-  ['Approve', 4, OF_CHART, ['revert.enabled=true,rbac.rollback=true']],
-  ['Auto', 4, OF_CHART, ['revert.enabled=true']],
-  ['Auto', 1, OF_CHART, []],
-  ['Observe', 4, OF_CHART, []],
-  ['DryRun', 4, COPY, []],
+  ['DryRun', RECOMMENDED, OF_CHART, ['offerFixes=true']],
+  ['Approve', RECOMMENDED, OF_CHART, ['revert.enabled=true,rbac.rollback=true']],
+  ['Auto', RECOMMENDED, OF_CHART, ['revert.enabled=true']],
+  ['Auto', WITHOUT_REVERT, OF_CHART, []],
+  ['Observe', RECOMMENDED, OF_CHART, []],
+  ['DryRun', RECOMMENDED, COPY, []],
 ])(
-  'gives a next step that makes nothing automatic: %s, version %i (%#)',
-  async (mode, version, metadata, values) => {
-    const found = await findings('next step', { metadata, spec: { ...specOf(version), mode } });
+  'gives a next step that makes nothing automatic: %s (%#)',
+  async (mode, spec, metadata, values) => {
+    const found = await findings('next step', { metadata, spec: { ...spec, mode } });
     expect(found.flatMap(({ mend }) => mend)).toEqual(
       values.map(
         (each) => `helm upgrade ops charts/homeostat -n infra --reuse-values --set ${each}`,
@@ -224,7 +178,7 @@ it('goes by the newest pod while an upgrade rolls out', async () => {
       object: { metadata: { ...OF_CHART, ...own }, spec: { containers: [{ args }] } },
     };
   });
-  const policy = { metadata: OF_CHART, spec: { ...specOf(4), mode: 'Approve' } };
+  const policy = { metadata: OF_CHART, spec: { ...RECOMMENDED, mode: 'Approve' } };
   const asksForReverts = async (count: number) => {
     const cluster = new CannedTransport([
       { in: 'healingpolicies', object: policy },
@@ -281,7 +235,7 @@ it.each([
   'advises `rbac.rollback` only where `offerFixes` is not the next step (%#)',
   async (metadata, mode, message, advises) => {
     const status = { conditions: [{ type: 'PermittedToAct', status: 'False', message }] };
-    const found = await findings('may not', { metadata, spec: { ...specOf(4), mode }, status });
+    const found = await findings('may not', { metadata, spec: { ...RECOMMENDED, mode }, status });
     expect(found.map(({ says }) => says.includes('rbac.rollback'))).toEqual(advises);
   },
 );

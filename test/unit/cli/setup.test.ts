@@ -136,7 +136,7 @@ it('writes a dry run with the recommended settings, and grants nothing unasked',
   });
   expect(values).toEqual({
     image: { repository: 'registry.example:5000/team/homeostat', tag: '1.10' },
-    recommendedPolicy: { enabled: true, version: 4, mode: 'DryRun', waive: RECOMMENDED_WAIVERS },
+    recommendedPolicy: { enabled: true, mode: 'DryRun', waive: RECOMMENDED_WAIVERS },
     offerFixes: false,
     readPodLogs: false,
     quoteCrashLogs: false,
