@@ -5,7 +5,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { connect } from '../../src/cli/cluster.ts';
 import { kinds } from '../../src/cli/doctor/kinds.ts';
-import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
+import { RECOMMENDED_POLICY } from '../../tools/generate/recommended-policy.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { CHART, mustHelm, NAMESPACE, releasedChart } from './helm.ts';
@@ -87,6 +87,6 @@ it('gets all fields of version 4 in the upgrade that also brings their CRDs', as
   expect(await crdFindings()).toMatchObject([{ state: 'problem' }, { state: 'problem' }]);
   await upgrade('recommendedPolicy.version=4');
   expect(await crdFindings()).toMatchObject([{ state: 'fine' }]);
-  const { actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
+  const { actions } = parse(readFileSync(RECOMMENDED_POLICY.path, 'utf8')).spec;
   expect(await policies()).toMatchObject([{ spec: { mode: 'Approve', actions } }]);
 });

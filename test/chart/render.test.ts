@@ -166,7 +166,7 @@ describe('the chart', () => {
   it.each([
     [2, 'recommended.yaml'],
     [3, 'recommended-v3.yaml'],
-    [4, 'recommended-v4.yaml'],
+    [4, 'recommended.yaml'],
   ])('has version %i of the policy, as a plain object, only when asked', async (version, file) => {
     const example = join(CHART, '../../examples/policies', file);
     const { spec } = parse(await readFile(example, 'utf8'));

@@ -7,7 +7,7 @@ import { customResourceDefinition } from '../../src/api/crd.ts';
 import { valuesText } from '../../src/cli/setup/values.ts';
 import { TRUSTED_NAMESPACES } from '../../src/ingestion/prometheus/settings.ts';
 import { chartValues } from '../../tools/generate/chart-readme.ts';
-import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
+import { RECOMMENDED_POLICY } from '../../tools/generate/recommended-policy.ts';
 import { registeredKinds } from '../../tools/generate/registered.ts';
 import { fieldRows } from '../../tools/generate/schema-rows.ts';
 import { codeBlocks, textOf } from './markdown.ts';
@@ -69,7 +69,7 @@ describe.each(['HealingPolicy', 'ClusterHealingPolicy', 'InvariantSpec'])('%s', 
 });
 
 it("has the recommended policy's fields as the core of a policy, and few others", () => {
-  const used = pathsIn(parse(textOf(NEWEST_POLICY.source)).spec, 'spec');
+  const used = pathsIn(parse(textOf(RECOMMENDED_POLICY.source)).spec, 'spec');
   expect(outside(used, POLICY_CORE)).toEqual([]);
   expect(outside(POLICY_CORE, used)).toEqual([
     'spec.targets[].resourceName',

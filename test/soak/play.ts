@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import type { ApiRequest } from '../../src/base/domain/cluster/cluster.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
 import type { Tape } from '../../src/offline/backtest/tape.ts';
-import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
+import { RECOMMENDED_POLICY } from '../../tools/generate/recommended-policy.ts';
 import { installAdmission, installRevert, installWaivers, say } from '../model/people.ts';
 import { runProbes } from './backends/probes.ts';
 import { resizeRefusalOf } from './cluster/admission.ts';
@@ -38,7 +38,7 @@ import { CONFIG_MAPS } from './world/manifests.ts';
 import { Traffic } from './world/traffic.ts';
 import { type Pod, World } from './world/world.ts';
 
-const RECOMMENDED = parse(readFileSync(NEWEST_POLICY.path, 'utf8'));
+const RECOMMENDED = parse(readFileSync(RECOMMENDED_POLICY.path, 'utf8'));
 
 /** Commits follow each other faster than `startupGrace` would end. */
 const UNDER_GIT = { git: 'Suspend', startupGrace: undefined };

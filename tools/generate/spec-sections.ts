@@ -14,11 +14,11 @@ interface Introduction {
 const INTRODUCTIONS: Readonly<Record<string, Introduction>> = {
   HealingPolicy: {
     example: 'examples/policies/starter.yaml',
-    next: '[Write a policy](../../howto/write-a-policy.md) shows how to try one. The [recommended policy](../../../examples/policies/recommended-v4.yaml) uses only the core fields, triggers and actions.',
+    next: '[Write a policy](../../howto/write-a-policy.md) shows how to try one. The [recommended policy](../../../examples/policies/recommended.yaml) uses only the core fields, triggers and actions.',
   },
   ClusterHealingPolicy: {
     example: 'examples/policies/many-namespaces.yaml',
-    next: 'The chart installs the [recommended policy](../../../examples/policies/recommended-v4.yaml) as this kind. Besides the fields below, it has the [core fields, triggers and actions](healingpolicy.md#core-fields) of a HealingPolicy.',
+    next: 'The chart installs the [recommended policy](../../../examples/policies/recommended.yaml) as this kind. Besides the fields below, it has the [core fields, triggers and actions](healingpolicy.md#core-fields) of a HealingPolicy.',
   },
   InvariantSpec: {
     example: 'examples/invariants/enough-replicas.yaml',

@@ -28,7 +28,7 @@ runbooks:
   namespaces: []
 recommendedPolicy:
   enabled: false
-  version: 1
+  version: 4
   mode: DryRun
   stepModes: {}
   waive: []

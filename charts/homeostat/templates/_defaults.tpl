@@ -20,15 +20,13 @@
 {{- include "homeostat.fill" (list $values $defaults) -}}
 {{- if $values.offerFixes -}}
 {{- $policy := $values.recommendedPolicy -}}
-{{- $_ = mergeOverwrite $policy (dict "enabled" true "version" (max 2 $policy.version) "mode" (ternary "Approve" $policy.mode (eq $policy.mode "DryRun"))) -}}
+{{- $_ = mergeOverwrite $policy (dict "enabled" true "mode" (ternary "Approve" $policy.mode (eq $policy.mode "DryRun"))) -}}
 {{- $_ = mergeOverwrite $values.rbac (dict "rollback" true "configMaps" true) -}}
 {{- $_ = set $values.revert "enabled" true -}}
-{{- if ge (int $policy.version) 3 -}}
 {{- $_ = set $values.rbac "nodeMetrics" true -}}
 {{- end -}}
-{{- end -}}
 {{- /* Whoever may write pod templates can already mount any ConfigMap, so this read gives away nothing more. */ -}}
-{{- if and $values.rbac.rollback (ge (int $values.recommendedPolicy.version) 3) -}}
+{{- if $values.rbac.rollback -}}
 {{- $_ = set $values.rbac "configMaps" true -}}
 {{- end -}}
 {{- /* `--set` makes numbers of `{0,1}`, and one empty name of `{}`. */ -}}

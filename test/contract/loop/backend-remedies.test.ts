@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
-import { NEWEST_POLICY } from '../../../tools/generate/newest-policy.ts';
+import { RECOMMENDED_POLICY } from '../../../tools/generate/recommended-policy.ts';
 import { say } from '../../model/people.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { backendStage } from './backend-stage.ts';
 
 const NO_SLOTS = 'FATAL: sorry, too many clients already';
-const { targets, triggers, actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
+const { targets, triggers, actions } = parse(readFileSync(RECOMMENDED_POLICY.path, 'utf8')).spec;
 
 const recommended = async (options: Json = {}) => {
   const own = await backendStage({ ...options, policy: { targets, triggers, actions } });

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { PROTECTED } from '../../../src/base/domain/cluster/marks.ts';
 import type { LogRequest } from '../../../src/base/domain/diagnosis/clue.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
-import { NEWEST_POLICY } from '../../../tools/generate/newest-policy.ts';
+import { RECOMMENDED_POLICY } from '../../../tools/generate/recommended-policy.ts';
 import { say } from '../../model/people.ts';
 import { type Json, ownedBy, timestamp } from '../../soak/cluster/objects.ts';
 import { helmApply } from '../../soak/world/chart.ts';
@@ -24,8 +24,8 @@ const stepsOf = (path: string): Json[] =>
     .map((step: Json) =>
       step.revert ? { ...step, revert: { ...step.revert, healthyFor: '20s' } } : step,
     );
-const NEWEST = stepsOf(NEWEST_POLICY.path);
-const VERSION_3 = stepsOf(NEWEST_POLICY.path.replace(/v\d+\.yaml$/, 'v3.yaml'));
+const NEWEST = stepsOf(RECOMMENDED_POLICY.path);
+const VERSION_3 = stepsOf(RECOMMENDED_POLICY.path.replace(/v\d+\.yaml$/, 'v3.yaml'));
 const only = (action: string, steps = NEWEST) => steps.filter((step) => step[action]);
 
 /** A web server and a worker with one image and one claim, and without probes. */

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { restartRemedy } from '../../../src/control/healing/actions/restart-workload/remedy.ts';
 import { observedPod } from '../../../src/kubernetes/objects/pod-facts.ts';
-import { NEWEST_POLICY } from '../../../tools/generate/newest-policy.ts';
+import { RECOMMENDED_POLICY } from '../../../tools/generate/recommended-policy.ts';
 import { ofLength } from '../../length.ts';
 import { say } from '../../model/people.ts';
 import { lostMemberEpisode } from '../../soak/backends/draw.ts';
@@ -14,7 +14,7 @@ import type { Json } from '../../soak/cluster/objects.ts';
 import { play } from '../../soak/play.ts';
 import { backendStage } from './backend-stage.ts';
 
-const { targets, triggers, actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
+const { targets, triggers, actions } = parse(readFileSync(RECOMMENDED_POLICY.path, 'utf8')).spec;
 const ROLL_ALL = { name: 'roll', triggers: ['errors'], restartWorkload: {} };
 const RESTART_ONE = { name: 'one', triggers: ['errors'], restart: {} };
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { RESTART_CHECKS } from '../../../src/base/domain/diagnosis/cause.ts';
-import { NEWEST_POLICY } from '../../../tools/generate/newest-policy.ts';
+import { RECOMMENDED_POLICY } from '../../../tools/generate/recommended-policy.ts';
 import { ofLength } from '../../length.ts';
 import {
   afterSoundDeploy,
@@ -18,7 +18,7 @@ import { fixOrRule } from '../../soak/oracles/fix-or-rule.ts';
 import { play } from '../../soak/play.ts';
 import { backendStage } from './backend-stage.ts';
 
-const { targets, triggers, actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
+const { targets, triggers, actions } = parse(readFileSync(RECOMMENDED_POLICY.path, 'utf8')).spec;
 const policy = { targets, triggers, actions };
 const PERMISSION = 'ERROR: permission denied for table items';
 const READ_ONLY = 'ERROR: cannot execute UPDATE in a read-only transaction';

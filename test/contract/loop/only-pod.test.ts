@@ -3,11 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { NEWEST_POLICY } from '../../../tools/generate/newest-policy.ts';
+import { RECOMMENDED_POLICY } from '../../../tools/generate/recommended-policy.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { backendStage } from './backend-stage.ts';
 
-const { targets, triggers, actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
+const { targets, triggers, actions } = parse(readFileSync(RECOMMENDED_POLICY.path, 'utf8')).spec;
 const NO_FILES = 'ERROR accept: too many open files';
 const ASKED = ['try-restart web AwaitingApproval'];
 

@@ -1,4 +1,4 @@
-# Generated from examples/policies/recommended-v4.yaml by `npm run gen`; do not edit.
+# Generated from examples/policies/recommended.yaml by `npm run gen`; do not edit.
 mode: DryRun
 targets:
   - name: deployments
