@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes manifests/ from the chart: `node tools/run-node.cjs tools/manifests/main.ts`. It needs helm, which
+// Writes manifests/ from the chart: `node tools/manifests/main.ts`. It needs helm, which
 // the rig's toolchain builds when it is not there. A chart test fails while the two differ.
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -5,7 +5,6 @@ import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { build, type Plugin } from 'esbuild';
-import { pinnedNode } from '../image/node-runtime.ts';
 import { embedDemo } from './embed-demo.ts';
 import { embedPage } from './embed-page.ts';
 import { trimMcpSdk } from './trim-mcp-sdk.ts';
@@ -32,7 +31,7 @@ export const packExecutable = async (
     disableExperimentalSEAWarning: true,
   };
   await writeFile(config, JSON.stringify(settings));
-  await run(await pinnedNode(), ['--build-sea', config], { cwd: dirname(script) });
+  await run(process.execPath, ['--build-sea', config], { cwd: dirname(script) });
   await rm(config);
   return executable;
 };
@@ -70,8 +69,5 @@ export const buildPlugin = async (): Promise<readonly string[]> => {
   await writeFile(join(folder, 'package.json'), '{ "type": "commonjs" }\n');
   if (process.platform !== 'linux' || process.arch !== 'x64') return [script];
   await mkdir(join(folder, 'linux-x64'), { recursive: true });
-  return [
-    await packExecutable(script, await pinnedNode(), join(folder, 'linux-x64', NAME)),
-    script,
-  ];
+  return [await packExecutable(script, process.execPath, join(folder, 'linux-x64', NAME)), script];
 };

@@ -17,7 +17,7 @@ const TRIPLETS: Readonly<Record<Architecture, string>> = {
   arm64: 'aarch64-linux-gnu',
 };
 
-/** Throws unless this is Debian on x64: apt's sources must have both architectures, and the pinned Node must run. */
+/** Throws unless this is Debian on x64: apt's sources must have both architectures, and its Node must run. */
 export const requireDebian = async (): Promise<void> => {
   const system = await readFile('/etc/os-release', 'utf8').catch(() => '');
   if (process.arch === 'x64' && /^ID=debian$/m.test(system)) return;

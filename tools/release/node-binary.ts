@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Node for each architecture of a release. npm installs only the package of the build machine, so the
-// packages are fetched here, pinned as a lock file would pin them.
+// Fetches Node for each architecture of a release, pinned as a lock file would pin it.
 import { createHash } from 'node:crypto';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +7,6 @@ import type { TarEntry } from '../image/tar.ts';
 import { run } from './run.ts';
 import { ReleaseError } from './settings.ts';
 
-/** The version of package.json; a test compares the two. */
 export const NODE_VERSION = '26.15.1';
 
 /** Pins the npm package of each architecture. `npm view NAME@VERSION dist.integrity` prints the hash. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Records real etcd while the disk of one member hangs: `npx node test/rig/etcd/record-stalls.ts [NAME...]`.
+// Records real etcd while the disk of one member hangs: `node test/rig/etcd/record-stalls.ts [NAME...]`.
 // strace holds that process's own fsync calls, so the machine's disk is not touched. It needs the right to trace.
 // `stalled-leader-3.4` is `stalled-leader` with Debian's etcd.
 import { spawn } from 'node:child_process';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { VERSION } from '../../../../src/base/version.ts';
-import { NODE_PACKAGES, NODE_VERSION } from '../../../../tools/release/node-binary.ts';
+import { NODE_VERSION } from '../../../../tools/release/node-binary.ts';
 import { ReleaseError, readRelease } from '../../../../tools/release/settings.ts';
 import { textOf } from '../../../docs/markdown.ts';
 
@@ -60,8 +60,7 @@ describe('the variables of a release', () => {
   });
 });
 
-it('a release has the Node that the tests run on', () => {
-  const { name, integrity } = NODE_PACKAGES.amd64;
-  const { packages } = JSON.parse(textOf('package-lock.json'));
-  expect(packages[`node_modules/${name}`]).toMatchObject({ version: NODE_VERSION, integrity });
+it('a release has the major version of Node that the package requires', () => {
+  const { engines } = JSON.parse(textOf('package.json'));
+  expect(engines.node).toBe(`>=${Number.parseInt(NODE_VERSION, 10)}`);
 });
