@@ -20,6 +20,7 @@ const CHECKPOINTS = [
   ['ec66517', '62a45df8-f1b2-48ef-968b-bae319e6402f', 1_798_822_949_821, 4],
   ['e83616e', 'bde64f5f-141e-49f2-8805-5febe213899c', 1_798_937_524_432, 6],
   ['71509df', 'model', 1_772_529_000_000, 3],
+  ['cbc590c', 'model', 1_772_410_801_000, 3],
 ] as const;
 
 /** What was saved of a workload, or of a container. */

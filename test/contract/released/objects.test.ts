@@ -41,6 +41,7 @@ const UNUSED_KINDS: Readonly<Record<string, readonly string[]>> = {
   ec66517: ['InvariantSpec', 'QuorumGroup', 'ReplicaHold'],
   e83616e: ['QuorumGroup', 'ReplicaHold'],
   '71509df': ['ClusterHealingPolicy', 'InvariantSpec'],
+  cbc590c: ['InvariantSpec', 'QuorumGroup', 'ReplicaHold'],
 };
 const first = releasedObjects('4ff5a61');
 const ofKind = (kind: string) => first.filter((each) => each.kind === kind);

@@ -12,6 +12,7 @@ it.each([
   ['ec66517', 1],
   ['e83616e', 1],
   ['71509df', 1],
+  ['cbc590c', 1],
 ] as const)('reads the values of the reverts that %s left pending', async (release, count) => {
   const clock = new VirtualClock();
   const server = new ModelApiServer(clock);
@@ -24,7 +25,9 @@ it.each([
   if (store.kind === 'unknown') throw new Error(store.missing);
   const pending = releasedObjects(release)
     .flatMap((each) => parseHealingAction(each) ?? [])
-    .filter(({ spec, status }) => spec.revert && status?.phase === 'AwaitingApproval');
+    .filter(({ spec, status }) => spec.revert && status?.phase === 'AwaitingApproval')
+    // That namespace comes from another run than the Secret.
+    .filter(({ metadata }) => metadata.namespace !== 'doubt');
   expect(pending).toHaveLength(count);
   for (const { metadata, spec } of pending) {
     const { kind, name, digest } = spec.revert!;
