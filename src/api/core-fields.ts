@@ -26,7 +26,7 @@ export const POLICY_CORE: readonly string[] = [
   'spec.mode',
   ...withFields('spec.targets[]', 'name', ...SELECTION),
   ...withFields('spec.triggers[]', 'name'),
-  ...trigger('unavailable', 'afterChange', 'platform', 'shifts'),
+  ...trigger('unavailable'),
   ...trigger('crashLoop'),
   ...trigger('memoryLeak'),
   ...trigger('errorRate'),

@@ -5,7 +5,7 @@ import { OUTAGE_TITLES, UNAVAILABLE } from '../base/domain/evidence/outage.ts';
 import { atomicList } from './rule.ts';
 import { durationFrom, timeSchema } from './scalars.ts';
 
-export const UNAVAILABLE_DEFAULTS = { after: '1m', nodeWithin: '10m' } as const;
+export const UNAVAILABLE_DEFAULTS = { after: '1m', afterChange: '10s', nodeWithin: '10m' } as const;
 
 export const OUTAGE_LIMITS = { message: 448, nodes: 16, replicas: 32 } as const;
 
@@ -22,7 +22,7 @@ export const unavailable = {
       afterChange: durationFrom('10s', '24h')
         .optional()
         .describe(
-          'Shortens `after` if no request can reach a workload that served until a change. A start that the manifest explains, as with the strategy Recreate or a startup probe, still gets its time. By default, `after` always applies.',
+          `Shortens \`after\` if no request can reach a workload that served until a change. A start that the manifest explains, as with the strategy Recreate or a startup probe, still gets its time. Defaults to ${UNAVAILABLE_DEFAULTS.afterChange}, unless you set \`after\` or a rule names the trigger.`,
         ),
       nodeWithin: durationFrom('10s', '24h')
         .optional()
@@ -32,18 +32,14 @@ export const unavailable = {
       platform: z
         .boolean()
         .optional()
-        .describe(
-          'Also reports faults of nodes, DNS, webhooks and the objects of other operators, names them as the cause of the workloads that they harm, and neither restarts nor rolls back those. Defaults to false.',
-        ),
+        .describe('No effect. Faults of the platform are always reported.'),
       shifts: z
         .boolean()
         .optional()
-        .describe(
-          'Also reports good responses that turn into 3xx or 4xx, for a part of the requests or without a change, as `ResponsesShifted`. That is a warning. It pages, or leads to a request for approval, only with a change or another clue. Needs request metrics or spans. Defaults to false.',
-        ),
+        .describe('No effect. Shifts to 3xx or 4xx are always reported.'),
     })
     .describe(
-      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.',
+      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It also reports faults of the platform, and good responses that turn into 3xx or 4xx. Most of this needs no telemetry. It leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.',
     ),
 } as const;
 

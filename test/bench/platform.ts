@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the rules of the platform add to the operator's live heap, on the virtual clock and a model of the API server.
+// What the trigger `unavailable`, with the rules of the platform, adds to the operator's live heap, on the virtual clock and a model of the API server.
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { placeOf } from '../../src/offline/backtest/past-cluster.ts';
@@ -28,12 +28,12 @@ const objects = [
 ];
 for (const each of objects) stage.server.put(placeOf(each), each);
 
-for (const platform of [false, true]) {
+for (const trigger of ['crashLoop', 'unavailable']) {
   stage.server.update(
     { group: 'homeostat.dev', resource: 'healingpolicies' },
     { namespace: 'shop', name: 'all' },
     ({ spec }) => {
-      spec.triggers = [{ name: 'outage', unavailable: { platform } }];
+      spec.triggers = [{ name: 'outage', [trigger]: {} }];
     },
   );
   await stage.run(30);
@@ -44,7 +44,7 @@ for (const platform of [false, true]) {
   collect();
   const incidents = stage.server.all({ group: 'homeostat.dev', resource: 'incidents' }).length;
   console.log({
-    platform,
+    trigger,
     incidents,
     cpuMsAMinute,
     heapMiB: (process.memoryUsage().heapUsed / 2 ** 20).toFixed(1),

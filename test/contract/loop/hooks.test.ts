@@ -116,7 +116,7 @@ const installed = async (adjust: (web: Json, server: Json) => void, actions: rea
       triggers: [
         { name: 'release', rolloutRegression: {} },
         { name: 'crashes', crashLoop: {} },
-        { name: 'outage', unavailable: { afterChange: '10s' } },
+        { name: 'outage', unavailable: {} },
       ],
     },
   });

@@ -79,16 +79,11 @@ it.each([
   ],
   ['an edit of the name', () => ingress('public', 'frontend'), 1],
   ['a deleted Service', () => stage.server.remove(SERVICES, { namespace, name: 'front' }), 0],
-])(
-  'with afterChange, reports only a misdirected route within 30 s: %s',
-  async (_, change, count) => {
-    stage.stop();
-    stage = served(
-      new OutageStage([{ name: 'outage', unavailable: { afterChange: '10s' } }]),
-    ).service('front', { app: 'web' }, 8080);
-    ingress('public', 'front');
-    await stage.run(30);
-    change();
-    expect((await stage.run(30)).incidents).toHaveLength(count);
-  },
-);
+])('reports only a misdirected route within 30 s: %s', async (_, change, count) => {
+  stage.stop();
+  stage = served(new OutageStage()).service('front', { app: 'web' }, 8080);
+  ingress('public', 'front');
+  await stage.run(30);
+  change();
+  expect((await stage.run(30)).incidents).toHaveLength(count);
+});

@@ -189,7 +189,6 @@ it('reports a scheduling gate that keeps a workload down after it has served', a
 });
 
 describe('a total outage', () => {
-  const SOON = { afterChange: '10s' };
   const release = (spec: object): void =>
     void stage.server.update(DEPLOYMENTS, { namespace: 'shop', name: 'web' }, (each) =>
       Object.assign(each.spec, spec, {
@@ -226,13 +225,32 @@ describe('a total outage', () => {
     ['ProbePort', replace(probed('readinessProbe', 8081), RECREATE)],
     ['NotReady', replace(probed('readinessProbe', 8080), {})],
   ])(
-    'that follows a change is reported within 30 s, but only with afterChange: %s',
+    'that follows a change is reported within 30 s, unless the policy has its own wait: %s',
     async (reason, change) => {
-      expect(await reasonsAfter(SOON, change, 30)).toEqual([reason]);
+      expect(await reasonsAfter({}, change, 30)).toEqual([reason]);
       stage.stop();
-      expect(await reasonsAfter({}, change, 60)).toEqual([]);
+      expect(await reasonsAfter({ after: '1m' }, change, 60)).toEqual([]);
     },
   );
+
+  it('is reported after the `afterChange` that the policy sets', async () => {
+    const waits = { after: '10m', afterChange: '1m' };
+    expect(await reasonsAfter(waits, select, 55)).toEqual([]);
+    expect((await stage.run(30)).incidents).toHaveLength(1);
+  });
+
+  it('gets the usual time if a rule acts on it', async () => {
+    const withRule = (): void => {
+      stage.server.update(
+        { group: 'homeostat.dev', resource: 'healingpolicies' },
+        { namespace: 'shop', name: 'all' },
+        ({ spec }) => spec.actions.push({ name: 'rule', triggers: ['outage'], restart: {} }),
+      );
+      select();
+    };
+    expect(await reasonsAfter({}, withRule, 55)).toEqual([]);
+    expect((await stage.run(60)).incidents).toHaveLength(1);
+  });
 
   it.each([
     ['nothing has changed', replace(IMAGE)],
@@ -250,11 +268,11 @@ describe('a total outage', () => {
       () => void stage.workload('cart', 1).pod('cart-1', { ageS: 0, ...NO_SECRET }),
     ],
   ])('gets the usual time if %s', async (_, change) => {
-    expect(await reasonsAfter(SOON, change, 60)).toEqual([]);
+    expect(await reasonsAfter({}, change, 60)).toEqual([]);
   });
 
   it('gets no further time from Recreate if it began before the update', async () => {
-    expect(await reasonsAfter(SOON, () => void stage.pod('web-1', { ageS: 0 }), 20)).toEqual([]);
+    expect(await reasonsAfter({}, () => void stage.pod('web-1', { ageS: 0 }), 20)).toEqual([]);
     replace({}, RECREATE)();
     expect((await stage.run(60)).incidents).toHaveLength(1);
   });

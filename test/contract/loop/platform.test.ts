@@ -36,9 +36,9 @@ const remove = (objects: Json[]) => {
   for (const each of objects) stage.server.remove(placeOf(each), each.metadata);
 };
 const teams = (make: (id: string) => Json) => TEAMS.map((team) => make(`${team}/web`));
-const policy = (platform: boolean, fields: Json = {}) => {
+const policy = (fields: Json = {}) => {
   const [{ spec }] = stage.server.all(ours('healingpolicies')) as Json;
-  const triggers = [{ name: 'outage', unavailable: { platform } }];
+  const triggers = [{ name: 'outage', unavailable: {} }];
   stage.server.put(ours('clusterhealingpolicies'), {
     metadata: { name: 'all' },
     spec: { ...spec, triggers, namespaceSelector: {}, ...fields },
@@ -96,7 +96,7 @@ it.each([
 ])(
   '%s pages once, is named to its victims, outlasts a restart and ends with its cause',
   async (reason, objects) => {
-    policy(true, { watchKubeSystem: true });
+    policy({ watchKubeSystem: true });
     put(objects);
     await stage.run(190);
     stage.restart();
@@ -129,7 +129,7 @@ it.each([
 );
 
 it("pages a team's own receiver, and every victim if the cause can have no Incident", async () => {
-  policy(true);
+  policy();
   pagers({}, { namespaces: ['a'] });
   stage.intercept = ({ verb, namespace }) =>
     verb === 'create' && namespace === 'homeostat-system'
@@ -146,7 +146,7 @@ it.each([
 ])(
   'with failing pods of %s on its node (%i in all), a fix is blocked: %s',
   async (_, count, isBlocked) => {
-    policy(true);
+    policy();
     put(failing('n1 unready', 'n2').slice(0, count));
     const { incidents } = await stage.run(200);
     expect(incidents.map(({ status }) => status?.reason === 'Inhibited')).toEqual(
@@ -157,7 +157,7 @@ it.each([
 
 it('keeps the page of a shared fault when the tenant whose policy opened it deletes that', async () => {
   const [{ spec }] = stage.server.all(ours('healingpolicies')) as Json;
-  const triggers = [{ name: 'outage', unavailable: { platform: true } }];
+  const triggers = [{ name: 'outage', unavailable: {} }];
   for (const namespace of ['b', 'a']) {
     stage.server.put(ours('healingpolicies'), {
       metadata: { namespace, name: namespace },
@@ -182,28 +182,37 @@ it("pages from a shard that does not own the operator's namespace", async () => 
     .spyOn(ModelLeadership.prototype, 'mayWrite')
     .mockImplementation((namespace?: string) => namespace !== 'homeostat-system');
   onTestFinished(() => spy.mockRestore());
-  policy(true);
+  policy();
   put(deadWebhook());
   await stage.run(130);
   expect(pages()).toEqual(['homeostat-system']);
 });
 
-it('reads nothing more, and leaves kube-system alone, unless the policy asks', async () => {
-  policy(false);
-  put(deadWebhook(), dns(['n1 unready']));
-  await stage.run(100);
-  expect([faults(), pages()]).toEqual([[], TEAMS]);
+it('reads nothing more without the trigger', async () => {
+  stage.server.remove(ours('healingpolicies'), { namespace: 'shop', name: 'all' });
+  policy({ triggers: [{ name: 'crashes', crashLoop: {} }] });
+  await stage.run(10);
+  stage.requests.length = 0;
+  put(deadWebhook());
+  await stage.run(130);
+  expect([faults(), pages()]).toEqual([[], []]);
   expect(stage.requests.filter(({ resource }) => resource.includes('webhook'))).toEqual([]);
 });
 
+it('leaves the workloads of kube-system alone, unless the policy asks', async () => {
+  policy();
+  put(dns(['n1 unready', 'n2']));
+  expect((await stage.run(200)).incidents).toEqual([]);
+});
+
 it('reports a workload of kube-system, and does not act on it', async () => {
-  policy(true, { watchKubeSystem: true });
+  policy({ watchKubeSystem: true });
   put(dns(['n1 unready', 'n2']));
   expect((await stage.run(200)).incidents).toMatchObject([{ status: { reason: 'Protected' } }]);
 });
 
 it("reports the workloads of a provider's namespaces, and acts only in those that are allowed", async () => {
-  policy(false);
+  policy();
   for (const name of ['openshift-ingress', 'gke-managed-system', 'openshift-pipelines'])
     put(object('v1 Namespace', name), app(`${name}/router`, ['n1 unready', 'n2']));
   const { incidents } = await stage.run(200);
@@ -216,7 +225,7 @@ it("reports the workloads of a provider's namespaces, and acts only in those tha
 });
 
 it('reports a custom kind in its own namespace, and takes no failed read for a recovery', async () => {
-  policy(true);
+  policy();
   const body = {
     versions: [{ version: 'v1' }],
     resources: [{ name: 'certificates', kind: 'Certificate' }],
@@ -241,7 +250,7 @@ it('reports a custom kind in its own namespace, and takes no failed read for a r
 });
 
 it('reports a failure that every retry hides, until one succeeds', async () => {
-  policy(true);
+  policy();
   const body = {
     versions: [{ version: 'v1' }],
     resources: [{ name: 'certificates', kind: 'Certificate' }],
@@ -268,7 +277,7 @@ it('reports a failure that every retry hides, until one succeeds', async () => {
 
 it('reports a dead webhook once a namespace matches it', async () => {
   const labels = { mesh: 'old' };
-  policy(true);
+  policy();
   put(webhook('Mutating', { namespaceSelector: { matchLabels: labels } }));
   await stage.run(130);
   expect(faults()).toEqual([]);
@@ -284,7 +293,7 @@ it.each([
   'blames DNS servers that are scaled to zero only for victims: nodes of type %s',
   async (type, count) => {
     const metadata = { labels: { 'eks.amazonaws.com/compute-type': type } };
-    policy(true);
+    policy();
     put(
       dns([]),
       ['n1', 'n2'].map((name) => node(name, undefined, undefined, { metadata })),
@@ -318,7 +327,7 @@ it('reports a route whose workload was deleted, but none that rests or never had
 });
 
 it('reports a container that is killed every hour, and pages nobody', async () => {
-  policy(true);
+  policy();
   const [owner, pod] = structuredClone(app('a/web', ['n1']));
   const terminated = { reason: 'OOMKilled', startedAt: ago(4_500), finishedAt: ago(900) };
   pod.status.containerStatuses = [
@@ -349,7 +358,7 @@ it('has one Incident and no page for thirty Jobs that fail alike', async () => {
 });
 
 it('gives one start to a node that was lost before the operator began, and to its victims', async () => {
-  policy(true);
+  policy();
   put(
     node('n1', 'Ready Unknown', 420),
     app('a/web', ['n1 lost', 'n1 lost'], { ageS: 420 }),

@@ -6,7 +6,7 @@ import { examine, failuresOf } from '../../soak/examine.ts';
 import { type PlayOptions, play } from '../../soak/play.ts';
 import { APPLICATION, drawShifts } from '../../soak/shifts/draw.ts';
 import { mixEventOf } from '../../soak/shifts/events.ts';
-import { withoutShifts, withPolicy } from '../../soak/shifts/policy.ts';
+import { withPolicy } from '../../soak/shifts/policy.ts';
 
 type Choices = Parameters<typeof drawShifts>[1];
 
@@ -53,8 +53,12 @@ describe('a shift alone', () => {
     expect([status?.outage?.shift?.corroboration, isPaged, fixes]).toEqual([undefined, false, []]);
   });
 
-  it('opens nothing without the field', async () => {
-    expect((await outcomeOf(shifted({ beside: 'scale' }), withoutShifts)).incidents).toEqual([]);
+  it('is reported by a trigger without any field', async () => {
+    const plain = withPolicy((spec) => {
+      spec.triggers = [{ name: 'outage', unavailable: {} }];
+    });
+    const { status } = await outcomeOf(shifted({}), plain);
+    expect(status?.outage?.reason).toBe('ResponsesShifted');
   });
 
   it('lasts across a restart of the operator, until good responses are back', async () => {

@@ -4,7 +4,6 @@ import { expect, it } from 'vitest';
 import type { Json } from '../../soak/cluster/objects.ts';
 import type { Episode, Service } from '../../soak/episode.ts';
 import { type PlayOptions, play } from '../../soak/play.ts';
-import { withoutShifts } from '../../soak/shifts/policy.ts';
 import { drawWorkers } from '../../soak/workers/draw.ts';
 
 const [VARIABLE, IMAGE, DEAF] = [4, 5, 7];
@@ -54,7 +53,7 @@ it.each([
 });
 
 it('warns of half a release where it may only roll back, and reports no recovery', async () => {
-  const played = await run(VARIABLE, 300, { lacksRevert: true }, withoutShifts);
+  const played = await run(VARIABLE, 300, { lacksRevert: true });
   const { actions, hasRecovered, recorder } = played;
   const { status } = recorder.incidents.find(
     ({ object }: Json) => object.status?.harm?.remaining,

@@ -12,8 +12,3 @@ export const withPolicy = (edit: (spec: Json) => void): PlayOptions => ({
       server.update(POLICIES, metadata, ({ spec }) => edit(spec));
   },
 });
-
-/** As in the policies before version 4. */
-export const withoutShifts = withPolicy(({ triggers }) => {
-  for (const { unavailable } of triggers) if (unavailable) unavailable.shifts = false;
-});

@@ -59,13 +59,14 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
       ...(cluster !== undefined && { ofCluster: true }),
       trigger: each.name,
     };
-    const afterChangeMs = parsed.afterChange ? durationMs(parsed.afterChange) : undefined;
+    // The user's own wait is not shortened. Nor is that of a rule, which may run its action without approval.
+    const keepsWait =
+      parsed.after !== undefined || spec.actions.some((step) => step.triggers?.includes(each.name));
+    const { afterChange = keepsWait ? undefined : UNAVAILABLE_DEFAULTS.afterChange } = parsed;
     return [
       {
         trigger,
-        platform: parsed.platform === true,
-        shifts: parsed.shifts === true,
-        afterChangeMs,
+        afterChangeMs: afterChange === undefined ? undefined : durationMs(afterChange),
         afterMs: durationMs(after),
         nodeWithinMs: durationMs(nodeWithin),
       },
@@ -198,7 +199,6 @@ type Watches = Map<
 
 interface EvaluatedTrigger {
   readonly trigger: TriggerRef;
-  readonly platform: boolean;
   readonly subjects: readonly (AvailabilityVerdict & { readonly workload: WorkloadFacts })[];
 }
 
@@ -237,14 +237,7 @@ export class Availability {
       .filter(({ policy }) => triggersOf(policy).length > 0)
       .flatMap(({ targets }) => targets.workloads)
       .filter(({ desiredReplicas }) => desiredReplicas > 0);
-    const withShifts = watched
-      .filter(({ policy }) => triggersOf(policy).some(({ shifts }) => shifts))
-      .flatMap(({ targets }) => targets.workloads)
-      .filter(({ desiredReplicas }) => desiredReplicas > 0);
-    this.#stops.round(
-      runningWorkloads.map(({ ref }) => ref),
-      withShifts.map(({ ref }) => ref),
-    );
+    this.#stops.round(runningWorkloads.map(({ ref }) => ref));
     const watchers = watched.flatMap(({ policy, targets }) =>
       triggersOf(policy).map(({ trigger, ...limits }) => {
         const otherSymptoms = this.#store
@@ -272,7 +265,7 @@ export class Availability {
   }
 
   /** Stores the verdicts of one trigger. The finding for a victim of a platform fault gets that fault as its cause. */
-  #storeEvidence({ trigger, subjects, platform }: EvaluatedTrigger, nowMs: UnixMs): void {
+  #storeEvidence({ trigger, subjects }: EvaluatedTrigger, nowMs: UnixMs): void {
     const isReported = (job: WorkloadFacts): boolean =>
       this.#recalled(job) !== undefined ||
       this.#store.get(trigger.policyUid, trigger.trigger, job.ref.uid)?.firing === true;
@@ -283,7 +276,7 @@ export class Availability {
       const finding = folded.has(uid) ? folded.get(uid) : verdict.finding;
       if (finding === null) return evidenceOf(trigger, workload, REPORTED_WITH_OTHER_JOB, nowMs);
       if (finding === undefined) return evidenceOf(trigger, workload, verdict, nowMs);
-      const explained = platform ? this.#platform.explained(uid, finding) : finding;
+      const explained = this.#platform.explained(uid, finding);
       return evidenceOf(trigger, workload, { ...verdict, finding: explained }, nowMs);
     });
     this.#store.add(
@@ -309,7 +302,7 @@ export class Availability {
     const isWithheld = () => withholdsIn(state)(workload.ref);
     const eventsOf: EventsOf = (object) =>
       this.#lookups.eventsOf(object)?.map((each) => withQuotedOutput(each, isWithheld)) ?? null;
-    const key = `${workload.ref.uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform} ${limits.shifts}`;
+    const key = `${workload.ref.uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs}`;
     const recalled = this.#recalled(workload);
     // Triggers with the same parameters share one watch, which is evaluated once a round.
     const known = this.#watches.get(key);
@@ -322,7 +315,7 @@ export class Availability {
     // Stopped responses may be intended, so they are the weaker evidence. They are left out while another trigger sees
     // failed requests, as opposed to slow ones.
     const isFailing = symptoms.some(({ detector }) => !DELAY_DETECTORS.includes(detector));
-    const failingNodes = limits.platform ? this.#platform.failingNodes : undefined;
+    const { failingNodes } = this.#platform;
     const ofObjects = watch.look(
       {
         state,
@@ -336,9 +329,7 @@ export class Availability {
       { ...limits, eventsOf, nodes, failuresAt, failingNodes },
     );
     this.#stops.shifts.noteFailures(workload.ref, symptoms);
-    const verdict = limits.shifts
-      ? withShift(ofObjects, this.#stops.shifts.of(workload.ref), symptoms)
-      : ofObjects;
+    const verdict = withShift(ofObjects, this.#stops.shifts.of(workload.ref), symptoms);
     this.#watches.set(key, { watch, verdict });
     return verdict;
   }

@@ -29,7 +29,6 @@ import {
   type View,
 } from './finding.ts';
 import { ObjectPoll } from './object-poll.ts';
-import { emptyRoutes } from './routes.ts';
 import { causesOfVictims, hasLasted, objectKey, platformFindings } from './rules.ts';
 import { ServiceOwners } from './service-owners.ts';
 import { slowCrashLoop } from './slow-crashes.ts';
@@ -48,7 +47,6 @@ const PROXY_BASED_REASONS = ['RouteFailing', 'ProxyFailing'];
 /** A trigger `unavailable`, with the workloads of its policy. */
 export interface Watcher {
   readonly policy: HealingPolicy;
-  readonly platform: boolean;
   readonly afterMs: number;
   readonly subjects: readonly ExaminedWorkload[];
 }
@@ -123,23 +121,20 @@ export class PlatformWatch {
   }
 
   /**
-   * Runs the rules, and updates `findings`. Routes are checked for every trigger, and the rest only for triggers with
-   * `platform`. A standby only follows which workload serves each Service, so that it knows this when it takes over.
+   * Runs the rules, and updates `findings`. A standby only follows which workload serves each Service, so that it
+   * knows this when it takes over.
    */
   look(watchers: readonly Watcher[], lookups: Lookups, isLeading: boolean): void {
     const { state } = this.#ports;
-    const platformWatchers = watchers.filter(({ platform }) => platform);
     this.watchers = watchers;
-    this.#subjects = byUid(platformWatchers);
-    this.#owners.follow(state, namespacesIn(watchers), byUid(watchers));
+    this.#subjects = byUid(watchers);
+    this.#owners.follow(state, namespacesIn(watchers), this.#subjects);
     if (!isLeading) return;
     const open = this.#openKeys();
-    const view = this.#viewOf(namespacesIn(platformWatchers), lookups, open);
-    if (platformWatchers.length > 0) this.#read(view.subjects);
+    const view = this.#viewOf(lookups, open);
+    if (watchers.length > 0) this.#read(view.subjects);
     const ruleFindings =
-      platformWatchers.length > 0
-        ? [...platformFindings(view), ...this.#slowCrashes(view, open)]
-        : emptyRoutes(view);
+      watchers.length > 0 ? [...platformFindings(view), ...this.#slowCrashes(view, open)] : [];
     const seesAllNamespaces = view.allNamespaces !== undefined;
     // A finding with a note may be intended and is never reported, so it is dropped. That of a stopped DNS is kept, to
     // remember when it began. Otherwise it would seem new in each round, and be blamed for every later crash.
@@ -233,9 +228,7 @@ export class PlatformWatch {
   /** Returns the policies that want Incidents with this reason. */
   policiesFor(reason = ''): readonly HealingPolicy[] {
     if (PROXY_BASED_REASONS.includes(reason)) return this.routes.policies;
-    return this.watchers.flatMap(({ platform, policy }) =>
-      platform || reason === 'NoBackend' ? policy : [],
-    );
+    return this.watchers.map(({ policy }) => policy);
   }
 
   /** Says whether and when the data behind a finding was last read; `undefined`: its kind is not read. */
@@ -270,20 +263,16 @@ export class PlatformWatch {
     );
   }
 
-  #viewOf(
-    platformNamespaces: ReadonlySet<string>,
-    lookups: Lookups,
-    open: ReadonlySet<string>,
-  ): View {
+  #viewOf(lookups: Lookups, open: ReadonlySet<string>): View {
     const { state, clock, shard } = this.#ports;
     const { watchNamespaces = [] } = this.#options;
+    const namespaces = namespacesIn(this.watchers);
     const sees = (namespace: string): boolean =>
       state.isCurrent(['pods', 'services'], namespace) &&
       shard?.namespaces().has(namespace) !== false;
     // A shard does not watch the namespace of the DNS unless it owns it, so it lists those pods. An operator that is
     // limited to some namespaces may not.
-    const readsDns =
-      platformNamespaces.size > 0 && shard !== undefined && watchNamespaces.length === 0;
+    const readsDns = namespaces.size > 0 && shard !== undefined && watchNamespaces.length === 0;
     return {
       state,
       sees,
@@ -293,9 +282,9 @@ export class PlatformWatch {
       nodeMs: SETTLE_MS,
       objects: this.#poll
         .objects()
-        .filter(({ ref }) => ref.namespace === '' || platformNamespaces.has(ref.namespace)),
+        .filter(({ ref }) => ref.namespace === '' || namespaces.has(ref.namespace)),
       subjects: [...this.#subjects.values()],
-      namespaces: namespacesIn(this.watchers),
+      namespaces,
       eventsOf: lookups.eventsOf,
       dnsPods: readsDns ? unseenDnsPods(lookups, sees) : undefined,
       allNamespaces:

@@ -45,7 +45,6 @@ export class StopWatch {
         readonly serving: readonly string[];
       }
     | undefined;
-  #hasSeenRoutes = false;
   #isQuerying = false;
 
   constructor(ports: Ports, eventsOf: EventsOf) {
@@ -86,15 +85,8 @@ export class StopWatch {
   /**
    * Updates the findings from the last result of the analysis, and starts the next query.
    * @param workloads those that have the trigger, and are not scaled to zero
-   * @param withShifts those of them whose trigger reports shifts
    */
-  round(workloads: readonly WorkloadRef[], withShifts: readonly WorkloadRef[]): void {
-    const { state } = this.#ports;
-    // A cluster without routes needs no queries. Once one has been seen they go on, since its deletion is a stop too.
-    this.#hasSeenRoutes ||=
-      this.#findings.size > 0 ||
-      workloads.some(({ namespace }) => state.routes.in(namespace).length > 0);
-    if (!this.#hasSeenRoutes && withShifts.length === 0) return;
+  round(workloads: readonly WorkloadRef[]): void {
     const watched = new Map(workloads.map((each) => [each.uid, each]));
     const { stopped = [], serving = [] } = this.#lastResult ?? {};
     for (const stop of stopped) this.#explain(stop, (uid) => watched.has(uid));
@@ -109,10 +101,11 @@ export class StopWatch {
         ({ isOfAllRoutes, proxy }) => isOfAllRoutes && proxy && this.of(proxy),
       );
     this.shifts.round(
-      withShifts,
+      workloads,
       this.#lastResult?.shifted.filter((each) => !isExplained(each)),
     );
-    if (!this.#isQuerying) void this.#query();
+    if (workloads.length === 0) this.#lastResult = undefined;
+    else if (!this.#isQuerying) void this.#query();
   }
 
   /**
