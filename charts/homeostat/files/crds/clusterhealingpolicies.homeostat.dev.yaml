@@ -591,7 +591,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                                 message: must be a duration from 10s to 24h, such as 90s or 1h30m
-                            description: Shortens `after` if no request can reach a workload that served until a change. A start that the manifest explains, as with the strategy Recreate or a startup probe, still gets its time. By default, `after` always applies.
+                            description: "Advanced: Shortens `after` if no request can reach a workload that served until a change. A start that the manifest explains, as with the strategy Recreate or a startup probe, still gets its time. Defaults to 10s, unless you set `after` or a rule names the trigger."
                           nodeWithin:
                             type: string
                             maxLength: 32
@@ -602,11 +602,11 @@ spec:
                             description: "Advanced: How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to 10m."
                           platform:
                             type: boolean
-                            description: Also reports faults of nodes, DNS, webhooks and the objects of other operators, names them as the cause of the workloads that they harm, and neither restarts nor rolls back those. Defaults to false.
+                            description: "Advanced: No effect. Faults of the platform are always reported."
                           shifts:
                             type: boolean
-                            description: Also reports good responses that turn into 3xx or 4xx, for a part of the requests or without a change, as `ResponsesShifted`. That is a warning. It pages, or leads to a request for approval, only with a change or another clue. Needs request metrics or spans. Defaults to false.
-                        description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.
+                            description: "Advanced: No effect. Shifts to 3xx or 4xx are always reported."
+                        description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It also reports faults of the platform, and good responses that turn into 3xx or 4xx. Most of this needs no telemetry. It leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.
                       detector:
                         type: object
                         properties:
