@@ -103,6 +103,7 @@ soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm o
 	  soak dist/soak/leaks-no-resize --leaks --no-resize --episodes "$${LEAKS_NO_RESIZE:-30}" --no-shrink; \
 	  soak dist/soak/caches --caches --episodes "$${CACHES:-14}" --no-shrink; \
 	  soak dist/soak/caches-no-resize --caches --no-resize --episodes "$${CACHES_NO_RESIZE:-6}" --no-shrink; \
+	  for suite in '' kinds deploys leaks; do soak "dist/soak/bare-$${suite:-default}" --bare $${suite:+--$$suite} --episodes "$${BARE:-25}" --no-shrink; done; \
 	  node test/soak/summary.ts dist/soak; \
 	  if [[ $$status == 0 ]]; then echo 'The soak has passed.'; else echo 'The soak has FAILED: see the lines above.'; fi; \
 	  exit $$status

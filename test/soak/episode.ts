@@ -177,8 +177,10 @@ export interface Episode {
   readonly quotaMiB?: number;
   /** Neither Prometheus nor the Collector passes on the resident memory of containers. */
   readonly lacksRss?: boolean;
-  /** The policy has no step `resize`, like its versions 1 to 3. */
+  /** The policy has no step `resize`. */
   readonly lacksResize?: boolean;
+  /** The triggers and steps of the policy have only their required fields. */
+  readonly hasBarePolicy?: boolean;
   /** What draw-variations.ts has changed. */
   readonly variation?: string;
   readonly provisionS: number;

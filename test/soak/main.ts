@@ -96,6 +96,11 @@ const flags = benchFlags({
   rules: { type: 'boolean', default: false, about: 'seeds give episodes with alerts and rules' },
   logs: { type: 'boolean', default: false, about: 'the pods log, and the operator reads that' },
   'no-resize': { type: 'boolean', default: false, about: 'the policy has no step `resize`' },
+  bare: {
+    type: 'boolean',
+    default: false,
+    about: 'the policy has only the required fields, and only harm is checked',
+  },
   variation: {
     type: 'string',
     about: 'of the seeds, plays only those with this variation, `any` or `none`',
@@ -154,6 +159,7 @@ const draw = (seed: number): AnyEpisode =>
         ...SUITES[suite](seed),
         ...(flags.logs && { readsLogs: true }),
         ...(flags['no-resize'] && { lacksResize: true }),
+        ...(flags.bare && { hasBarePolicy: true }),
       };
 
 const isChosen = (episode: AnyEpisode): boolean => {
@@ -284,12 +290,9 @@ const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> 
 const soak = async (): Promise<boolean> => {
   const stories = numberOf('stories', 0);
   const { summaries, cpuSeconds } = await results();
-  const tally = tallyOf(
-    summaries,
-    cpuSeconds,
-    readRates()[ratesName],
-    suite === 'rules' ? RULE_ORACLES : oraclesFor(SUITES[suite](0)),
-  );
+  const oracles = suite === 'rules' ? RULE_ORACLES : oraclesFor(SUITES[suite](0));
+  const applied = oracles.filter(({ isStrict }) => isStrict || !flags.bare);
+  const tally = tallyOf(summaries, cpuSeconds, readRates()[ratesName], applied);
   if (flags.json !== undefined)
     writeFileSync(
       flags.json,
@@ -331,8 +334,8 @@ if (one !== null && 'ladder' in one && (flags.ui || flags.shrink)) {
   console.error('--ui and --shrink do not work for an episode of --rules');
   process.exit(2);
 }
-if (flags.logs && (flags.rules || flags.record || flags.saved || flags.episode)) {
-  console.error('--logs does not work with --rules, --record, --saved or --episode');
+if ((flags.logs || flags.bare) && (flags.rules || flags.record || flags.saved || flags.episode)) {
+  console.error('--logs and --bare do not work with --rules, --record, --saved or --episode');
   process.exit(2);
 }
 if (flags.variation !== undefined && (flags.record || flags.recorded)) {

@@ -76,13 +76,26 @@ export interface Played {
   readonly truth: Truth | undefined;
 }
 
+/** Keeps the name of a trigger or step, and its choice without settings. */
+const withoutSettings = ({ name, ...choice }: { name: string }) => ({
+  name,
+  ...Object.fromEntries(Object.keys(choice).map((field) => [field, {}])),
+});
+
+const BARE = {
+  targets: RECOMMENDED.spec.targets,
+  triggers: RECOMMENDED.spec.triggers.map(withoutSettings),
+  actions: RECOMMENDED.spec.actions.map(withoutSettings),
+};
+
 const installPolicies = ({ cluster: { server }, episode }: World): void => {
-  const steps = RECOMMENDED.spec.actions.filter(
+  const given = episode.hasBarePolicy ? BARE : RECOMMENDED.spec;
+  const steps = given.actions.filter(
     (step: object) =>
       !(episode.lacksRevert && 'revert' in step) && !(episode.lacksResize && 'resize' in step),
   );
   const spec = healingPolicySpecSchema.parse({
-    ...RECOMMENDED.spec,
+    ...given,
     mode: episode.mode,
     actions: steps.map((step: { rollback?: object; revert?: object }) => ({
       ...step,

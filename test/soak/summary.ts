@@ -11,7 +11,7 @@ const runs = globSync('**/results.json', { cwd: folder })
     name: dirname(file) === '.' ? 'default' : basename(dirname(file)),
     tally: JSON.parse(readFileSync(join(folder, file), 'utf8')) as Tally,
   }));
-const freshRuns = runs.filter(({ name }) => !name.startsWith('recorded-'));
+const freshRuns = runs.filter(({ name }) => !/^(recorded|bare)-/.test(name));
 
 const printList = (title: string, lines: readonly string[]): void => {
   if (lines.length > 0) console.log([`\n${title}`, ...lines].join('\n  '));
