@@ -51,7 +51,7 @@ export const POLICY_CORE: readonly string[] = [
     'criticalDaemonSets',
   ),
   ...action('revert', 'afterHook', 'fewReplicas', 'workers'),
-  ...action('restartWorkload', 'onlyPod'),
+  ...action('restartWorkload'),
   ...action('raiseLimit', 'maxMemory', 'maxCpu'),
 ];
 

@@ -62,7 +62,7 @@ const RULE_ACTIONS: Readonly<Record<string, readonly (readonly [string, string |
   addReplicas: [],
   raiseLimit: [],
   restart: [],
-  restartWorkload: [['automatic', 'WhenNotReady']],
+  restartWorkload: [],
   rollback: [],
   revert: [['automatic', true]],
   runbook: [],

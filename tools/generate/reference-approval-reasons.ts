@@ -30,7 +30,7 @@ const RUNS_ALONE: Readonly<Record<ActionId | OtherAction, string>> = {
   revert:
     'With the waiver `UndoesDeploy`, as a rollback, if it [takes back nothing that was in use](revert.md#waived-reverts): the new pods never started, or they failed every request, or only images, probes, resources or ports go back. Or [for one annotated ConfigMap](revert.md#automatic-reverts-of-one-configmap).',
   restartWorkload:
-    'With the waiver `TrialRestart`: [one replica](trials.md#which-pod-is-restarted) fails its requests or has stopped using CPU time, while another is Ready. It holds no data, and its replacement starts first. Or, with `automatic: WhenNotReady`, [no pod is Ready](../howto/try-a-restart.md#run-it-without-approval).',
+    'With the waiver `TrialRestart`: [one replica](trials.md#which-pod-is-restarted) fails its requests or has stopped using CPU time, while another is Ready. It holds no data, and its replacement starts first.',
   raiseLimit:
     'With the waiver `RaisesMemory`: the kubelet reports repeated OOM kills, and the container met [its own limit](trials.md#whose-limit-it-was), not that of the node or of a volume in memory.',
   runbook: 'Its CronJob is annotated `homeostat.dev/runbook: Auto`.',

@@ -11,12 +11,9 @@ const messageOf = (policy: KubeObject): string => {
   );
   const hasTrigger = (trigger: string) =>
     listAt(policy, 'spec', 'triggers').some((each) => at(each, trigger));
-  if (step === undefined || hasTrigger('unavailable')) return '';
-  if (!hasTrigger('errorRate') && !hasTrigger('latency'))
-    return 'no trigger leads to its `restartWorkload` step: add `unavailable`, `errorRate` or `latency`';
-  return at(step, 'restartWorkload', 'automatic') === 'WhenNotReady'
-    ? '`restartWorkload.automatic` has no effect, because only telemetry triggers the policy: add the trigger `unavailable`'
-    : '';
+  return step === undefined || ['unavailable', 'errorRate', 'latency'].some(hasTrigger)
+    ? ''
+    : 'no trigger leads to its `restartWorkload` step: add `unavailable`, `errorRate` or `latency`';
 };
 
 export const trials: Check = async (context) =>

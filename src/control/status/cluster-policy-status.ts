@@ -14,8 +14,8 @@ import { timeText } from '../../base/domain/runtime/clock.ts';
 import { TELEMETRY_IGNORED } from '../../base/domain/telemetry/cluster-labels.ts';
 import { durationMs } from '../../base/domain/text/duration.ts';
 import { VERIFIED } from '../verify/condition.ts';
+import { withinLimit } from './condition-limit.ts';
 import { SPAN_RATE_EXCEEDED } from './span-rate.ts';
-import { withinLimit } from './state-protected.ts';
 import { lacksMemory } from './telemetry-coverage.ts';
 
 /** The state of a ClusterHealingPolicy in one namespace. */

@@ -9,7 +9,6 @@ import { policyUidOf } from '../../api/policy-ref.ts';
 import { ownPolicyOf, rivalPolicies } from '../../api/policy-target.ts';
 import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
 import { protectingMark } from '../../base/domain/cluster/marks.ts';
-import { isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
 import { isBatch } from '../../base/domain/cluster/workloads/batch.ts';
 import { type MonoMs, timeText } from '../../base/domain/runtime/clock.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
@@ -36,7 +35,6 @@ import { type PolicyStatusInput, policyStatus } from './policy-status.ts';
 import { PolicyStatusWriter, refreshMs } from './policy-status-writer.ts';
 import type { StatusPorts } from './ports.ts';
 import { shardPolicyStatus } from './shard-policy-status.ts';
-import { unprotectedStores } from './state-protected.ts';
 import { type CoveragePoll, coverageStatus } from './telemetry-coverage.ts';
 import type { Verifications } from './verifications.ts';
 
@@ -348,10 +346,6 @@ export class PolicyStatuses {
       freezes: freezesIn(state, namespace, this.#options.operatorNamespace),
       scaled: this.#scaling.of(policyUid),
       groups: this.#groups.conditionOf({ policy, targets }),
-      stores: unprotectedStores(
-        targets.pods.filter(({ workload }) => !isOnlyWatched(workload.ref)),
-        this.#ports.group,
-      ),
       holds: chargesIn(state, namespace),
       targets: {
         workloads: targets.workloads.length,

@@ -40,9 +40,9 @@ import { activeStorm, nextStorm, type Population } from '../safety/storm-state.t
 import { windowBlockOf } from '../safety/window-state.ts';
 import { scalingCondition, scalingProblems } from '../scaling/condition.ts';
 import type { ScaledWorkload } from '../scaling/controller.ts';
+import { withinLimit } from './condition-limit.ts';
 import { ignoredAlertConditions } from './ignored-alerts.ts';
 import { spanRateConditions } from './span-rate.ts';
-import { stateConditions, withinLimit } from './state-protected.ts';
 import type { Coverage, coverageStatus } from './telemetry-coverage.ts';
 
 /** Everything that a policy's status is computed from. */
@@ -72,8 +72,6 @@ export interface PolicyStatusInput {
   readonly denials: readonly string[];
   /** The same for those that only Approve and Auto need. */
   readonly deniedToAct?: readonly string[];
-  /** The selected workloads that may hold state, and that nothing else protects from a restart. */
-  readonly stores?: readonly string[];
   /** The state of the workloads that the policy scales. */
   readonly scaled?: readonly ScaledWorkload[];
   /** The condition for its `quorum` targets; absent if it has none. */
@@ -302,7 +300,6 @@ const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
       message: denials.join('; '),
     },
     ...permittedToAct(input),
-    ...stateConditions(policy, input.stores ?? []),
     ...[input.support, input.gitFix, input.gitParent].flatMap((each) => each ?? []),
     ...(CONCERNS.heals(policy) ? [refusalCondition(input), dataCondition(input)] : []),
     ...(CONCERNS.scales(policy) ? [scalingCondition(input.scaled ?? [])] : []),

@@ -16,7 +16,7 @@ import type { ShardIdentity } from '../../base/domain/cluster/shards.ts';
 import { timeText } from '../../base/domain/runtime/clock.ts';
 import { durationMs } from '../../base/domain/text/duration.ts';
 import { type ClusterStatusInput, clusterPolicyStatus } from './cluster-policy-status.ts';
-import { withinLimit } from './state-protected.ts';
+import { withinLimit } from './condition-limit.ts';
 
 /** Messages in an entry are cut to this length, so that the entries of all shards fit into one object. */
 const MAX_MESSAGE = 256;

@@ -13,7 +13,6 @@ import type { ActionSummary } from '../../../src/base/domain/actions/healing.ts'
 import { raiseLimit } from '../../../src/control/healing/actions/raise-limit/action.ts';
 import { resize } from '../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
-import { restartWorkload } from '../../../src/control/healing/actions/restart-workload/action.ts';
 import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
 import { plansFor } from '../../../src/control/healing/plan/planner.ts';
 import { healingPolicySpecSchema, registered } from '../../../src/control/registered.ts';
@@ -241,7 +240,7 @@ const ROWS: readonly Row[] = [
   action('restart.order', {}, { restart: { order: 'EvictFirst' } }, (each) =>
     restart.resolve?.({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }, null),
   ),
-  action('restart.stateful', {}, { restart: { stateful: 'RequireApproval' } }, (each) =>
+  action('restart.stateful', {}, { restart: { stateful: 'Allow' } }, (each) =>
     askedText(restart, {
       ...actFacts,
       params: {},
@@ -322,7 +321,7 @@ const ROWS: readonly Row[] = [
     ([taken, name]): Row => ({
       field: `actions[].${taken.id}.${name}`,
       one: { actions: [{ name: 'step', [taken.id]: {} }] },
-      other: { actions: [{ name: 'step', [taken.id]: { [name]: 'RequireApproval' } }] },
+      other: { actions: [{ name: 'step', [taken.id]: { [name]: 'Allow' } }] },
       ends: (each) =>
         askedText(taken, {
           ...actFacts,
@@ -334,18 +333,6 @@ const ROWS: readonly Row[] = [
         }),
     }),
   ),
-  {
-    field: 'actions[].restartWorkload.automatic',
-    one: { actions: [{ name: 'try', restartWorkload: {} }] },
-    other: { actions: [{ name: 'try', restartWorkload: { automatic: 'WhenNotReady' } }] },
-    ends: (each) =>
-      askedText(restartWorkload, {
-        ...actFacts,
-        params: {},
-        trial: { measure: 'Readiness', minSeconds: 30, suspicion: 'NotReady' },
-        policyParams: actionOf(each.spec.actions[0]!).params,
-      }),
-  },
   action('settle', { settle: '2m' }, { settle: '5m' }, (each) => settlingFor(each, 3 * MINUTE)),
   {
     field: 'approval.timeout',
@@ -454,14 +441,14 @@ describe('every field of a HealingPolicy changes what happens', () => {
     // Those of `autoscale` have theirs in ../scaling/fields.test.ts, those of a quorum in ../quorum and ../replication,
     // those for GitOps in ../gitops, those of `unavailable` in ../loop/outages.test.ts,
     // those of rules in ../loop/rule*.test.ts,
-    // those of `revert` in ../loop/revert.test.ts, `afterHook` in ../loop/hooks.test.ts, `onlyPod` in ../loop/only-pod.test.ts, `afterMigration` in the unit tests of `rollback`, and `metricsServerOnly` in ../loop/no-telemetry.test.ts.
+    // those of `revert` in ../loop/revert.test.ts, `afterHook` in ../loop/hooks.test.ts, `afterMigration` in the unit tests of `rollback`, and `metricsServerOnly` in ../loop/no-telemetry.test.ts.
     expect(
       leaves
         .filter((path) => !symptoms.includes(path.split('.')[1] ?? ''))
         .filter(
           (path) =>
             !told.includes(path) &&
-            !/\.(autoscale|revert|quorum|moveLeader|steer|fence|reload|replaceMember|recoverQuorum)\.|\]\.triggers|runbook|addReplicas|additive|causes|waive|invariantViolated|quorumLoss|networkPartition|replicationFailure|unavailable|metricsServerOnly|onlyPod|rollback\.(afterMigration|afterHook|pullRequest|suspendFor|requireRecognizableFix)/.test(
+            !/\.(autoscale|revert|quorum|moveLeader|steer|fence|reload|replaceMember|recoverQuorum)\.|\]\.triggers|runbook|addReplicas|additive|causes|waive|invariantViolated|quorumLoss|networkPartition|replicationFailure|unavailable|metricsServerOnly|restartWorkload\.|rollback\.(afterMigration|afterHook|pullRequest|suspendFor|requireRecognizableFix)/.test(
               path,
             ),
         ),

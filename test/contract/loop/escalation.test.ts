@@ -73,9 +73,8 @@ describe('requests that keep failing', () => {
   });
 });
 
-it('asks for a restart, even one that may be automatic, after a revert that has not helped', async () => {
+it('asks for a restart after a revert that has not helped', async () => {
   const stage = await trialStage({
-    step: { automatic: 'WhenNotReady' },
     policy: { verify: {} },
     adjust: ({ spec: { template } }: Json) => {
       template.spec.volumes = [{ name: 'files', configMap: { name: 'web' } }];

@@ -5,7 +5,7 @@ import type { Json } from '../../soak/cluster/objects.ts';
 import { census, freeze, trialStage } from './trial-stage.ts';
 
 it('asks to try a restart by an eviction where a pod cannot be detached', async () => {
-  const stage = await trialStage({ step: { automatic: 'WhenNotReady' } });
+  const stage = await trialStage();
   stage.isDenied = ({ verb, resource }) => verb === 'patch' && resource === 'pods';
   const old = freeze(stage);
   await stage.asked();

@@ -84,8 +84,8 @@ it('suspects dead connections if calls to an unknown address hang', async () => 
   ]);
 });
 
-it("asks before it restarts unready pods for a session's error, also with `automatic`", async () => {
-  const step = { name: 'try', restartWorkload: { automatic: 'WhenNotReady' } };
+it("asks before it restarts unready pods for a session's error, also with a waiver", async () => {
+  const step = { name: 'try', restartWorkload: {}, waive: ['TrialRestart'] };
   const own = { targets, triggers, actions: [step], mode: 'Auto' };
   const { stage, faults, requests } = await backendStage({ policy: own });
   Object.assign(faults, { web: () => PERMISSION, db: () => PERMISSION });
@@ -95,8 +95,8 @@ it("asks before it restarts unready pods for a session's error, also with `autom
   expect(stage.records[0].spec.trial.suspicion).toBe('NotReady');
 });
 
-it("lets no log line start an automatic restart during a neighbor's outage", async () => {
-  const step = { name: 'try', restartWorkload: { automatic: 'WhenNotReady' } };
+it("lets no log line start a restart during a neighbor's outage", async () => {
+  const step = { name: 'try', restartWorkload: {}, waive: ['TrialRestart'] };
   const own = { targets, triggers, actions: [step], mode: 'Auto' };
   const { stage, faults, shares, requests } = await backendStage({ policy: own });
   faults['web'] = () => 'ERROR accept: too many open files';

@@ -23,7 +23,7 @@ const failing = async (line: string, share: number, policy: Json = {}) => {
 };
 
 it('asks at a fifth of the requests, whatever is waived, and keeps asking at a lower share', async () => {
-  const step = { name: 'try-restart', restartWorkload: { onlyPod: 'RequireApproval' } };
+  const step = { name: 'try-restart', restartWorkload: {} };
   const { stage, shares, requests } = await failing(NO_FILES, 0.2, {
     mode: 'Auto',
     actions: [{ ...step, waive: ['TrialRestart'] }],
@@ -38,7 +38,6 @@ it('asks at a fifth of the requests, whatever is waived, and keeps asking at a l
 });
 
 it.each([
-  ['without the opt-in', 0.2, { actions: [{ name: 'try-restart', restartWorkload: {} }] }],
   ['under a stated minHealthy', 0.3, { safety: { minHealthy: 1 } }],
   ['at a small share', 0.12, {}],
 ])('does not ask %s', async (_, share, policy) => {

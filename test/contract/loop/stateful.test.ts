@@ -25,7 +25,7 @@ describe('a leak in mode Auto', () => {
   };
 
   it('asks early about a pod that may hold state, and restarts it only once approved', async () => {
-    await leak('StatefulSet', { stateful: 'RequireApproval' });
+    await leak('StatefulSet', {});
     expect(await until('AwaitingApproval')).toBe(true);
     const { lower80TimeToOomMs, horizonMs } = last().spec.cause.measures;
     expect(Number(lower80TimeToOomMs)).toBeGreaterThan(Number(horizonMs));
@@ -40,7 +40,7 @@ describe('a leak in mode Auto', () => {
   });
 
   it('asks about one of the replicas that grow alike, and then about the next', async () => {
-    await leak('StatefulSet', { stateful: 'RequireApproval' });
+    await leak('StatefulSet', {});
     world.leak(world.web.pods()[1]!);
     expect(await until('AwaitingApproval')).toBe(true);
     await world.clock.advance(15_000);
@@ -61,17 +61,10 @@ describe('a leak in mode Auto', () => {
   });
 
   it.each([
-    ['Deployment', { stateful: 'RequireApproval' }, false],
-    ['Deployment', {}, false],
-    ['StatefulSet', { stateful: 'Allow' }, false],
-    ['StatefulSet', {}, true],
-  ] as const)('heals a %s with %j by itself; warns: %s', async (kind, restart, warns) => {
+    ['Deployment', {}],
+    ['StatefulSet', { stateful: 'Allow' }],
+  ] as const)('heals a %s with %j by itself', async (kind, restart) => {
     await leak(kind, restart);
     expect(await until('Succeeded')).toBe(true);
-    expect(
-      policy().status.conditions.filter(({ type }: { type: string }) => type === 'StateProtected'),
-    ).toMatchObject(
-      warns ? [{ status: 'False', message: expect.stringContaining('StatefulSet web') }] : [],
-    );
   });
 });

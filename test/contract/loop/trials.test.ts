@@ -13,7 +13,6 @@ import { BUDGETS, type Json } from '../../soak/cluster/objects.ts';
 import { ours, type RevertStage, SERVICES, WEB } from './revert-stage.ts';
 import { census, freeze, type Response, trialStage, withTraffic } from './trial-stage.ts';
 
-const AUTOMATIC = { automatic: 'WhenNotReady' };
 const REPLACED = { old: 0, new: 2, detached: 0 };
 const KEPT = { old: 2, new: 0, detached: 0 };
 
@@ -58,18 +57,19 @@ const mounting =
 
 describe('pods that have all stopped being Ready', () => {
   it.each([
-    ['a Deployment', {}, 'Approve', 'release'],
-    ['one that opts in', { step: AUTOMATIC, adjust: mounting('/tmp') }, 'Auto', 'release'],
-    ['one with data', { step: AUTOMATIC, adjust: mounting('/data') }, 'Approve', 'release'],
-    ['Recreate', { step: AUTOMATIC, strategy: { type: 'Recreate' } }, 'Approve', 'evict'],
-    ['a StatefulSet', { step: AUTOMATIC, kind: 'StatefulSet' }, 'Approve', 'evict'],
-  ])('are replaced by one action: %s', async (_, options, mode, verb) => {
+    ['a Deployment', {}, false, 'release'],
+    ['one with scratch files', { adjust: mounting('/tmp') }, false, 'release'],
+    ['one with data', { adjust: mounting('/data') }, true, 'release'],
+    ['Recreate', { strategy: { type: 'Recreate' } }, false, 'evict'],
+    ['a StatefulSet', { kind: 'StatefulSet' }, true, 'evict'],
+  ])('are replaced by one action: %s', async (_, options, risksData, verb) => {
     const stage = await trialStage(options);
     const old = freeze(stage);
     await stage.run(90, () => stage.incident);
     expect(stage.incident.reason).not.toBe('NoRemedy');
     await stage.run(90, () => stage.action);
-    expect(stage.records).toMatchObject([{ spec: { mode, intents: [{ verb }] } }]);
+    expect(stage.records).toMatchObject([{ spec: { mode: 'Approve', intents: [{ verb }] } }]);
+    expect(stage.records[0].spec.approvalCase.reasons.includes('DataAtRisk')).toBe(risksData);
     expect(await scanned(stage)).toMatchObject([{ ifInstalled: { action: 'restart' } }]);
     await stage.decide();
     await stage.run(60, () => stage.incident.closedAt);
@@ -272,7 +272,7 @@ describe('Ready pods whose requests fail', () => {
     response: Response,
     { replicas = 2, isShared = false, isTraced = true, kind = 'Deployment' } = {},
   ) => {
-    const stage = await trialStage({ replicas, kind, others: ['front', 'db'], step: AUTOMATIC });
+    const stage = await trialStage({ replicas, kind, others: ['front', 'db'] });
     const traffic = await withTraffic(stage, isTraced);
     const old = stage.cluster.podsOf('web');
     traffic.respond = (pod) => (isShared || old.includes(pod) ? response : {});

@@ -65,8 +65,7 @@ it.each([
 it.each([
   [1, 'memoryLeak', {}],
   [0, 'errorRate', {}],
-  [1, 'errorRate', { automatic: 'WhenNotReady' }],
-  [0, 'unavailable', { automatic: 'WhenNotReady' }],
+  [0, 'unavailable', {}],
 ])('has %i warnings about a trial after %s with %j', async (count, trigger, restartWorkload) => {
   const spec = {
     triggers: [{ name: 'a', [trigger]: {} }],

@@ -749,13 +749,13 @@ spec:
                             enum:
                               - RequireApproval
                               - Allow
-                            description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload."
+                            description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like any other pod."
                           criticalDaemonSets:
                             type: string
                             enum:
                               - RequireApproval
                               - Allow
-                            description: "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval: it asks first. Defaults to Allow. One that is privileged or uses the host's network always needs approval."
+                            description: "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval (the default): it asks first. Allow: it does not. One that is privileged or uses the host's network always needs approval."
                           argoRollouts:
                             type: string
                             enum:
@@ -771,13 +771,13 @@ spec:
                             enum:
                               - Never
                               - WhenNotReady
-                            description: "Advanced: When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. Any other trial asks, unless the step waives TrialRestart."
+                            description: "Advanced: No effect. To run a trial without approval, waive TrialRestart."
                           onlyPod:
                             type: string
                             enum:
                               - RequireApproval
                               - Refuse
-                            description: "What to do if the only pod still serves some requests, and must stop before its replacement starts. RequireApproval: under the default `minHealthy`, it asks once about a fifth of the requests have failed for a minute. Refuse (the default): `minHealthy` and its usual exceptions decide."
+                            description: "Advanced: No effect. A trial that has to stop the only pod always asks."
                         description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.
                       revert:
                         type: object
@@ -896,7 +896,7 @@ spec:
                             enum:
                               - RequireApproval
                               - Allow
-                            description: "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval: it asks first. Defaults to Allow. One that is privileged or uses the host's network always needs approval."
+                            description: "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval (the default): it asks first. Allow: it does not. One that is privileged or uses the host's network always needs approval."
                           argoRollouts:
                             type: string
                             enum:
@@ -1284,8 +1284,6 @@ spec:
                         message: "must have `triggers` for `addReplicas`: name those that start it"
                       - rule: "!has(self.causes) || (has(self.triggers) && !has(self.addReplicas))"
                         message: must have `triggers`, such as one with `unavailable`, and no `addReplicas` for `causes`
-                      - rule: '!has(self.triggers) || !has(self.restartWorkload) || !has(self.restartWorkload.automatic) || self.restartWorkload.automatic != "WhenNotReady"'
-                        message: "must not have both `triggers` and `restartWorkload.automatic: WhenNotReady`, which needs a diagnosis: remove one of them"
                       - rule: "!has(self.triggers) || !has(self.revert) || !has(self.revert.automatic) || self.revert.automatic != true"
                         message: "must not have both `triggers` and `revert.automatic: true`, which needs a diagnosis: remove one of them"
                   maxItems: 8

@@ -21,7 +21,6 @@ export const APPROVAL_REASONS = {
   TrialRestart: {
     when: 'The action is a trial restart.',
     example: 'One of three replicas is frozen.',
-    fields: ['restartWorkload.automatic'],
   },
   RaisesMemory: {
     when: 'A memory limit is raised after OOM kills.',
@@ -121,7 +120,7 @@ export const APPROVAL_REASONS = {
   ServiceGap: {
     when: 'Pods stop before their replacements are Ready, or the default cooldown is skipped.',
     example: 'The strategy is `Recreate`.',
-    fields: ['revert.fewReplicas', 'revert.workers', 'restartWorkload.onlyPod'],
+    fields: ['revert.fewReplicas', 'revert.workers'],
   },
   NodeAgent: {
     when: 'Other pods of a node may depend on the pods of this DaemonSet.',

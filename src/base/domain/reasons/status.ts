@@ -108,8 +108,6 @@ export const CONDITION_REASONS = {
     NoRival: '`Conflicted`: there is no conflict.',
     Forbidden: '`RBACSatisfied`: the operator lacks a permission; the message names it.',
     NothingDenied: '`RBACSatisfied`: the operator lacks no permission that the present mode needs.',
-    StatefulTargets:
-      '`StateProtected` is False: in mode Auto the policy restarts the named workloads without approval, although they may hold state. Set `restart.stateful`, or name them as `quorum` targets.',
     PermissionNeeded:
       '`PermittedToAct` is False: the policy works in Observe and DryRun, but Approve and Auto will need the permission that the message names.',
     NothingRefused: '`HealingRefused`: no guard refuses an action now.',

@@ -50,15 +50,11 @@ const params = z
     automatic: z
       .enum(['Never', 'WhenNotReady'])
       .optional()
-      .describe(
-        'When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. Any other trial asks, unless the step waives TrialRestart.',
-      ),
+      .describe('No effect. To run a trial without approval, waive TrialRestart.'),
     onlyPod: z
       .enum(['RequireApproval', 'Refuse'])
       .optional()
-      .describe(
-        'What to do if the only pod still serves some requests, and must stop before its replacement starts. RequireApproval: under the default `minHealthy`, it asks once about a fifth of the requests have failed for a minute. Refuse (the default): `minHealthy` and its usual exceptions decide.',
-      ),
+      .describe('No effect. A trial that has to stop the only pod always asks.'),
   })
   .describe(
     'Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.',
@@ -126,20 +122,13 @@ const downtimeText = (facts: ActionFacts): string | null =>
     ? `${facts.workload.ref.name} is down until the new pod is Ready`
     : null;
 
-/** The reasons to ask for approval. There are none only with `automatic: WhenNotReady`, and if nothing is at risk. */
 const whyAsk = (facts: ActionFacts): Clauses => {
-  const { trial, evidence, workload, policyParams } = facts;
+  const { trial, evidence, workload } = facts;
   // Only the first risk that applies is named.
   const risk =
     because('NodeAgent', nodeAtRisk(facts)) ??
     because('DataAtRisk', costOfRestart(facts) ?? dataAtRisk(facts) ?? workAtRisk(facts));
   const loggedError = ERROR_TRAITS[trial?.errorClass as ErrorClass]?.description;
-  const isAllowedByPolicy =
-    at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
-  const jobs = jobsAtRisk(facts);
-  const isRiskFree = risk === null && !jobs?.reason && !loggedError;
-  if (isAllowedByPolicy && isRiskFree && isReplacementFirst(facts)) return [];
-
   const isSinglePod = evidence !== undefined && replacesOnePod(trial, evidence);
   const clientClause = trial?.client
     ? `, on which the failing ${trial.client.name} seems to depend,`
@@ -166,7 +155,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
     because('MayBeIntended', trial?.measure === 'Backlog' && consumerDoubt(evidence)),
     { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
     because('ServiceGap', downtimeText(facts)),
-    jobs,
+    jobsAtRisk(facts),
     risk,
     because(
       'DataAtRisk',
@@ -213,7 +202,7 @@ const mayStopReadyPod = (input: Parameters<typeof minHealthy.check>[0]): boolean
   // A value that the user has chosen, or may have chosen, is respected.
   if (policy.kind === 'unknown' || policy.value.spec.safety.minHealthy !== DEFAULT_MIN_HEALTHY)
     return false;
-  if (isWorthAnOutage(input, policy.value)) return true;
+  if (isWorthAnOutage(input)) return true;
   // No pod of a stopped consumer takes messages.
   if (trial?.suspicion === 'OneReplica' || trial?.measure === 'Backlog') return true;
   // A backend (`client` is set), or a pod that logs an error of its own, may be stopped if the harm is large enough.
@@ -249,7 +238,7 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   guards: {
     ...trialGuards,
     minHealthy: {
-      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already. Under the default value also for the one bad replica, for a consumer that has stopped, and for a backend or a pod that logs an error of its own, if ${100 * WORTH_A_RESTART} % of the requests fail or the client is down. With \`onlyPod: RequireApproval\` also for an only pod, once about a fifth have failed for a minute.`,
+      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already. Under the default value also for the one bad replica, for a consumer that has stopped, and for a backend or a pod that logs an error of its own, if ${100 * WORTH_A_RESTART} % of the requests fail or the client is down. Also for an only pod, once about a fifth have failed for a minute.`,
       check: (input) => (mayStopReadyPod(input) ? null : refusalOf(minHealthy.check(input))),
     },
   },

@@ -32,7 +32,7 @@ export const restartParams = z
       .enum(['RequireApproval', 'Allow'])
       .optional()
       .describe(
-        'What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload.',
+        'What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like any other pod.',
       ),
     criticalDaemonSets,
     argoRollouts: z

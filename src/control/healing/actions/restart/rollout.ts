@@ -3,10 +3,7 @@
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
-/**
- * Says why the restart of a pod of an Argo Rollout needs approval. Earlier versions of Homeostat never restarted such
- * pods, so mode Auto alone is no consent.
- */
+/** Says why the restart of a pod of an Argo Rollout needs approval. */
 export const argoNotAllowed = ({ workload, policyParams }: ActionFacts): string | null =>
   workload.argo === undefined || at(policyParams, 'argoRollouts') === 'Allow'
     ? null

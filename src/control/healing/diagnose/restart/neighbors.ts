@@ -85,13 +85,13 @@ const neighborsOf = (input: RestartFacts, { workload: { ref }, symptoms }: Trial
  * Returns whether a neighbor lost its last Ready pod near the onset, and so may be the cause. A neighbor does not count
  * if its pods kept running, and only stopped being Ready after the subject began to fail at `sinceMs`: it may be a
  * client whose probe checks the subject. Nor does it count if the subject logged an error of its own before, unless the
- * trial may run without approval: any client can write into a log.
+ * trial rests on a measurement: any client can write into a log.
  */
 export const followsOutage = (
   input: RestartFacts,
   subject: TrialSubject,
   sinceMs: UnixMs,
-  mayRunAlone: boolean,
+  isMeasured: boolean,
 ): boolean =>
   neighborsOf(input, subject).some(({ ref }) => {
     const pods = podsOf(input, ref.uid);
@@ -104,7 +104,7 @@ export const followsOutage = (
     const mayBeVictim = pods.every(hasStoppedServing) && downMs >= sinceMs;
     const { check, leads } = input.decision ?? {};
     const cameAfterOwnError =
-      !mayRunAlone &&
+      !isMeasured &&
       check === 'OwnError' &&
       leads &&
       failsByItself(leads.around, subject.workload.ref.uid, ref.uid, downMs);

@@ -49,8 +49,8 @@ export interface Place {
 
 export type RestartProposal = TrialProposal & { readonly suspicion: RestartSuspicion };
 
-/** Returns whether a policy can let a trial run without approval. */
-export const mayRunAlone = ({ suspicion, singledOutBy }: RestartProposal): boolean =>
+/** Returns whether the kubelet or a metric points to the pod, so that a log should not decide. */
+export const isMeasured = ({ suspicion, singledOutBy }: RestartProposal): boolean =>
   suspicion === 'NotReady' || singledOutBy !== undefined;
 
 /** The outages of a client that a stuck backend can cause. */

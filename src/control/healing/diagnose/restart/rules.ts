@@ -52,7 +52,7 @@ import {
   simultaneousIncidents,
 } from './neighbors.ts';
 import { loggedErrorOf } from './new-process.ts';
-import { mayRunAlone, type Place, type RestartProposal } from './proposal.ts';
+import { isMeasured, type Place, type RestartProposal } from './proposal.ts';
 import {
   isSeldomCured,
   mayNotStartAgain,
@@ -84,7 +84,7 @@ const asSeenByClient = (subject: Place['subject'], { client, evidence }: Restart
 /** A crash loop (`Survival`) is dated by the onset of the whole fault. */
 const followsNeighborsOutage: Test = (input, { subject, proposal }) => {
   const sinceMs = proposal.measure === 'Survival' ? input.onsetMs : beganAtMs(proposal.evidence);
-  return followsOutage(input, asSeenByClient(subject, proposal), sinceMs, mayRunAlone(proposal));
+  return followsOutage(input, asSeenByClient(subject, proposal), sinceMs, isMeasured(proposal));
 };
 
 /**

@@ -22,7 +22,7 @@ import type { RestartFacts } from './neighbors.ts';
 import { hadUselessTrial, hasNewProcessFailed } from './new-process.ts';
 import { placesOf } from './places.ts';
 import {
-  mayRunAlone,
+  isMeasured,
   ofStuckUpdate,
   type Place,
   proposalAt,
@@ -55,7 +55,7 @@ interface Outcome {
 const outcomeAt = (input: RestartFacts, place: Place): Outcome | undefined => {
   if (hadUselessTrial(input, place.subject)) return { place, rule: 'Tried' };
   const proposal = proposalAt(input, place);
-  if (!proposal || (input.looksOverloaded && mayRunAlone(proposal))) return undefined;
+  if (!proposal || (input.looksOverloaded && isMeasured(proposal))) return undefined;
   return { place, proposal, rule: ruleAgainst(input, { ...place, proposal }) };
 };
 

@@ -40,7 +40,7 @@ export const rolloutRisks = (facts: ActionFacts, states: readonly PredictedState
     because(
       'NodeAgent',
       // Nobody approves this action, so a critical DaemonSet counts as a risk whatever the policy says about it.
-      nodeAtRisk({ ...facts, policyParams: { criticalDaemonSets: 'RequireApproval' } }),
+      nodeAtRisk({ ...facts, policyParams: {} }),
     ),
   ];
 };

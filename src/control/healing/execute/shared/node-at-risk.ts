@@ -12,11 +12,11 @@ export const criticalDaemonSets = z
   .enum(['RequireApproval', 'Allow'])
   .optional()
   .describe(
-    "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval: it asks first. Defaults to Allow. One that is privileged or uses the host's network always needs approval.",
+    "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval (the default): it asks first. Allow: it does not. One that is privileged or uses the host's network always needs approval.",
   );
 
 const protectsCritical = (policyParams: unknown): boolean =>
-  at(policyParams, 'criticalDaemonSets') === 'RequireApproval';
+  at(policyParams, 'criticalDaemonSets') !== 'Allow';
 
 /** Predicts {@link nodeAtRisk} from the cache, so that approval is requested in time. */
 export const mayRiskNode = (workload: WorkloadFacts, policyParams: unknown): boolean =>

@@ -4,8 +4,6 @@
  * programs is complete.
  */
 
-import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
-import { isReplacement } from '../../../../base/domain/actions/action-traits.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';
@@ -16,14 +14,7 @@ export const stateAtRisk = ({
   policyParams,
   isQuorumGroup,
 }: Pick<ActionFacts, 'target' | 'policyParams' | 'isQuorumGroup'>): string | null => {
-  if (at(policyParams, 'stateful') !== 'RequireApproval' || isQuorumGroup === true) return null;
+  if (at(policyParams, 'stateful') === 'Allow' || isQuorumGroup === true) return null;
   const why = whyStateful(target);
   return why && `pod ${target.name} ${why}, so a restart may lose data or interrupt writes`;
 };
-
-/** Finds a restart step whose author has not said what to do with pods that may hold state. */
-export const stepWithoutStateRule = ({ spec }: Pick<HealingPolicy, 'spec'>): string | undefined =>
-  spec.actions.find((step) => {
-    const { type, params } = actionOf(step);
-    return isReplacement(type) && !step.triggers && at(params, 'stateful') === undefined;
-  })?.name;

@@ -8,15 +8,11 @@ import { askedText } from '../why-ask.ts';
 
 const trial = { measure: 'Readiness', minSeconds: 30, suspicion: 'NotReady' } as const;
 const client = { kind: 'Deployment', name: 'api' };
-const facts = { ...actFacts, trial, params: {}, policyParams: { automatic: 'WhenNotReady' } };
+const facts = { ...actFacts, trial, params: {} };
 
-it.each([
-  ['the kubelet reports the failure', {}, false],
-  ['only telemetry does', { trial: { ...trial, suspicion: 'Failing' } }, true],
-  ['the pod can write to a claim', { target: { ...facts.target, writableVolume: 'data' } }, true],
-  ['it has a host port', { target: { ...facts.target, exclusive: ['host port 80'] } }, true],
-])('knows whether to ask if %s', (_, change, asks) => {
-  expect(askedText(restartWorkload, { ...facts, ...change }) !== null).toBe(asks);
+it('asks although the step has `automatic`', () => {
+  const policyParams = { automatic: 'WhenNotReady' };
+  expect(askedText(restartWorkload, { ...facts, policyParams })).not.toBeNull();
 });
 
 it.each([

@@ -16,10 +16,10 @@ it.each([
   [{ priorityClassName: 'system-node-critical' }, false, true],
   [{ priorityClassName: 'system-cluster-critical' }, false, true],
   [{ priorityClassName: 'high', containers: [...ports(), ...ports(0)] }, false, false],
-])('a DaemonSet with %j asks by default: %s, and on request: %s', (spec, ...expected) => {
+])('a DaemonSet with %j asks with Allow: %s, and by default: %s', (spec, ...expected) => {
   const cached = hostAccessOf({ spec: { template: { spec } } });
   const workload = { ...deployment, ref: { ...deployment.ref, kind: 'DaemonSet' } };
-  const steps = [{}, { criticalDaemonSets: 'RequireApproval' }];
+  const steps = [{ criticalDaemonSets: 'Allow' }, {}];
   const asks = (of: typeof deployment) =>
     steps.map(
       (policyParams) => nodeAtRisk({ workload: of, rawTarget: { spec }, policyParams }) !== null,
