@@ -109,7 +109,7 @@ const watch = async (sqlLogin?: SqlLogin) => {
 
 test.for<[Partial<SqlLogin>, object]>([
   [{}, { value: 'homeostat' }],
-  [{ user: 'old' }, { value: 'old' }],
+  [{ user: 'old' }, { kind: 'unsupported' }],
   [{ user: 'plain' }, { value: 'plain' }],
   [{ user: 'clear' }, { kind: 'unsupported' }],
   [{ user: 'limited' }, { sqlState: '53300', routine: 'InitializeSessionUserId' }],
@@ -137,6 +137,7 @@ test.for(['soft\u00adhyphen', '²😀', '²₹', '²א', 'a\u200bb', '\u00ad'])(
 test('a login with a CA accepts only its certificates, and never does without TLS', async () => {
   const ca = readFileSync(plane.caFile, 'utf8');
   expect(await ask({ ca })).toMatchObject({ value: 'homeostat' });
+  expect(await ask({ ca, user: 'old' })).toMatchObject({ value: 'old' });
   expect(await ask({ ca, user: 'plain' })).toMatchObject({ sqlState: '28000' });
   for (const other of [readFileSync(plane.pki.frontProxy.certFile, 'utf8'), 'no certificate'])
     expect(await ask({ ca: other })).toEqual({ kind: 'unverified', by: 'certificate' });

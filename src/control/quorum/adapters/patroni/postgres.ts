@@ -63,7 +63,7 @@ async function* messagesOf(socket: Socket) {
 }
 
 /** Answers each kind of request at most once, and none for the password in clear text. `undefined`: it has no answer. */
-const authenticator = ({ user, password }: SqlLogin, scramPassword: string) => {
+const authenticator = ({ user, password, ca }: SqlLogin, scramPassword: string) => {
   const nonce = randomBytes(18).toString('base64');
   const md5 = (text: string, salt: string | Buffer) =>
     createHash('md5').update(text).update(salt).digest('hex');
@@ -72,7 +72,6 @@ const authenticator = ({ user, password }: SqlLogin, scramPassword: string) => {
   let isSigned = false;
   const replies = new Map<number, (data: Buffer) => Promise<Buffer> | Buffer | ''>([
     [AUTH.ok, () => ''],
-    [AUTH.md5, (salt) => message('p', `md5${md5(md5(password, user), salt)}\0`)],
     [AUTH.sasl, () => message('p', 'SCRAM-SHA-256\0', int32(first.length), first)],
     [
       AUTH.saslContinue,
@@ -90,6 +89,8 @@ const authenticator = ({ user, password }: SqlLogin, scramPassword: string) => {
       },
     ],
   ]);
+  // Whatever answers at the pod's address can ask for MD5, whose reply is cheap to crack and proves nothing of the server.
+  if (ca) replies.set(AUTH.md5, (salt) => message('p', `md5${md5(md5(password, user), salt)}\0`));
   return {
     replyTo: (request: Buffer) => {
       const reply = replies.get(request.readUInt32BE());

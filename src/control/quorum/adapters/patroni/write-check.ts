@@ -50,7 +50,10 @@ const checkOf = (result: QueryResult): WriteCheck => {
   if (result.kind === 'silent')
     return { doubt: "PostgreSQL does not answer the operator's login: check NetworkPolicies" };
   if (result.kind === 'unsupported')
-    return { doubt: "`pg_hba` must use `scram-sha-256` or `md5` for the operator's login" };
+    return {
+      doubt:
+        "PostgreSQL asks for a kind of password that the operator does not send: use `scram-sha-256` in `pg_hba` and set the role's password again with that `password_encryption`, or for MD5 add `postgres-ca.crt` to `quorum.existingSecret`",
+    };
   const { sqlState, routine } = result;
   if (sqlState === '53100') return { refusal: 'disk' };
   // The connection limit of our own role says nothing of other clients.

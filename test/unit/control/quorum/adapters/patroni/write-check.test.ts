@@ -81,6 +81,17 @@ test.for([auth(12, 'v=AAAA'), ''])(
   },
 );
 
+test('without a CA, it sends no MD5 hash of the password', async () => {
+  const received = Promise.withResolvers<Buffer[]>();
+  const server = await listen('N', (socket) => {
+    const chunks: Buffer[] = [];
+    socket.on('data', (chunk: Buffer) => socket.end() && chunks.push(chunk));
+    socket.on('close', () => received.resolve(chunks)).write(auth(5, 'salt'));
+  });
+  expect(await queryOnce(server, LOGIN, '', NEVER)).toEqual({ kind: 'unsupported' });
+  expect(await received.promise).toEqual([]);
+});
+
 test('with a CA, it does not log in without TLS', async () => {
   const server = await listen('N', (socket) => socket.end());
   expect(await queryOnce(server, { ...LOGIN, ca: 'any' }, '', NEVER)).toEqual({
