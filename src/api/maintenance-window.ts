@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { zoneOffsetMs } from '../base/domain/runtime/time-zone.ts';
 import { ruled, setOf } from './rule.ts';
 import { durationFrom, nameSchema } from './scalars.ts';
-import { scheduleOf } from './schedule.ts';
+import { cronNear } from './schedule.ts';
 
 const isRead = (read: () => unknown): boolean => {
   try {
@@ -20,7 +20,7 @@ const PATTERN = '^([0-9A-Z*/,-]+ ){4}[0-9A-Z*/,-]+$';
 // What the API server lets through, such as an hour 24, makes the policy Invalid: it never acts, and its status says so.
 const scheduleSchema = ruled(z.string().max(100), {
   cel: `self.matches(r'${PATTERN}') && self.findAll(r'[0-9]+-[0-9]+').all(range, int(range.split('-')[0]) <= int(range.split('-')[1]))`,
-  holds: (text) => new RegExp(PATTERN).test(text) && isRead(() => scheduleOf(text)),
+  holds: (text) => new RegExp(PATTERN).test(text) && isRead(() => cronNear(text, 0)),
   message:
     'must be a schedule of five fields: minute, hour, day of month, month and day of week, such as `0 22 * * MON-FRI`',
 });

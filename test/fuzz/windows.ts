@@ -31,7 +31,7 @@ const days = fc.oneof(
 );
 
 /** A valid schedule. */
-export const schedule = fc.tuple(minute, hour, days).map((each) => each.join(' '));
+const schedule = fc.tuple(minute, hour, days).map((each) => each.join(' '));
 
 const window = fc.record({
   kind: fc.constantFrom('deny', 'deny', 'allow'),

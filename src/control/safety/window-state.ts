@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+import { LRUCache } from 'lru-cache';
 import type { MaintenanceWindow } from '../../api/maintenance-window.ts';
-import { scheduleOf } from '../../api/schedule.ts';
+import { cronNear } from '../../api/schedule.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { durationMs } from '../../base/domain/text/duration.ts';
-import { nearestStartMs } from './window-starts.ts';
 
 /** Why an action is blocked now: a window denies it, or no window allows it. */
 export interface WindowBlock {
@@ -15,6 +15,32 @@ export interface WindowBlock {
 
 /** Changes that are looked at for the next opening: windows that leave no gap would go on for ever. */
 const MAX_CHANGES = 100;
+
+const MINUTE_MS = 60_000;
+
+/** Every action of a policy asks for the same moments, and a search takes about 0.2 ms. */
+const starts = new LRUCache<string, { readonly lastMs: UnixMs; readonly nextMs: UnixMs }>({
+  max: 16_384,
+});
+
+/**
+ * Finds the last start up to and including a moment, and the first one after it; an infinity where there is none. A
+ * fixed time of day that the change to summer time skips counts at the first moment after the gap, and one that comes
+ * twice counts once.
+ */
+const startsAround = ({ schedule, timeZone }: MaintenanceWindow, atMs: UnixMs) => {
+  const minuteMs = atMs - (atMs % MINUTE_MS);
+  const key = `${minuteMs} ${timeZone} ${schedule}`;
+  const known = starts.get(key);
+  if (known !== undefined) return known;
+  const cron = cronNear(schedule, minuteMs, { timezone: timeZone });
+  const found = {
+    lastMs: cron.previousRuns(1, new Date(minuteMs + 1_000))[0]?.getTime() ?? -Infinity,
+    nextMs: cron.nextRun(new Date(minuteMs))?.getTime() ?? Infinity,
+  };
+  starts.set(key, found);
+  return found;
+};
 
 /** One window on the way through time. It is searched again only when it has started again, so a rare one only once. */
 class Cursor {
@@ -32,10 +58,9 @@ class Cursor {
   /** Moves forward to a moment, and returns whether the window is open then. */
   isOpenAt(atMs: UnixMs): boolean {
     if (atMs >= this.nextStartMs) {
-      const { timeZone } = this.window;
-      const schedule = scheduleOf(this.window.schedule);
-      this.endMs = nearestStartMs(schedule, timeZone, atMs, -1) + this.#durationMs;
-      this.nextStartMs = nearestStartMs(schedule, timeZone, atMs, 1);
+      const { lastMs, nextMs } = startsAround(this.window, atMs);
+      this.endMs = lastMs + this.#durationMs;
+      this.nextStartMs = nextMs;
     }
     return this.endMs > atMs;
   }

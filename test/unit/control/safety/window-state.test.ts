@@ -152,6 +152,21 @@ describe('windowBlockOf', () => {
     expect(opensAt([never], '2026-06-01T12:00:00Z')).toBeNull();
   });
 
+  it('finds 29 February across a century without a leap day', () => {
+    const leap = window({ kind: 'allow', schedule: '0 0 29 2 *' });
+    expect(opensAt([leap], '2096-03-01T00:00:00Z')).toBe('2104-02-29T00:00:00.000Z');
+  });
+
+  it('keeps a window open that began in the year before', () => {
+    const freeze = window({ schedule: '0 0 20 12 *', duration: '480h' });
+    expect(opensAt([freeze], '2027-01-02T00:00:00Z')).toBe('2027-01-09T00:00:00.000Z');
+  });
+
+  it('gives up on a schedule that fires only in the hour that is skipped', () => {
+    const skipped = window({ kind: 'allow', schedule: '*/30 2 * 3 0L', timeZone: 'Europe/Berlin' });
+    expect(opensAt([skipped], '2026-01-01T00:00:00Z')).toBeNull();
+  });
+
   it('looks only at windows about the action', () => {
     const others = window({ actions: ['other'] });
     expect(opensAt([others], '2026-06-01T23:00:00Z')).toBeUndefined();

@@ -4,13 +4,13 @@
  * zone.
  */
 
-import { nearestMinute, type Schedule, scheduleOf } from '../../../../api/schedule.ts';
+import type { Cron } from 'croner';
+import { cronNear } from '../../../../api/schedule.ts';
 import type { CronFacts } from '../../../../base/domain/cluster/workloads/batch.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { zoneOffsetMs } from '../../../../base/domain/runtime/time-zone.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
 
-const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 /** The range of each field of a schedule: minute, hour, day of the month, month, day of the week. */
@@ -20,6 +20,15 @@ const LAST_VALUES = [59, 23, 31, 12, 6];
 const MAX_SKIPPED_RUNS = 120;
 /** The offsets of all time zones, from UTC-12 to UTC+14 in half hours. */
 const OFFSETS_MS = Array.from({ length: 53 }, (_, index) => (index / 2 - 12) * HOUR_MS);
+const NAMED: ReadonlyMap<string, string> = new Map([
+  ['@yearly', '0 0 1 1 *'],
+  ['@annually', '0 0 1 1 *'],
+  ['@monthly', '0 0 1 * *'],
+  ['@weekly', '0 0 * * 0'],
+  ['@daily', '0 0 * * *'],
+  ['@midnight', '0 0 * * *'],
+  ['@hourly', '0 * * * *'],
+]);
 
 /** A step that is longer than the range of its field matches only the first value. */
 const withoutLongStep = (whole: string, first: string, step: number, index: number): string => {
@@ -43,18 +52,19 @@ const normalizedField = (field: string, index: number): string => {
   );
 };
 
-const parsed = (text: string): Schedule => {
-  const fields = text.replace('@midnight', '@daily').replaceAll('?', '*').split(/\s+/);
-  return scheduleOf(fields.map(normalizedField).join(' '));
+/** The result knows no time zone, because croner moves a run that daylight saving skips, and Kubernetes drops it. */
+const parsed = (text: string, atMs: UnixMs): Cron => {
+  const fields = (NAMED.get(text) ?? text).replaceAll('?', '*').split(/\s+/);
+  return cronNear(fields.map(normalizedField).join(' '), atMs, { utcOffset: 0 });
 };
 
-const nextOnWall = (schedule: Schedule, wallMs: number): number =>
-  MINUTE_MS * nearestMinute(schedule, Math.floor(wallMs / MINUTE_MS) + 1, 1);
+const nextOnWall = (schedule: Cron, wallMs: number): number =>
+  schedule.nextRun(new Date(wallMs))?.getTime() ?? Infinity;
 
 /**
  * Returns the next run in a known time zone. A time that daylight saving skips has no run, so the next one is tried.
  */
-const nextInZone = (zone: string, schedule: Schedule, afterMs: UnixMs): UnixMs => {
+const nextInZone = (zone: string, schedule: Cron, afterMs: UnixMs): UnixMs => {
   let wallMs = afterMs + zoneOffsetMs(zone, afterMs);
   for (let skipped = 0; skipped <= MAX_SKIPPED_RUNS; skipped += 1) {
     wallMs = nextOnWall(schedule, wallMs);
@@ -72,7 +82,7 @@ const nextInZone = (zone: string, schedule: Schedule, afterMs: UnixMs): UnixMs =
  * No object says in which time zone the controller manager runs. Returns the latest time among the zones that fit the
  * last run.
  */
-const nextInUnknownZone = (schedule: Schedule, lastMs: UnixMs, afterMs: UnixMs): UnixMs => {
+const nextInUnknownZone = (schedule: Cron, lastMs: UnixMs, afterMs: UnixMs): UnixMs => {
   const next = (fromMs: UnixMs, offsetMs: number) =>
     nextOnWall(schedule, fromMs + offsetMs) - offsetMs;
   // An offset fits if the schedule, read with that offset, has a run at exactly `lastMs`. 0 means no known run.
@@ -99,10 +109,10 @@ export const nextRunMs = (
   try {
     if (text.startsWith('@every '))
       return afterMs + (durationMs(text.slice('@every '.length)) || Infinity);
-    if (zone !== '') return nextInZone(zone, parsed(text), afterMs);
+    if (zone !== '') return nextInZone(zone, parsed(text, afterMs), afterMs);
     // A run from before the last edit followed another schedule.
     const lastRunMs = scheduledMs >= editedMs ? scheduledMs : 0;
-    return nextInUnknownZone(parsed(text), lastRunMs, afterMs);
+    return nextInUnknownZone(parsed(text, afterMs), lastRunMs, afterMs);
   } catch {
     return Infinity;
   }
