@@ -89,7 +89,7 @@ it.each([true, false])(
 
 it('a GitHub App makes a commit that GitHub signs, and renews its token', async () => {
   const { host, world, of } = await begin('GitHub');
-  const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 1024 });
+  const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   host.app = new ModelApp(publicKey, () => world.clock.wallMs());
   const pem = privateKey.export({ type: 'pkcs1', format: 'pem' });
   world.list({ token: undefined, app: { id: 4711, privateKey: pem } });

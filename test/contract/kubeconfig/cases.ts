@@ -116,6 +116,7 @@ export const CASES: readonly Case[] = [
   ['a valid ID token', 'Bearer valid', (s) => oidc(s, { 'id-token': idToken('valid', YEAR_2100) })],
   ['an expired ID token', 'Bearer refreshed', (s) => oidc(s)],
   ['a public OIDC client', 'Bearer refreshed', (s) => oidc(s, { 'client-id': 'form', 'client-secret': undefined, 'id-token': undefined })],
+  ['an OIDC client whose secret belongs in the form', 'Bearer refreshed', (s) => oidc(s, { 'client-id': 'form' })],
   ['a used refresh token', /invalid_grant REDACTED.*log in again/, (s) => oidc(s, { 'refresh-token': 'used-up-token' })],
   ['no refresh token', /no refresh-token/, (s) => oidc(s, { 'refresh-token': undefined })],
   ['an issuer of another CA', /OIDC issuer.*idp-certificate-authority/, (s) => oidc(s, { 'idp-certificate-authority': s.otherRoot })],

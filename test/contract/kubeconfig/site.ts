@@ -12,27 +12,38 @@ import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { type CertificateFiles, createPki } from '../../rig/control-plane/pki.ts';
 
-/** An unsigned ID token. The API servers report its subject. */
-export const idToken = (sub: string, exp: number): string =>
-  `e30.${Buffer.from(JSON.stringify({ sub, exp })).toString('base64url')}.c2ln`;
-export const YEAR_2100 = 4_102_444_800;
+const HEADER = Buffer.from('{"alg":"RS256"}').toString('base64url');
 
-const FRESH = idToken('refreshed', YEAR_2100);
+/** An unsigned ID token. The API servers report its subject. */
+export const idToken = (sub: string, exp: number, more = {}): string =>
+  `${HEADER}.${Buffer.from(JSON.stringify({ sub, exp, ...more })).toString('base64url')}.c2ln`;
+export const YEAR_2100 = 4_102_444_800;
 
 /** Takes the refresh token `first`; the client `form` must name itself in the form, as public clients do. */
 const issuer: RequestListener = async (request, response) => {
   const form = new URLSearchParams(await text(request));
   const answer = (status: number, body: object) =>
     response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+  const iss = `https://${request.headers.host}/`;
   if (request.url === '/.well-known/openid-configuration')
-    return answer(200, { token_endpoint: `https://${request.headers.host}/token` });
+    return answer(200, { issuer: iss, token_endpoint: `${iss}token` });
   const isKnown =
     form.get('client_id') === 'form' ||
     request.headers.authorization === `Basic ${btoa('basic:s%2Fcret')}`;
   if (!isKnown) return answer(401, { error: 'invalid_client' });
   if (form.get('refresh_token') !== 'first')
     return answer(400, { error: 'invalid_grant', error_description: form.get('refresh_token') });
-  return answer(200, { access_token: 'unused', id_token: FRESH, refresh_token: 'second' });
+  const fresh = idToken('refreshed', YEAR_2100, {
+    iss,
+    aud: form.get('client_id') ?? 'basic',
+    iat: 1,
+  });
+  return answer(200, {
+    access_token: 'unused',
+    token_type: 'Bearer',
+    id_token: fresh,
+    refresh_token: 'second',
+  });
 };
 
 /** Refuses the token `revoked`, never answers `slow`, and notes who every other request was from. */
@@ -43,7 +54,10 @@ const apiServer =
     if (authorization === 'Bearer slow') return;
     const isRevoked = authorization === 'Bearer revoked';
     const caller = [
-      authorization.replace(/e30\.(.*)\..*/, (_, claims) => JSON.parse(atob(claims)).sub),
+      authorization.replace(
+        /eyJ[^.]*\.(.*)\..*/,
+        (_, claims) => JSON.parse(String(Buffer.from(claims, 'base64url'))).sub,
+      ),
       (socket as TLSSocket).getPeerCertificate?.().subject?.CN,
       ...['user', 'group', 'extra-scopes'].map((name) => headersDistinct[`impersonate-${name}`]),
       url.slice(0, url.indexOf('/api')),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The installation token of a GitHub App, for one repository. It lasts an hour, and is renewed before that. */
-import { type KeyObject, sign } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
+import { SignJWT } from 'jose/jwt/sign';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { countAt, textAt, timeAt } from '../../../kubernetes/objects/raw-json.ts';
 import { GitHostError } from '../git-host.ts';
@@ -16,15 +17,11 @@ interface App {
 }
 
 /** GitHub accepts at most ten minutes. Both ends allow for a minute of difference between the clocks. */
-const webToken = ({ id, privateKey }: App, nowMs: UnixMs): string => {
+const webToken = ({ id, privateKey }: App, nowMs: UnixMs): Promise<string> => {
   const now = Math.floor(nowMs / 1_000);
-  const signed = [
-    { alg: 'RS256', typ: 'JWT' },
-    { iss: id, iat: now - 60, exp: now + 540 },
-  ]
-    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-    .join('.');
-  return `${signed}.${sign('sha256', Buffer.from(signed), privateKey).toString('base64url')}`;
+  return new SignJWT({ iss: id, iat: now - 60, exp: now + 540 })
+    .setProtectedHeader({ alg: 'RS256', typ: 'JWT' })
+    .sign(privateKey);
 };
 
 /** @param project `OWNER/NAME` @param options with the root of the API as `base` */
@@ -36,7 +33,7 @@ export const installationToken = (
   const { clock } = options;
   const api = new Connection({
     ...options,
-    token: { get: async () => webToken(app, clock.wallMs()) },
+    token: { get: () => webToken(app, clock.wallMs()) },
   });
   let current = { token: '', renewAtMs: 0 };
   let pending: Promise<void> | undefined;

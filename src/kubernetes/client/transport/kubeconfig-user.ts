@@ -19,7 +19,6 @@ import {
   unusable,
 } from './kubeconfig-entry.ts';
 import type { Context } from './kubeconfig-files.ts';
-import { oidcLogin } from './oidc-login.ts';
 
 /** What the files say about a user, and how the server is verified. */
 export interface User extends Credentials {
@@ -118,7 +117,9 @@ const loginOf = async (user: Entry, { cluster, userName }: Context): Promise<Use
     throw unusable(user, 'auth-provider', why);
   }
   const config = { ...below(provider, 'config'), user: userName };
-  return ({ environment = {} }) => oidcLogin(config, environment);
+  // Few kubeconfigs need its libraries, so the plugin starts without them.
+  return async ({ environment = {} }) =>
+    (await import('./oidc-login.ts')).oidcLogin(config, environment);
 };
 
 /**

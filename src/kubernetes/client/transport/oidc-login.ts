@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `auth-provider: oidc`: refreshes an expired ID token and saves it. Source: client-go plugin/pkg/client/auth/oidc. */
-import { fetch, type RequestInit } from 'undici';
-import type { Fields } from '../../../base/domain/runtime/json.ts';
+import { decodeJwt } from 'jose/jwt/decode';
+import * as oidc from 'openid-client';
+import { type Dispatcher, fetch, type RequestInit } from 'undici';
 import { redact, secretsOfHeader } from '../../../base/domain/text/redact.ts';
 import { connectionFailureOf } from './connection-failure.ts';
 import type { Login } from './credentials.ts';
@@ -12,7 +13,6 @@ import { type Environment, proxyFor } from './proxy-variables.ts';
 
 /** A token that expires within this time is refreshed. */
 const MARGIN_MS = 10_000;
-const TIMEOUT_MS = 30_000;
 const MAX_QUOTED = 200;
 
 /** `users[].user.auth-provider.config`, and where it is saved. */
@@ -22,60 +22,72 @@ export interface Provider extends Entry {
 
 const loginOf = (token: string): Login => {
   try {
-    const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
-    const validUntilMs = 1_000 * (Number(exp) || 0) - MARGIN_MS;
+    const validUntilMs = 1_000 * (Number(decodeJwt(token).exp) || 0) - MARGIN_MS;
     return { validUntilMs, tls: {}, headers: { authorization: `Bearer ${token}` } };
   } catch {
     throw new Error('the OIDC id-token is not a JWT: log in again');
   }
 };
 
-type Ask = (url: string, init?: RequestInit) => Promise<{ status: number; body: Fields }>;
+/** Says why the issuer gave no token. Its own words may repeat a secret. */
+const failureOf = (issuer: string, cause: unknown, secrets: readonly string[]): Error => {
+  if (cause instanceof TypeError) {
+    const why = connectionFailureOf(cause).explanation.replace(/certificate-authority/, 'idp-$&');
+    return new Error(`cannot reach the OIDC issuer at ${issuer}: ${why}`, { cause });
+  }
+  const said =
+    cause instanceof oidc.ResponseBodyError
+      ? [`HTTP ${cause.status}`, cause.error, cause.error_description].filter(Boolean).join(' ')
+      : (cause as Error).message;
+  const why = redact(said, secrets).slice(0, MAX_QUOTED);
+  return new Error(`the OIDC issuer ${issuer} returned no new ID token (${why}): log in again`);
+};
 
-const askerOf =
-  (ca: Buffer | undefined, environment: Environment): Ask =>
-  async (url, init) => {
-    const route = { server: url, proxyUrl: proxyFor(url, environment) };
-    const dispatcher = buildDispatcher(route, ca ? { ca } : {}, 1);
-    try {
-      const signal = AbortSignal.timeout(TIMEOUT_MS);
-      const response = await fetch(url, { ...init, dispatcher, signal });
-      return { status: response.status, body: Object(await response.json().catch(() => ({}))) };
-    } catch (cause) {
-      const why = connectionFailureOf(cause).explanation.replace(/certificate-authority/, 'idp-$&');
-      throw new Error(`cannot reach the OIDC issuer at ${url}: ${why}`, { cause });
-    } finally {
-      await dispatcher.destroy();
-    }
-  };
-
-const refreshed = async (provider: Provider, ask: Ask): Promise<Record<string, string>> => {
+const refreshed = async (
+  provider: Provider,
+  environment: Environment,
+): Promise<Record<string, string>> => {
   const issuer = textOf(provider, 'idp-issuer-url').replace(/\/$/, '');
   if (!URL.canParse(issuer)) throw unusable(provider, 'idp-issuer-url', 'must be a URL');
-  const discovery = await ask(`${issuer}/.well-known/openid-configuration`);
-  const url = String(discovery.body['token_endpoint']);
-  if (!URL.canParse(url)) {
-    throw new Error(`the OIDC issuer ${issuer} names no token_endpoint (HTTP ${discovery.status})`);
+  const ca = await pemOf(provider, 'idp-certificate-authority');
+  const [secret, token] = [textOf(provider, 'client-secret'), textOf(provider, 'refresh-token')];
+  const secrets = [secret, token];
+  const dispatchers: Dispatcher[] = [];
+  const send: oidc.CustomFetch = (server, init) => {
+    const route = { server, proxyUrl: proxyFor(server, environment) };
+    const dispatcher = buildDispatcher(route, ca ? { ca } : {}, 1);
+    dispatchers.push(dispatcher);
+    secrets.push(...secretsOfHeader(init.headers['authorization'] ?? '').slice(0, 1));
+    const redirect = init.method === 'GET' ? 'follow' : 'manual';
+    return fetch(server, { ...(init as RequestInit), dispatcher, redirect }) as Promise<Response>;
+  };
+  const refresh = async (authentication: oidc.ClientAuth) => {
+    const url = new URL(`${issuer}/.well-known/openid-configuration`);
+    const options = { [oidc.customFetch]: send, execute: [oidc.allowInsecureRequests] };
+    const client = await oidc.discovery(
+      url,
+      textOf(provider, 'client-id'),
+      {},
+      authentication,
+      options,
+    );
+    return oidc.refreshTokenGrant(client, token);
+  };
+  try {
+    // A kubeconfig does not say where the issuer wants the client's secret, so kubectl tries both places too.
+    const { id_token, refresh_token } = await (secret === ''
+      ? refresh(oidc.None())
+      : refresh(oidc.ClientSecretBasic(secret)).catch((error) => {
+          if (error.status === undefined || error.error === 'invalid_grant') throw error;
+          return refresh(oidc.ClientSecretPost(secret));
+        }));
+    if (!id_token) throw new Error('its response has none');
+    return { 'id-token': id_token, ...(refresh_token && { 'refresh-token': refresh_token }) };
+  } catch (error) {
+    throw failureOf(issuer, error, secrets);
+  } finally {
+    await Promise.all(dispatchers.map((each) => each.destroy()));
   }
-  const [id, secret] = [textOf(provider, 'client-id'), textOf(provider, 'client-secret')];
-  const grant = { grant_type: 'refresh_token', refresh_token: textOf(provider, 'refresh-token') };
-  const post = (form: Record<string, string>, headers = {}) =>
-    ask(url, { method: 'POST', body: new URLSearchParams(form), headers, redirect: 'manual' });
-  const authorization = `Basic ${btoa(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`)}`;
-  // Issuers differ in where they want the client's name and secret.
-  const first = await post(grant, { authorization });
-  const { status, body } =
-    first.status === 200 || first.body['error'] === 'invalid_grant'
-      ? first
-      : await post({ ...grant, client_id: id, ...(secret && { client_secret: secret }) });
-  const { id_token: token, refresh_token: next, error, error_description: description } = body;
-  if (status === 200 && typeof token === 'string' && token !== '') {
-    return { 'id-token': token, ...(next ? { 'refresh-token': String(next) } : {}) };
-  }
-  const said = [`HTTP ${status}`, error, description].filter(Boolean).join(' ');
-  const secrets = [grant.refresh_token, secret, ...secretsOfHeader(authorization).slice(0, 1)];
-  const why = redact(said, secrets).slice(0, MAX_QUOTED);
-  throw new Error(`the OIDC issuer ${issuer} returned no new ID token (${why}): log in again`);
 };
 
 /** @throws Error when there is no valid ID token and none can be had */
@@ -88,8 +100,7 @@ export const oidcLogin = async (provider: Provider, environment: Environment): P
   }
   // A refresh token may work only once, and kubectl needs its successor too.
   await expectWritable(provider.file);
-  const ca = await pemOf(provider, 'idp-certificate-authority');
-  const tokens = await refreshed(provider, askerOf(ca, environment));
+  const tokens = await refreshed(provider, environment);
   await saveProviderConfig(provider.file, provider.user, tokens);
   return loginOf(tokens['id-token'] ?? '');
 };
