@@ -88,18 +88,13 @@ describe('tarChunks', () => {
     expect((await pack(tree)).equals(await pack([...tree].reverse()))).toBe(true);
   });
 
-  it('says that a source file changed when it is shorter than it was', async () => {
-    const source = join(folder, 'source');
-    await writeFile(source, 'long content');
-    const chunks = tarChunks([{ path: 'a', from: source }]);
-    await chunks.next();
-    await chunks.next();
-    await writeFile(source, 'short');
-    await expect(
-      (async () => {
-        for await (const _chunk of chunks);
-      })(),
-    ).rejects.toThrow(/must not change/);
+  it('fails when a source file is not as long as it was said to be', async () => {
+    // The size of this file is reported as 0.
+    await expect(pack([{ path: 'a', from: '/proc/version' }])).rejects.toThrow(/size mismatch/i);
+  });
+
+  it('fails when a source file is missing', async () => {
+    await expect(pack([{ path: 'a', from: join(folder, 'none') }])).rejects.toThrow('ENOENT');
   });
 });
 
