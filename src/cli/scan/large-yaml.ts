@@ -15,7 +15,7 @@ const nextOf = (pattern: RegExp, text: string, from: number): number => {
   return pattern.exec(text)?.index ?? text.length;
 };
 
-const countOf = (pattern: RegExp, text: string, most = Infinity): number => {
+export const countOf = (pattern: RegExp, text: string, most = Infinity): number => {
   let count = 0;
   while (count < most && pattern.test(text)) count += 1;
   return count;

@@ -5,7 +5,7 @@ import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { parseManifest } from '../verify/documents.ts';
 import { withoutKubectlLines } from './kubectl-lines.ts';
-import { loadYaml } from './large-yaml.ts';
+import { countOf, loadYaml } from './large-yaml.ts';
 import { expectFreeMemory } from './memory.ts';
 
 export const HOW_TO_SAVE = 'save the output of `kubectl get all,events,ingresses,nodes -A -o yaml`';
@@ -13,61 +13,43 @@ export const HOW_TO_SAVE = 'save the output of `kubectl get all,events,ingresses
 /** As `kubectl cluster-info dump` writes them. */
 const LOG =
   /^==== START logs for container (\S+) of pod (\S+) ====\n(.*?)==== END logs for [^\n]*/gms;
-/** The parser of `verify` explains a mistake better, but is too slow for the objects of a cluster. */
+/** The parser of `verify` finds pasted characters, but is too slow for the objects of a cluster. */
 const MAX_EXPLAINED = 1_000_000;
 
 const MAX_DEPTH = 100;
 /** Without aliases, the values are no longer than their text. */
 const MAX_ALIASED = 1_000_000;
 
-const lineAt = (before: string): number => {
-  let line = 1;
-  for (let at = before.indexOf('\n'); at >= 0; at = before.indexOf('\n', at + 1)) line += 1;
-  return line;
+/** Begins with a comment, or with a quoted key, and has no `---`. Anything else is YAML, also in flow style. */
+const isJson = (text: string): boolean =>
+  /^[\s[]*(?:\{\s*["}/]|\]|\/[/*])/.test(text) && !/^---/m.test(text);
+
+const lineAt = (text: string, offset: number): number => 1 + countOf(/\n/g, text.slice(0, offset));
+
+const jsonFailure = (file: string, text: string, offset: number, { message }: Error): Failure => {
+  const failure = (where: string, why: string) =>
+    new Failure(EXIT.usage, `${file}${where} is not valid JSON: ${why}`);
+  const comment = text.search(/^[ \t]*\/[/*]/m);
+  if (comment >= 0) return failure(`:${lineAt(text, comment)}`, 'it has a comment; remove that');
+  // The rest of the parser's message quotes the text, which may be a secret.
+  const [, why, position] =
+    /^(.*?)(?:(?: in JSON)? at position (\d+)|, (?:\.\.\.)?"|$)/s.exec(message) ?? [];
+  const where = position ? `:${lineAt(text, offset + Number(position))}` : '';
+  return failure(where, `${why}; correct it, or save it again`);
 };
 
-const jsonFailure = (file: string, before: string, part: string, { message }: Error): Failure => {
-  // The other messages of the parser quote the text, which may be a secret.
-  const [, why = 'Unexpected token', position] =
-    /^([^"]*?)(?: in JSON)? at position (\d+)/.exec(message) ?? [];
-  const isCut = message.includes('end of JSON') || Number(position) >= part.trimEnd().length;
-  const end = isCut ? part.trimEnd().length : Number(position ?? faultIn(part));
-  const [line, what] = [
-    lineAt(before + part.slice(0, end)),
-    isCut ? 'it is cut off, or a comma is missing' : why,
-  ];
-  return new Failure(
-    EXIT.usage,
-    `${file}:${line} is not valid JSON: ${/^\/[/*]/.test(part.slice(end)) ? 'it has a comment; remove that' : `${what}; save it again`}`,
-  );
-};
-
-/** Returns the failure in place of throwing it, because YAML can begin like JSON. */
-const fromJson = (file: string, text: string): readonly unknown[] | Failure | undefined => {
-  if (!/^\s*(?:(?:\/\/.*\n|\/\*(?:(?!\*\/)[\s\S]){0,4096}\*\/)\s*){0,100}[{[]/.test(text))
-    return undefined;
-  const values: unknown[] = [];
+const fromJson = (file: string, text: string): readonly unknown[] => {
   let offset = 0;
   // Within one value, a comma would be between the two.
-  for (const part of text.split(/(?<=\})(?=[ \t]*\n\s*\{)/)) {
+  return text.split(/(?<=\})(?=[ \t]*\n\s*\{)/).map((part) => {
     expectFreeMemory(part.length / 2);
-    try {
-      values.push(JSON.parse(part));
-    } catch (error) {
-      return jsonFailure(file, text.slice(0, offset), part, error as Error);
-    }
     offset += part.length;
-  }
-  return values;
-};
-
-/** Finds the first character that begins no token of JSON, or a comma that nothing follows. */
-const faultIn = (text: string): number => {
-  const token =
-    /\s+|"[^"\\]*(?:\\.[^"\\]*)*"|[,:](?!\s*[,\]}])|[[\]{}]|-?\d[\d.eE+-]*|true|false|null/y;
-  let end = 0;
-  while (token.test(text)) end = token.lastIndex;
-  return end;
+    try {
+      return JSON.parse(part);
+    } catch (error) {
+      throw jsonFailure(file, text, offset - part.length, error as Error);
+    }
+  });
 };
 
 const partsOf = (value: unknown): readonly unknown[] => {
@@ -108,14 +90,13 @@ const separated = (text: string): string =>
     .join('');
 
 const fromYaml = (file: string, text: string): readonly unknown[] => {
-  const explained = () => (text.length < MAX_EXPLAINED ? parseManifest(file, text) : undefined);
   const failure = (why: string, line?: number) =>
     new Failure(EXIT.usage, `${file}${line ? `:${line}` : ''} ${why}`);
   if (/^\s*(?:NAME(?:SPACE)? {2}|LAST SEEN {2}|Name: {2})/.test(text))
     throw failure(`is a table or a description, not YAML or JSON: ${HOW_TO_SAVE}`);
-  const pasted = PASTED.test(text)
-    ? explained()?.objects.find((each) => each.pasted)?.pasted
-    : undefined;
+  const damaged =
+    text.length < MAX_EXPLAINED && PASTED.test(text) ? parseManifest(file, text) : undefined;
+  const pasted = damaged?.objects.find((each) => each.pasted)?.pasted;
   if (pasted) throw failure(pasted.message, pasted.line);
   try {
     const documents = loadYaml(separated(text));
@@ -131,22 +112,13 @@ const fromYaml = (file: string, text: string): readonly unknown[] => {
       throw failure(
         `is nested more than ${MAX_DEPTH} levels deep, which is the limit: ${HOW_TO_SAVE}`,
       );
-    const [fault] = explained()?.faults ?? [];
+    const [fault] = damaged?.faults ?? [];
     throw fault
       ? failure(fault.message, fault.line)
-      : failure(`is not valid YAML or JSON: ${error.reason}`, (error.mark?.line ?? 0) + 1);
-  }
-};
-
-const documentsIn = (file: string, text: string): readonly unknown[] => {
-  const json = fromJson(file, text);
-  if (!(json instanceof Failure)) return json ?? fromYaml(file, text);
-  // YAML would take the comment for a part of the next key.
-  if (/^[ \t]*\/[/*].*\n\s*["{[]|,[ \t]*\/[/*][^"\n]*\n\s*"/m.test(text)) throw json;
-  try {
-    return loadYaml(text);
-  } catch {
-    throw json;
+      : failure(
+          `is not valid YAML: ${error.reason}; correct it, or save it again`,
+          (error.mark?.line ?? 0) + 1,
+        );
   }
 };
 
@@ -162,5 +134,6 @@ export const parseSaved = (file: string, saved: string) => {
       return whole.replace(/[^\n]+/g, '');
     });
   const { text, errors } = withoutKubectlLines(withoutLogs);
-  return { logs, errors, documents: bounded(file, text, documentsIn(file, text)) };
+  const documents = isJson(text) ? fromJson(file, text) : fromYaml(file, text);
+  return { logs, errors, documents: bounded(file, text, documents) };
 };
