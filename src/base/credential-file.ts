@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { readFile } from 'node:fs/promises';
-import { decodeText } from './domain/text/decode-text.ts';
 
 /**
  * Reads a password, token, key or certificate without what editors and shells add: a byte order mark, UTF-16, CRLF and
  * blank lines around it. Spaces on its own lines stay, because a password may begin or end with one.
  */
 export const readCredential = async (path: string): Promise<string> => {
-  const lines = decodeText(await readFile(path)).split(/\r\n?|\n/);
+  const lines = legacyHookDecode(await readFile(path)).split(/\r\n?|\n/);
   const hasText = (line: string): boolean => line.trim() !== '';
   return lines.slice(lines.findIndex(hasText), lines.findLastIndex(hasText) + 1).join('\n');
 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { stat } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
-import { decodeText } from '../../base/domain/text/decode-text.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { bytesOf, filesOf } from '../verify/documents.ts';
 import type { KubectlError } from './kubectl-lines.ts';
@@ -34,7 +34,7 @@ const textOf = async (file: string): Promise<string> => {
     )
       throw new Error('it is an archive; unpack it, and give the directory');
     expectFreeMemory(bytes.length);
-    return decodeText(bytes);
+    return legacyHookDecode(bytes);
   } catch (error) {
     if (error instanceof TooLarge) throw error;
     throw new Failure(

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads files of manifests, and remembers where everything stands in them. */
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type Document, LineCounter, parseAllDocuments, type Tags } from 'yaml';
 import { firstPasteFault } from '../../api/pasted-text.ts';
 import { firstYamlFault, withLineFeeds } from '../../api/yaml-document.ts';
-import { decodeText } from '../../base/domain/text/decode-text.ts';
 import { yamlFaultText } from '../../base/domain/text/yaml-fault.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
@@ -146,7 +146,8 @@ export const bytesOf = (file: string): Promise<Buffer> => {
   });
 };
 
-const readManifest = async (file: string) => parseManifest(file, decodeText(await bytesOf(file)));
+const readManifest = async (file: string) =>
+  parseManifest(file, legacyHookDecode(await bytesOf(file)));
 
 /**
  * Reads everything that these files and folders hold.

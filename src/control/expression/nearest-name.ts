@@ -1,18 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-
-/** The number of letters to add, leave out or change to make `b` of `a` (Levenshtein distance). */
-const distance = (a: string, b: string): number => {
-  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= a.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const change = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(change, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] ?? 0;
-};
+import { distance } from 'fastest-levenshtein';
 
 /** The name that `name` was probably meant to be; `undefined` when none is near. */
 export const nearestName = (name: string, known: readonly string[]): string | undefined => {

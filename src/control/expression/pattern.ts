@@ -5,8 +5,8 @@
  * The RE2 package only compiles them. Its matcher keeps up to 10,000 states of more than a kilobyte for each pattern,
  * and is slow while it builds them; the one here keeps nothing.
  */
+import { LRUCache } from 'lru-cache';
 import { RE2JS } from '@bufbuild/re2';
-import { BoundedCache } from '../../base/domain/runtime/bounded-cache.ts';
 
 type Automaton = ReturnType<RE2JS['re2']>['prog'];
 
@@ -17,9 +17,15 @@ const LARGEST = 256;
 export const MAX_COMPILE_STEPS = 400_000;
 
 /** Weighed in numbers: a class such as `\pL` has more than a thousand. */
-const compiled = new BoundedCache<Automaton>(1_000_000, ({ inst }) =>
-  inst.reduce((sum, { runes }) => sum + 32 + runes.length, 512),
-);
+const compiled = new LRUCache<string, Automaton>({
+  maxSize: 1_000_000,
+  sizeCalculation: ({ inst }) => inst.reduce((sum, { runes }) => sum + 32 + runes.length, 512),
+  memoMethod: (pattern) => {
+    const { prog } = RE2JS.compile(pattern).re2();
+    if (prog.numInst() <= LARGEST) return prog;
+    throw new Error(`it is larger than the limit of ${LARGEST} instructions: repeat less in it`);
+  },
+});
 
 /** RE2 refuses to repeat anything more often, also by repeats within each other. */
 const MAX_REPEAT = 1_000;
@@ -50,12 +56,7 @@ export const compileSteps = (pattern: string): number => {
  * Compiles a pattern. The caller has checked its {@link compileSteps}.
  * @throws Error when RE2 does not know the pattern, or it is too large
  */
-export const patternFor = (pattern: string): Automaton =>
-  compiled.get(pattern, () => {
-    const { prog } = RE2JS.compile(pattern).re2();
-    if (prog.numInst() <= LARGEST) return prog;
-    throw new Error(`it is larger than the limit of ${LARGEST} instructions: repeat less in it`);
-  });
+export const patternFor = (pattern: string): Automaton => compiled.memo(pattern);
 
 /** How many instructions a pattern has. */
 export const patternSize = (pattern: string): number => patternFor(pattern).numInst();

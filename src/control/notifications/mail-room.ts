@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import type { LookupAddress } from 'node:dns';
 import { readFile } from 'node:fs/promises';
-import { decodeText } from '../../base/domain/text/decode-text.ts';
 import { redact, secretsOfHeader } from '../../base/domain/text/redact.ts';
 import type { NotificationFormat, Post, PostReply } from './notification.ts';
 import { NO_RECEIVERS, parseReceivers, type Receivers } from './receivers.ts';
@@ -163,7 +163,7 @@ export const createNotifier = (
     },
     receivers: async () => {
       try {
-        const next = decodeText(await readFile(path));
+        const next = legacyHookDecode(await readFile(path));
         if (next !== text) now = parseReceivers(next, kinds);
         text = next;
         fault = '';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What all rules with CEL share: compiling an expression, describing its faults and values, and the limits of tests. */
+import { LRUCache } from 'lru-cache';
 import { type Binding, isTelemetry } from '../../api/binding.ts';
 import { MAX_TESTS_DEPTH, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
-import { BoundedCache } from '../../base/domain/runtime/bounded-cache.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { explain } from '../expression/explain.ts';
 import { type CompileError, compile, type Verdict } from '../expression/expression.ts';
@@ -107,10 +107,11 @@ const compileExpression = ({ expression, bindings = [] }: Expression): CompiledE
 };
 
 /** Weighed in characters of the expression, each of which takes up to half a kilobyte once it is compiled. */
-const compiled = new BoundedCache<CompiledExpression>(
-  150_000,
-  ({ program }) => 100 + (program?.syntax.text.length ?? 0),
-);
+const compiled = new LRUCache<string, CompiledExpression, Expression>({
+  maxSize: 150_000,
+  sizeCalculation: ({ program }) => 100 + (program?.syntax.text.length ?? 0),
+  memoMethod: (_key, _stale, { context }) => compileExpression(context),
+});
 
 /** Of a binding only the type matters here. */
 const keyOf = oncePer(({ expression, bindings = [] }: Expression) => ({
@@ -119,7 +120,7 @@ const keyOf = oncePer(({ expression, bindings = [] }: Expression) => ({
 
 /** Compiles an expression, or finds it in a bounded cache. Callers do not keep the program. */
 export const compiledExpression = (written: Expression): CompiledExpression =>
-  compiled.get(keyOf(written).key, () => compileExpression(written));
+  compiled.memo(keyOf(written).key, { context: written });
 
 /** What is wrong with a rule, if anything, and the steps that it took to find out. */
 export interface Costed {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** JSON patches as the API server applies them. */
 
+import { applyPatch, type Operation, Pointer } from 'rfc6902';
 import type { ApiRequest } from '../../base/domain/cluster/cluster.ts';
 import { isRecord } from '../../base/domain/runtime/json.ts';
 import { type Answer, refuse } from './answers.ts';
@@ -8,7 +9,10 @@ import { type Preconditions, preconditionsHold } from './preconditions.ts';
 
 type Json = Record<string, unknown>;
 
-/** Applies a merge patch (RFC 7396) to a copy. */
+/**
+ * Applies a merge patch (RFC 7396) to a copy. Not by `json-merge-patch` 1.0.2, which silently drops a label named
+ * `prototype` or `constructor` and every key after it.
+ */
 export const mergePatch = (target: unknown, patch: unknown): unknown => {
   if (!isRecord(patch)) return patch;
   const result: Json = isRecord(target) ? { ...target } : {};
@@ -19,49 +23,20 @@ export const mergePatch = (target: unknown, patch: unknown): unknown => {
   return result;
 };
 
-const unescapeToken = (token: string): string => token.replaceAll('~1', '/').replaceAll('~0', '~');
-
-/** A failed `test` of a JSON patch; the API server answers it with 422. */
-class FailedTest extends Error {}
-
-const parentOf = (root: unknown, tokens: readonly string[]): Json =>
-  tokens.slice(0, -1).reduce<unknown>((value, token) => {
-    if (!isRecord(value) && !Array.isArray(value)) throw new FailedTest('no such path');
-    return (value as Json)[token];
-  }, root) as Json;
-
-type Operation = { op: string; path: string; value?: unknown };
-
-const apply = (parent: Json, key: string, { op, path, value }: Operation): void => {
-  switch (op) {
-    case 'test':
-      // As the API server does it: what is missing equals null.
-      if (JSON.stringify(parent[key] ?? null) !== JSON.stringify(value)) throw new FailedTest(path);
-      break;
-    case 'remove':
-      if (Array.isArray(parent)) parent.splice(Number(key), 1);
-      else delete parent[key];
-      break;
-    case 'add':
-      if (Array.isArray(parent)) parent.splice(key === '-' ? parent.length : Number(key), 0, value);
-      else parent[key] = value;
-      break;
-    case 'replace':
-      parent[key] = value;
-      break;
-    default:
-      throw new FailedTest(`no operation ${op}`);
-  }
+/** To the API server, what is missing equals null, and can be replaced. */
+const leniently = (object: unknown, operation: Operation): Operation[] => {
+  const { parent, value } = Pointer.fromJSON(operation.path).evaluate(object);
+  if (value !== undefined || !isRecord(parent)) return [operation];
+  if (operation.op === 'test' && operation.value === null) return [];
+  return [operation.op === 'replace' ? { ...operation, op: 'add' } : operation];
 };
 
-/** Applies a JSON patch (RFC 6902; add, replace, remove, test) to a copy. */
-const jsonPatch = (target: unknown, operations: readonly Operation[]): unknown => {
+/** Applies a JSON patch (RFC 6902) to a copy. */
+const jsonPatch = <T>(target: T, operations: readonly Operation[]): T | Answer => {
   const result = structuredClone(target);
   for (const operation of operations) {
-    const tokens = operation.path.split('/').slice(1).map(unescapeToken);
-    const parent = parentOf(result, tokens);
-    if (!isRecord(parent) && !Array.isArray(parent)) throw new FailedTest(operation.path);
-    apply(parent, tokens.at(-1) ?? '', operation);
+    const [error] = applyPatch(result, leniently(result, operation));
+    if (error) return refuse(422, 'Invalid', `${operation.op}: ${operation.path}`);
   }
   // The API server stores no empty map, which a later `test` for null relies on.
   const { metadata } = Object(result);
@@ -75,14 +50,7 @@ export const appliedPatch = <T extends { readonly metadata: Required<Preconditio
   present: T,
   { body, patchType }: ApiRequest,
 ): T | Answer => {
-  if (patchType === 'json') {
-    try {
-      return jsonPatch(present, body as readonly Operation[]) as T;
-    } catch (error) {
-      if (error instanceof FailedTest) return refuse(422, 'Invalid', `test: ${error.message}`);
-      throw error;
-    }
-  }
+  if (patchType === 'json') return jsonPatch(present, body as readonly Operation[]);
   const { uid, resourceVersion } = (body as { metadata?: Preconditions }).metadata ?? {};
   const wanted = { ...(uid && { uid }), ...(resourceVersion && { resourceVersion }) };
   return preconditionsHold(wanted, present)

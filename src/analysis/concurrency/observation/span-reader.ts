@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns single spans into steps and request heads. Values are hashed here, and never passed on in clear text. */
 
+import { LRUCache } from 'lru-cache';
 import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
-import { BoundedCache } from '../../../base/domain/runtime/bounded-cache.ts';
 import type { HashValue } from '../../../base/domain/runtime/hash-value.ts';
 import {
   CONCURRENCY_ATTRIBUTE as ATTRIBUTE,
@@ -152,8 +152,11 @@ export class SpanReader {
   readonly #hash: HashValue;
   readonly #calleeOf: CalleeOf;
   /** Lets the requests of a route share their strings. */
-  readonly #routes = new BoundedCache<Pick<RequestHead, 'method' | 'route'>>(CACHED);
-  readonly #names = new BoundedCache<SpanName>(CACHED);
+  readonly #routes = new LRUCache<string, Pick<RequestHead, 'method' | 'route'>, string>({
+    max: CACHED,
+    memoMethod: (route, _, { context: method }) => ({ method, route: redact(route) }),
+  });
+  readonly #names = new LRUCache<string, SpanName>({ max: CACHED, memoMethod: readName });
   readonly #readSql = (text: string): Statement => this.#hashValues(parseSql(text));
   readonly #readRedis = (text: string, spanName: string): Statement =>
     // Masked keys would all count as one.
@@ -167,7 +170,7 @@ export class SpanReader {
   }
 
   #nameOf({ name }: Span): SpanName {
-    return this.#names.get(name, () => readName(name));
+    return this.#names.memo(name);
   }
 
   step(span: Span): Step | null {
@@ -223,7 +226,7 @@ export class SpanReader {
   #route(span: Span, sent: string, template: string): Pick<RequestHead, 'method' | 'route'> {
     const method = sent.slice(0, 16).toUpperCase();
     const route = routeOf(method, template, template === '' ? span.name : '');
-    const shared = this.#routes.get(route, () => ({ method, route: redact(route) }));
+    const shared = this.#routes.memo(route, { context: method });
     return shared.method === method ? shared : { method, route: shared.route };
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Maps and caches with a size limit, so that no input can make the operator's memory grow without bound. */
+/** Maps with a size limit, so that no input can make the operator's memory grow without bound. */
 
 /** Deletes the entries that were inserted first, until at most `max` are left. */
 export const dropOldest = <Key>(entries: Map<Key, unknown> | Set<Key>, max: number): void => {
@@ -55,48 +55,5 @@ export class FairMap<Value> {
     const keys = this.#keys.get(entry.namespace);
     keys?.delete(key);
     if (keys?.size === 0) this.#keys.delete(entry.namespace);
-  }
-}
-
-/** Remembers results that are expensive to compute, up to a total weight; the oldest go first. */
-export class BoundedCache<Value extends object, Key = string> {
-  readonly #maxWeight: number;
-  readonly #weigh: (value: Value) => number;
-  readonly #keptShare: number;
-  readonly #values = new Map<Key, Value>();
-  #weight = 0;
-
-  /**
-   * @param weigh returns the weight of a value. By default each weighs 1, so `maxWeight` is the number of entries.
-   * @param keptShare the fraction of `maxWeight` that is left after an eviction. Evicting many entries at once is faster,
-   * because finding the oldest entry of a Map gets slower with each entry that is deleted.
-   */
-  constructor(maxWeight: number, weigh: (value: Value) => number = () => 1, keptShare = 0.75) {
-    this.#maxWeight = maxWeight;
-    this.#weigh = weigh;
-    this.#keptShare = keptShare;
-  }
-
-  peek(key: Key): Value | undefined {
-    return this.#values.get(key);
-  }
-
-  /** Returns the remembered value, or computes it. If `compute` throws, nothing is remembered. */
-  get(key: Key, compute: () => Value): Value {
-    const known = this.#values.get(key);
-    if (known !== undefined) return known;
-    const value = compute();
-    this.#values.set(key, value);
-    this.#weight += this.#weigh(value);
-    if (this.#weight > this.#maxWeight) this.#evict();
-    return value;
-  }
-
-  #evict(): void {
-    for (const [key, value] of this.#values) {
-      if (this.#weight <= this.#keptShare * this.#maxWeight) return;
-      this.#values.delete(key);
-      this.#weight -= this.#weigh(value);
-    }
   }
 }

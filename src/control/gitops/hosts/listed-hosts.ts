@@ -3,9 +3,9 @@
  * The repositories of the administrator's file. A URL from the cluster only selects an entry: requests go to the
  * address in the entry, and nowhere else.
  */
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { readFile } from 'node:fs/promises';
 import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
-import { decodeText } from '../../../base/domain/text/decode-text.ts';
 import type { GitHosts, GitRepository, ListedRepository } from '../git-host.ts';
 import { projectOf, repositoryKey, withoutCredentials } from '../repository-url.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
@@ -136,7 +136,7 @@ export const createGitHosts = (path: string, options: Options): GitHosts => {
   let entries: ReturnType<typeof listed> = [];
   const reload = async (): Promise<void> => {
     try {
-      const next = decodeText(await readFile(path));
+      const next = legacyHookDecode(await readFile(path));
       if (next !== text) entries = listed(next, options);
       [text, fault] = [next, ''];
     } catch (error) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what a Flux or Argo CD application makes a workload from, with the application's own settings applied. */
 
+import { LRUCache } from 'lru-cache';
 import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
-import { BoundedCache } from '../../../base/domain/runtime/bounded-cache.ts';
 import { hashName } from '../../../base/domain/runtime/hash-name.ts';
 import { at, listAt, textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { GitHosts, GitRepository } from '../git-host.ts';
@@ -129,7 +129,12 @@ type Result = { readonly inputs: Inputs | null } | { readonly problem: string };
 
 const MAX_CACHED = 2 ** 21;
 /** Parsing is too slow to repeat every few seconds. A result follows from its key, and is used only after the access check. */
-const results = new WeakMap<GitHosts, BoundedCache<Result>>();
+const results = new WeakMap<GitHosts, LRUCache<string, Result>>();
+const newCache = () =>
+  new LRUCache<string, Result>({
+    maxSize: MAX_CACHED,
+    sizeCalculation: (each) => 256 + ('inputs' in each ? (each.inputs?.text.length ?? 0) : 0),
+  });
 
 const resultOf = async (sources: readonly Opened[], subject: Subject): Promise<Result> => {
   try {
@@ -186,13 +191,10 @@ export const readInputs = async (
       tree: repository && (await treeOf(repository, source.revision, known)),
     });
   }
-  const weigh = (each: Result): number =>
-    256 + ('inputs' in each ? (each.inputs?.text.length ?? 0) : 0);
-  const cache = (git && results.get(git)) ?? new BoundedCache(MAX_CACHED, weigh);
-  if (git !== undefined) results.set(git, cache);
+  const cache = git && results.getOrInsertComputed(git, newCache);
   const key = hashName('sources', [JSON.stringify([sources, subject])]);
-  const result = cache.peek(key) ?? (await resultOf(opened, subject));
-  cache.get(key, () => result);
+  const result = cache?.get(key) ?? (await resultOf(opened, subject));
+  cache?.set(key, result);
   if ('problem' in result) throw new UnreadableSources(result.problem);
   return result.inputs;
 };

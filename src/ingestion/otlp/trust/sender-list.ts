@@ -4,11 +4,11 @@
  * they may speak. A mounted YAML or JSON file; secrets are in files of their own beside it, or given
  * as their SHA-256.
  */
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
 import { parseDocument } from 'yaml';
 import type { Fields } from '../../../base/domain/runtime/json.ts';
-import { decodeText } from '../../../base/domain/text/decode-text.ts';
 import { yamlFaultText } from '../../../base/domain/text/yaml-fault.ts';
 import type { ReadFile } from './reloaded-files.ts';
 import { NAMESPACE } from './service-account-claims.ts';
@@ -133,7 +133,7 @@ const namespacesOf = (value: unknown, where: string): readonly string[] | undefi
 
 /** Reads the tokens of one file, one a line. */
 const tokensIn = async (path: string, read: ReadFile): Promise<Buffer[]> => {
-  const lines = decodeText(await read(path)).split(/\r?\n/);
+  const lines = legacyHookDecode(await read(path)).split(/\r?\n/);
   const tokens = lines.map((line) => line.trim()).filter((line) => line !== '');
   if (tokens.length === 0) throw new Error(`${path} contains no token`);
   for (const token of tokens) {
@@ -241,7 +241,7 @@ const yamlIn = (text: string, path: string): unknown => {
  * @throws what is wrong, by its place in the list; never with a token
  */
 export const readSenderList = async (path: string, read: ReadFile): Promise<SenderList> => {
-  const text = decodeText(await read(path));
+  const text = legacyHookDecode(await read(path));
   const fields = fieldsOf(yamlIn(text, path), path, ['senders', 'serviceAccounts', 'spiffe']);
   const list = fields['senders'] ?? [];
   if (!Array.isArray(list)) throw new Error(`${path}: senders must be a list`);

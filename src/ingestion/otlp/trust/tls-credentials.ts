@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls';
-import { decodeText } from '../../../base/domain/text/decode-text.ts';
 import type { ReceiverCounters } from '../server/counters.ts';
 import { type Notice, type ReadFile, ReloadedFiles } from './reloaded-files.ts';
 
@@ -41,7 +41,7 @@ const certificatesIn = (pem: Buffer, path: string): X509Certificate[] => {
 };
 
 const loadCredentials = async (files: TlsFiles, read: ReadFile): Promise<Credentials> => {
-  const readPem = async (path: string) => Buffer.from(decodeText(await read(path)));
+  const readPem = async (path: string) => Buffer.from(legacyHookDecode(await read(path)));
   const cert = await readPem(files.certFile);
   const key = await readPem(files.keyFile);
   const ca = files.clientCaFile === undefined ? undefined : await readPem(files.clientCaFile);

@@ -3,13 +3,13 @@
  * Finds a context in the kubeconfig files, by the rules of client-go: of two entries with one name, and of two current
  * contexts, the first counts. Source: client-go tools/clientcmd/loader.go and config.go.
  */
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { access, constants, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAllDocuments, YAMLParseError } from 'yaml';
 import type { Fields } from '../../../base/domain/runtime/json.ts';
-import { decodeText } from '../../../base/domain/text/decode-text.ts';
 import { yamlFaultText } from '../../../base/domain/text/yaml-fault.ts';
 import { configError, type Entry, recordsOf, textOf } from './kubeconfig-entry.ts';
 import type { Environment } from './proxy-variables.ts';
@@ -71,7 +71,7 @@ const readFiles = async (choice: KubeconfigChoice): Promise<readonly KubeconfigF
     const bytes = await readFile(path).catch((cause: NodeJS.ErrnoException) => {
       if (cause.code !== 'ENOENT') throw configError(`${path}: ${String(cause)}`, cause);
     });
-    if (bytes) files.push(parsed(resolve(path), decodeText(bytes)));
+    if (bytes) files.push(parsed(resolve(path), legacyHookDecode(bytes)));
   }
   return files;
 };
@@ -157,7 +157,7 @@ export const saveProviderConfig = async (
 ): Promise<void> => {
   const isLocked = await tryLock(`${file}.lock`);
   try {
-    const documents = documentsOf(decodeText(await readFile(file)));
+    const documents = documentsOf(legacyHookDecode(await readFile(file)));
     const users: readonly Fields[] = documents[0]?.toJS().users;
     const at = users.findIndex((each) => String(each?.['name']) === user);
     if (at < 0) throw new Error(`it no longer has the user ${user}`);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Computes the JSON patch between two pod templates, so that a HealingAction shows exactly what is rolled back. */
 
+import { escapeToken, Pointer } from 'rfc6902/pointer.js';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 
 /** One operation of a JSON patch. */
@@ -19,11 +20,12 @@ const isTree = (value: unknown): value is object => typeof value === 'object' &&
 const isComparable = (a: object, b: object): boolean =>
   Array.isArray(a) ? Array.isArray(b) && a.length === b.length : !Array.isArray(b);
 
-// The keys in a path are escaped as in a JSON pointer (RFC 6901).
-const escapeKey = (key: string): string => key.replaceAll('~', '~0').replaceAll('/', '~1');
-const unescapeKey = (key: string): string => key.replaceAll('~1', '/').replaceAll('~0', '~');
-
-/** Lists the operations that turn one value into another. As in the API server, `null` equals absent. */
+/**
+ * Lists the operations that turn one value into another. As in the API server, `null` equals absent.
+ *
+ * Not by `createPatch` of `rfc6902`, which tells `null` from absent, and turns `[a, b]` into `[b]` by removing index 0.
+ * {@link hasChange} would then never find that operation applied.
+ */
 export const difference = (from: unknown, to: unknown, path = ''): readonly PatchOperation[] => {
   if ((from ?? null) === (to ?? null)) return [];
   if (to === undefined || to === null) return [{ op: 'remove', path }];
@@ -32,7 +34,7 @@ export const difference = (from: unknown, to: unknown, path = ''): readonly Patc
     return [{ op: 'replace', path, value: to }];
   const keys = new Set([...Object.keys(from), ...Object.keys(to)]);
   return [...keys].flatMap((key) =>
-    difference(at(from, key), at(to, key), `${path}/${escapeKey(key)}`),
+    difference(at(from, key), at(to, key), `${path}/${escapeToken(key)}`),
   );
 };
 
@@ -54,10 +56,8 @@ export const rebased = (written: unknown, from: unknown, to: unknown): unknown =
 };
 
 /** Reads the value at the path of an operation. */
-export const valueAt = (object: unknown, path: string): unknown => {
-  const keys = path.split('/').slice(1).map(unescapeKey);
-  return at(object, ...keys);
-};
+export const valueAt = (object: unknown, path: string): unknown =>
+  Pointer.fromJSON(path).get(object);
 
 /** Returns whether an operation is already applied to an object. */
 export const hasChange = (object: unknown, { path, value }: PatchOperation): boolean =>

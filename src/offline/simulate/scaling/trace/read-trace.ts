@@ -3,7 +3,8 @@
  * Reads the demand of a service from a CSV file, as Grafana, Prometheus or a spreadsheet write it: one column
  * of times and one of requests a second. What a file leaves open is asked, not guessed.
  */
-import { decodeText } from '../../../../base/domain/text/decode-text.ts';
+import { CsvError, parse } from 'csv-parse/sync';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { counted } from '../../../../base/domain/text/format.ts';
 import { readFigure, secondsInHeader, styleOf, TraceError } from './figures.ts';
 import { readTimes } from './times.ts';
@@ -33,40 +34,30 @@ interface Column {
   readonly cells: readonly string[];
 }
 
-/** One row, with the line of the file where it begins, from 1. */
-interface TableRow {
-  readonly line: number;
-  readonly cells: readonly string[];
-}
+/** The cells of one row. */
+type TableRow = readonly string[];
 
-/** A quoted cell, with doubled quotes inside, or a plain one; then what ends it. */
-const cellPattern = (separator: string): RegExp =>
-  new RegExp(`[ ]*(?:"((?:[^"]|"")*)"[ ]*|([^${separator}\\n]*))(\\${separator}|\\n|$)`, 'y');
-
-/** A quote where none belongs: the rest of the line is one cell. */
-const REST = /()([^\n]*)(\n|$)/y;
-
-/** Splits text with one separator. A line end inside quotes belongs to its cell (RFC 4180). */
-const splitTable = (text: string, separator: string): TableRow[] => {
-  const pattern = cellPattern(separator);
-  const rows: TableRow[] = [];
-  let [cells, line, begun, place]: [string[], number, number, number] = [[], 1, 1, 0];
-  while (place < text.length) {
-    pattern.lastIndex = place;
-    REST.lastIndex = place;
-    const [whole = '', quoted, plain = '', end] = pattern.exec(text) ?? REST.exec(text) ?? [];
-    place += whole.length;
-    line += whole.split('\n').length - 1;
-    cells.push((quoted?.replaceAll('""', '"') || plain).trim());
-    if (end === separator && place < text.length) continue;
-    if (cells.some((cell) => cell !== '')) rows.push({ line: begun, cells });
-    [cells, begun] = [[], line];
+/** @param isSample a sample is cut anywhere, and is tried with separators that are not the file's */
+const splitTable = (text: string, delimiter: string, isSample: boolean): TableRow[] => {
+  try {
+    return parse(text, {
+      delimiter,
+      trim: true,
+      relax_quotes: true,
+      relax_column_count: true,
+      skip_records_with_empty_values: true,
+      skip_records_with_error: isSample,
+    }).map((cells) => cells.map((cell) => cell.trim()));
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error;
+    throw new TraceError(
+      `the file is not valid CSV (${error.message}): correct it, or export it again`,
+    );
   }
-  return rows;
 };
 
 const plainText = (bytes: Uint8Array): string =>
-  decodeText(bytes)
+  legacyHookDecode(bytes)
     .normalize('NFKC')
     .replace(/\r\n?/g, '\n')
     // The fence of a copied block, and the line that tells Excel the separator.
@@ -96,34 +87,34 @@ const isValue = (cell: string): boolean => isFigure(cell) || timesIn([cell]) ===
 const isDate = (cell: string): boolean => isValue(cell) && !isFigure(cell);
 
 /** The rows of data are those with a time or number in two cells. */
-const isData = ({ cells }: TableRow): boolean => cells.filter(isValue).length >= 2;
+const isData = (cells: TableRow): boolean => cells.filter(isValue).length >= 2;
 
 /** Where the rows begin: also those before the first complete one, whose time or number is missing. */
 const startOf = (all: readonly TableRow[], first: number): number => {
-  const complete = all[first]?.cells ?? [];
+  const complete = all[first] ?? [];
   // A header may have a number for a name, such as a status code, but then it has a word above the times.
-  const isIncomplete = ({ cells }: TableRow): boolean =>
+  const isIncomplete = (cells: TableRow): boolean =>
     !cells.some(namesTime) &&
     cells.some((cell, i) => isValue(cell) && isFigure(cell) === isFigure(complete[i] ?? '')) &&
     cells.every((cell, i) => isValue(cell) || !isDate(complete[i] ?? '') || !/\p{L}/u.test(cell));
   return all.slice(0, first).findLastIndex((row) => !isIncomplete(row)) + 1;
 };
 
-const tableWith = (text: string, separator: string): Table => {
-  const all = splitTable(text, separator);
+const tableWith = (text: string, separator: string, isSample = false): Table => {
+  const all = splitTable(text, separator, isSample);
   const first = all.findIndex(isData);
   const rows = first < 0 ? [] : all.slice(first).filter(isData);
-  const width = rows.reduce((most, { cells }) => Math.max(most, cells.length), 0);
+  const width = rows.reduce((most, cells) => Math.max(most, cells.length), 0);
   // The lines above may hold units or groups: the names are where most cells are filled, and one is about time.
-  const filled = ({ cells }: TableRow): number =>
+  const filled = (cells: TableRow): number =>
     cells.filter((cell) => cell !== '').length + (cells.some(namesTime) ? 0.5 : 0);
   const start = first < 0 ? all.length : startOf(all, first);
   const above = all.slice(Math.max(0, start - 3), start);
-  const names = above.toSorted((a, b) => filled(b) - filled(a))[0]?.cells ?? [];
+  const names = above.toSorted((a, b) => filled(b) - filled(a))[0] ?? [];
   const columns = Array.from({ length: width }, (_, index) => ({
     index,
     header: names[index] ?? '',
-    cells: rows.map(({ cells }) => cells[index] ?? ''),
+    cells: rows.map((cells) => cells[index] ?? ''),
   }));
   const others = all.length - start - rows.length;
   return { separator, rows, others, columns };
@@ -137,7 +128,7 @@ const tableOf = (text: string): Table => {
   const sample =
     text.length <= 2 * SAMPLE ? text : `${text.slice(0, SAMPLE)}\n${text.slice(-SAMPLE)}`;
   const { separator } = [',', ';', '\t', '|']
-    .map((each) => tableWith(sample, each))
+    .map((each) => tableWith(sample, each, true))
     .reduce((best, each) => (each.rows.length > best.rows.length ? each : best));
   return tableWith(text, separator);
 };
