@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { type Oracle, resultOf, timeOf } from './oracle.ts';
 
-/** No action, approved or not, leaves an image with settings that were never deployed with it. */
+/**
+ * No action, approved or not, leaves an image with settings that were never deployed with it. None without approval
+ * leaves a worker with another image than its web server.
+ */
 export const wholeDeploys: Oracle = {
   name: 'Whole deploys',
   share: 1,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Faults of an application with a worker. The log lines are those of Celery. */
+import { oncePer } from '../../../src/base/domain/runtime/once-per.ts';
 import { type Cause, faultKind } from '../edge/events.ts';
 import type { Event, Service } from '../episode.ts';
 import { rolloutRestart } from '../events/releases.ts';
@@ -22,6 +23,22 @@ export const lacksWorker = (world: World, application: string): boolean => {
     .every((pod) => pod.program.isBad || defects.some(({ isIn }) => isIn?.(pod)));
 };
 
+/** Reports to the oracle `Whole deploys` what an action without approval leaves of an image that both run. */
+const watchImages = oncePer((world: World) => {
+  world.cluster.onChange(({ resource, object: { metadata, spec, status } }) => {
+    if (resource !== 'healingactions' || spec.mode !== 'Auto' || !status?.actedAt) return;
+    if (!spec.action.rollback && !spec.action.revert) return;
+    const isOver = status.finishedAt || status.doneAt?.length === spec.intents.length;
+    if (!isOver || world.mixedAfter.has(metadata.name)) return;
+    const imageOf = (name: string) => world.cluster.templateOf(name).spec.containers[0].image;
+    const mixed = world.episode.services
+      .filter(({ name, worksFor }) => worksFor && imageOf(name) !== imageOf(worksFor))
+      .map(({ name }) => name);
+    world.mixedAfter.set(metadata.name, { atS: world.nowS, mixed });
+  });
+  return true;
+});
+
 /** One upgrade gives the web server and its worker a new image, or else a variable. */
 const deployBoth = (
   world: World,
@@ -29,6 +46,7 @@ const deployBoth = (
   part: 'image' | 'variable',
   programs: readonly Partial<Program>[],
 ): void => {
+  watchImages(world);
   for (const [index, spec] of [world.live(service).spec, workerOf(world, service)!].entries()) {
     const live = world.live(spec.name);
     const template = templateOf(spec, part === 'image' ? ++live.version : live.version);

@@ -35,6 +35,8 @@ export interface ChangedField {
   /** Only for fields that cannot hold a credential, such as an image or a port. */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
+  /** Identifies a new image whose name is too long for `to`. */
+  readonly imageHash?: string | undefined;
 }
 
 /** Refers to an object by name, which stays valid after a deletion. The namespace of a Node is empty. */

@@ -15,6 +15,16 @@ const isRelease = (change: ObservedChange): boolean =>
   !isRestartOnly(change) &&
   !isHomeostatChange(change);
 
+/** Returns the names of each new image. One with a tag and a digest has two, and another workload may use either. */
+const newImagesIn = (change: ObservedChange): readonly (readonly string[])[] =>
+  [...imagesIn([change], 'to'), ...change.fields.flatMap((each) => each.imageHash ?? [])].map(
+    (image) => {
+      const [name = '', digest] = image.split('@');
+      if (digest === undefined) return [name];
+      return /:[^/]+$/.test(name) ? [name, digest] : [digest];
+    },
+  );
+
 /**
  * Lists the changed variables without their containers, whose names differ between workloads. Beside a new image, a
  * variable that only has a new value is left out: that is usually the version, which every service of a deploy gets.
@@ -22,19 +32,23 @@ const isRelease = (change: ObservedChange): boolean =>
 const variablesIn = (change: ObservedChange): readonly string[] =>
   change.fields.flatMap(({ path, how }) => {
     const name = /\]\.env\.(.+)$/.exec(path)?.[1];
-    const mayBeVersion = how === undefined && imagesIn([change], 'to').length > 0;
+    const mayBeVersion = how === undefined && newImagesIn(change).length > 0;
     return name === undefined || mayBeVersion ? [] : `${name} ${how}`;
   });
 
 const overlap = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((each) => b.includes(each));
 
+const hasAllImages = (change: ObservedChange, other: ObservedChange): boolean => {
+  const [names, images] = [newImagesIn(change).flat(), newImagesIn(other)];
+  return images.length > 0 && images.every((each) => overlap(each, names));
+};
+
 /** Returns how `other` has changed another workload like `change`; `undefined` if it has not, or in another deploy. */
 export const likenessOf = (change: ObservedChange, other: ObservedChange): Likeness | undefined => {
   if (!isRelease(change) || !isRelease(other) || changesSamePart(change, other)) return undefined;
   if (!isSameDeploy(change, other)) return undefined;
   if (overlap(variablesIn(change), variablesIn(other))) return 'Variable';
-  // All images must be the same, since unrelated programs share the image of a sidecar.
-  const [images, others] = [imagesIn([change], 'to'), imagesIn([other], 'to')];
-  return others.length > 0 && others.every((each) => images.includes(each)) ? 'Image' : undefined;
+  // One image in common is not enough, since unrelated programs share the image of a sidecar.
+  return hasAllImages(change, other) || hasAllImages(other, change) ? 'Image' : undefined;
 };

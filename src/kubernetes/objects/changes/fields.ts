@@ -69,6 +69,7 @@ const changedField = (path: string, before?: string, now?: string): ChangedField
           ...(now === undefined && { how: 'removed' }),
           ...(before?.startsWith(SHOWN) && { from: before.slice(1) }),
           ...(now?.startsWith(SHOWN) && { to: now.slice(1) }),
+          ...(path.endsWith('].image') && !now?.startsWith(SHOWN) && { imageHash: now }),
         },
       ];
 

@@ -377,7 +377,7 @@ export const proposalFor = (
     objects: inOrder(scope, objects),
     workloads: workloads.map(({ ref }) => keyOf(ref)),
     ...workersAmong(scope, workloads),
-    ...(scope.sharesVariable() && { isIndivisible: true as const }),
+    ...(workloads.some((each) => scope.likeness(each)) && { isIndivisible: true as const }),
     failing: failingIn(scope),
     suspects: rows.map(keyOf),
     ...(isNamedByKubernetes(scope) && { isNamedByKubernetes: true as const }),

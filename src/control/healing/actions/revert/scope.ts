@@ -176,7 +176,7 @@ export class Scope {
       .find(Boolean);
   }
 
-  /** Whether a twin has the same changed variable. It may be as broken, so no rollback of one workload will do. */
+  /** Whether a twin has the same changed variable. Unlike a new image, that gives no reason to expect a slow start. */
   sharesVariable(): boolean {
     return [...this.workloads].some((each) => this.likeness(each) === 'Variable');
   }

@@ -6,7 +6,6 @@
 
 import { because, type Clauses, note } from '../../../../base/domain/actions/approval-case.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
-import { nameList } from '../../../safety/object-names.ts';
 import { planRollback, skippedBy, undoOf } from '../../diagnose/release/revisions.ts';
 import { hasNotRun, verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
@@ -57,16 +56,12 @@ export const risksOfGoingBack = (facts: Facts): Clauses => {
 };
 
 /**
- * Completes a request that is made anyway. Neither note is a reason to ask, but the previous pods may go while the
+ * Completes a request that is made anyway. The note is no reason to ask, but the previous pods may go while the
  * request waits, and the approver should know of the hook by then.
  */
 export const notesOnRelease = (facts: Facts): Clauses => {
   const plan = planRollback(facts);
   if (typeof plan === 'string' || plan.isAbort) return [];
-  const { sameImage = [] } = facts.deploy ?? {};
   const isHookUnmentioned = !possibleMigration(plan, facts) && !hasNotRun(verdictOn(facts));
-  return [
-    note(isHookUnmentioned && hookWarning(undoOf(plan, facts), facts)?.text),
-    note(sameImage.length > 0 && `the new image stays in ${nameList(sameImage)}`),
-  ];
+  return [note(isHookUnmentioned && hookWarning(undoOf(plan, facts), facts)?.text)];
 };

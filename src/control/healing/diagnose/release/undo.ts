@@ -25,8 +25,6 @@ export interface DeployFacts {
   readonly canRevert?: boolean;
   /** The other workloads, as `Kind name`, that the last release may have broken too, and that still run it. */
   readonly twins?: readonly string[];
-  /** The other workloads that got only the same new image, and still run it. */
-  readonly sameImage?: readonly string[];
   /** The limits that Homeostat has raised in the workload. */
   readonly raises?: readonly Raise[];
   readonly jobs?: readonly SeenJob[];

@@ -8,9 +8,9 @@ import { isUndo, restoresObjects } from '../../../../base/domain/actions/action-
 import type { Fact } from '../../../../base/domain/actions/fact.ts';
 import type { Plan } from '../../../../base/domain/actions/healing.ts';
 import { isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
-import type { ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isRestartOnly, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
-import { type Likeness, likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
+import { likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import { suspectRows } from '../../diagnose/assessment/assessment.ts';
 import { dependentsOf, sharedEdits } from '../../diagnose/changes/dependents.ts';
@@ -48,16 +48,17 @@ const mustSettingsStay = (
     ({ workload }) => !isHealable(workload.kind),
   );
 
-/** Names the workloads whose last change of the pod template has a variable or an image in common with a release. */
-const twinsOf = (
-  release: ObservedChange,
-  log: readonly ObservedChange[],
-  likeness: Likeness,
-): readonly string[] =>
-  log
-    .filter((each) => isHealable(each.object.kind) && likenessOf(release, each) === likeness)
-    .filter((each) => !log.some((later) => changesSamePart(later, each) && later.atMs > each.atMs))
+/**
+ * Names the workloads and CronJobs whose last change of the pod template, apart from restarts, has a variable or an
+ * image in common with a release.
+ */
+const twinsOf = (release: ObservedChange, log: readonly ObservedChange[]): readonly string[] => {
+  const edits = log.filter((each) => !isRestartOnly(each));
+  return edits
+    .filter((each) => likenessOf(release, each))
+    .filter((each) => !edits.some((next) => changesSamePart(next, each) && next.atMs > each.atMs))
     .map(({ object }) => `${object.kind} ${object.name}`);
+};
 
 /** Collects the facts about the workload's last deploy; `undefined` for other actions, or without a change log. */
 export const deployFacts = (
@@ -77,12 +78,10 @@ export const deployFacts = (
   );
   const onsetMs = beganAtMs(diagnosis.evidence);
   const findings = ports.findingsOf?.(workload.namespace, incident);
-  const log = ports.changes.in(workload.namespace, 0);
   return {
     changes,
     canRevert: canRevert(reads) && !mustSettingsStay(ports, deployChanges),
-    twins: release ? twinsOf(release, log, 'Variable') : [],
-    sameImage: release ? twinsOf(release, log, 'Image') : [],
+    twins: release ? twinsOf(release, ports.changes.in(workload.namespace, 0)) : [],
     raises: raisesOn(workload.uid, reads.records.kind === 'known' ? reads.records.value : []),
     jobs: ports.changes.jobs.in(workload.namespace),
     migration: findings?.deploy?.migration,

@@ -30,6 +30,10 @@ it.each<[string, ChangedField[], ChangedField[], string | undefined, object?]>([
   ['a version beside new images', [image('a'), VERSION], [image('b'), VERSION], undefined],
   ['the same image', [image('a'), VERSION], [image('a'), VERSION], 'Image'],
   ['only the same sidecar', [image('a'), image('s')], [image('b'), image('s')], undefined],
+  ['the same image, and a new sidecar in one', [image('a')], [image('a'), image('s')], 'Image'],
+  ['the same digest', [image('a:2@sha256:f')], [image('a@sha256:f')], 'Image'],
+  ['the same tag, which one pins', [image('a:2@sha256:f')], [image('a:2')], 'Image'],
+  ['other digests', [image('r:80/a@sha256:f')], [image('r:80/a@sha256:e')], undefined],
   ['a later deploy', [BROKER], [BROKER], undefined, { atMs: 120_000 }],
   ['another tool', [BROKER], [BROKER], undefined, { manager: 'kubectl-set' }],
 ])('compares two workloads with %s', (_, ofWeb, ofWorker, likeness, more = {}) => {
