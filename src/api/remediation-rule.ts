@@ -57,20 +57,20 @@ export const stepCausesSchema = setOf(z.enum(CAUSES), { min: 1, max: 8 })
     'Limits a rule to problems for which Homeostat has found one of these causes. Volume (it is full), Memory, Cpu, PoolExhausted, SlowQuery and the error classes from NoSpace on, which a backend may log too, come from the diagnosis, and always need approval. OOMKilled is found with any trigger, Crashing with `crashLoop` or `unavailable`, and the others only with `unavailable`.',
   );
 
-/** The actions that a rule can take, each with its settings that depend on a diagnosis. */
-const RULE_ACTIONS: Readonly<Record<string, readonly (readonly [string, string | true])[]>> = {
-  addReplicas: [],
-  raiseLimit: [],
-  restart: [],
-  restartWorkload: [],
-  rollback: [],
-  revert: [['automatic', true]],
-  runbook: [],
-};
+/** The actions that a rule can take. */
+const RULE_ACTIONS = [
+  'addReplicas',
+  'raiseLimit',
+  'restart',
+  'restartWorkload',
+  'rollback',
+  'revert',
+  'runbook',
+];
 
 /** @param fields the actions that a step can name */
 export const stepValidations = (fields: readonly string[]): readonly Rule<Step>[] => {
-  const actions = fields.filter((each) => each in RULE_ACTIONS);
+  const actions = fields.filter((each) => RULE_ACTIONS.includes(each));
   if (actions.length === 0) return [];
   return [
     {
@@ -94,13 +94,6 @@ export const stepValidations = (fields: readonly string[]): readonly Rule<Step>[
         message:
           'must have `triggers`, such as one with `unavailable`, and no `addReplicas` for `causes`',
       })),
-    ...actions.flatMap((action) =>
-      (RULE_ACTIONS[action] ?? []).map(([field, value]) => ({
-        cel: `!has(self.triggers) || !has(self.${action}) || !has(self.${action}.${field}) || self.${action}.${field} != ${JSON.stringify(value)}`,
-        holds: (step: Step) => !isRule(step) || Object(step[action])[field] !== value,
-        message: `must not have both \`triggers\` and \`${action}.${field}: ${value}\`, which needs a diagnosis: remove one of them`,
-      })),
-    ),
   ];
 };
 

@@ -197,7 +197,7 @@ export interface Episode {
     readonly kubeletS: number;
     readonly metricsServerS: number;
   };
-  /** `revert` is enabled, and the policy and every ConfigMap allow it without approval. */
+  /** `revert` is enabled. */
   readonly reverts?: boolean;
   /** The policy has no step `revert`. */
   readonly lacksRevert?: boolean;

@@ -34,14 +34,13 @@ import { Telemetry } from './telemetry/telemetry.ts';
 import { Failures } from './world/failures.ts';
 import { Faults } from './world/faults.ts';
 import { Logging } from './world/logging.ts';
-import { CONFIG_MAPS } from './world/manifests.ts';
 import { Traffic } from './world/traffic.ts';
 import { type Pod, World } from './world/world.ts';
 
 const RECOMMENDED = parse(readFileSync(RECOMMENDED_POLICY.path, 'utf8'));
 
 /** Commits follow each other faster than `startupGrace` would end. */
-const UNDER_GIT = { git: 'Suspend', startupGrace: undefined };
+const UNDER_GIT = { git: 'Suspend', startupGrace: '1s' };
 
 const INCIDENTS = { group: 'homeostat.dev', resource: 'incidents' } as const;
 /** Longer than the slowest telemetry takes to open an Incident. */
@@ -97,11 +96,10 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
   const spec = healingPolicySpecSchema.parse({
     ...given,
     mode: episode.mode,
-    actions: steps.map((step: { rollback?: object; revert?: object }) => ({
+    actions: steps.map((step: { rollback?: object }) => ({
       ...step,
       ...(episode.waive && { waive: episode.waive }),
       ...(episode.gitops && 'rollback' in step && { rollback: { ...step.rollback, ...UNDER_GIT } }),
-      ...(episode.reverts && 'revert' in step && { revert: { ...step.revert, automatic: true } }),
     })),
   });
   for (const namespace of [...namespacesOf(episode), UNTRUSTED_NAMESPACE]) {
@@ -116,11 +114,6 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
   installAdmission(server);
   if (episode.waive) installWaivers(server);
   if (episode.reverts || episode.edge) installRevert(server);
-  if (!episode.reverts) return;
-  for (const each of server.all(CONFIG_MAPS))
-    server.update(CONFIG_MAPS, each.metadata, ({ metadata }) => {
-      metadata.annotations = { 'homeostat.dev/auto-revert': 'true' };
-    });
 };
 
 const wakeApprover = (world: World, afterS: number): void => {

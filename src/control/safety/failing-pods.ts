@@ -5,8 +5,8 @@ import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import { hasLostPages } from '../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 
-/** The share of failing requests from which an undo may interrupt the others: by default, and if the policy accepts interruptions. */
-export const WORTH_A_GAP = { usual: 0.5, accepted: 0.1 } as const;
+/** The share of failing requests from which an undo may interrupt the others. */
+export const WORTH_A_GAP = 0.1;
 
 /** Returns whether an approver may stop the Ready pods of a workload. Any `minHealthy` but the default is the user's own, and holds. */
 export const servesBadly = (

@@ -102,7 +102,7 @@ export class LiveShops {
         { name: 'crashes', crashLoop: {} },
       ],
       actions: [
-        { name: 'back', rollback: step },
+        { name: 'back', rollback: { startupGrace: '1s', ...step } },
         { name: 'undo', revert: { healthyFor: '6s', ...step } },
       ],
     };

@@ -93,7 +93,8 @@ const promote = async (name: Name) => {
 const crash = async (name: Name) => {
   const hash = await field(`rollout/${name}`, '.status.currentPodHash');
   const pods = await kubectl('get', 'pods', `-l=rollouts-pod-template-hash=${hash}`, '-o=name');
-  const now = new Date().toISOString();
+  // The exit must follow `startupGrace`.
+  const now = new Date(Date.now() + 1_000).toISOString();
   const status = {
     name: 'web',
     image: 'web:bad',
@@ -160,7 +161,12 @@ beforeAll(async () => {
         ...fastPolicy(SHOP, {
           targets: [{ name, ...ARGO, resourceName: name }],
           triggers: [{ name: 'crashes', crashLoop: {} }],
-          actions: [{ name: 'back', rollback: name === 'stored' ? {} : { argoRollouts: 'Allow' } }],
+          actions: [
+            {
+              name: 'back',
+              rollback: { startupGrace: '1s', ...(name !== 'stored' && { argoRollouts: 'Allow' }) },
+            },
+          ],
         }),
         metadata: { name, namespace: SHOP },
       },

@@ -45,6 +45,7 @@ const patch = (object: string, body: object, ...more: readonly string[]) =>
   kubectl('patch', object, '--type=merge', '-p', JSON.stringify(body), ...more);
 
 const REGRESSION = { rolloutRegression: { readyWithin: '5s' } };
+const IMPATIENT = { startupGrace: '1s' };
 
 const policyFor = (name: string, type: object, trigger: object = REGRESSION, rollback = {}) => ({
   ...fastPolicy(SHOP, {
@@ -170,9 +171,14 @@ beforeAll(async () => {
       spec: { ...ordered.spec, updateStrategy: { type: 'RollingUpdate' } },
     },
     // The Job of `migrating` starts in the same namespace and second, so it could belong to this release too.
-    policyFor('ordered', { kind: 'StatefulSet' }, { crashLoop: {} }, { afterMigration: 'Allow' }),
+    policyFor(
+      'ordered',
+      { kind: 'StatefulSet' },
+      { crashLoop: {} },
+      { ...IMPATIENT, afterMigration: 'Allow' },
+    ),
     webDeployment(SHOP, 'migrating'),
-    policyFor('migrating', { kind: 'Deployment' }, { crashLoop: {} }),
+    policyFor('migrating', { kind: 'Deployment' }, { crashLoop: {} }, IMPATIENT),
     ...Object.entries(STRATEGIES).flatMap(([name, strategy]) => {
       const { metadata, spec } = webDeployment(SHOP, name);
       return [{ ...ARGO, metadata, spec: { ...spec, strategy } }, policyFor(name, ARGO)];
@@ -249,8 +255,8 @@ it.concurrent('takes back a release whose init container keeps failing, once its
     const pending = ['-l=app=migrating', '--field-selector=status.phase=Pending', '-o=name'];
     return (await kubectl('get', 'pods', ...pending)).trim() || false;
   });
-  // No node has this pod, so the test speaks for its kubelet.
-  const finishedAt = new Date().toISOString();
+  // No node has this pod, so the test speaks for its kubelet. The exit must follow `startupGrace`.
+  const finishedAt = new Date(Date.now() + 1_000).toISOString();
   const failing = {
     ...migrate,
     imageID: '',

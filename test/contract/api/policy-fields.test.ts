@@ -290,7 +290,7 @@ const ROWS: readonly Row[] = [
     // loop/room.test.ts plays both.
     ends: roomOf,
   },
-  ...Object.entries({ within: '1s', git: 'Override', startupGrace: '5m' }).map(
+  ...Object.entries({ within: '1s', git: 'Override', startupGrace: '1s' }).map(
     ([name, value]): Row => ({
       field: `actions[].rollback.${name}`,
       one: { actions: [{ name: 'back', rollback: {} }] },

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Helm upgrades of charts with hooks, and of StatefulSets without volumes, under the recommended steps. The approver agrees to everything.
-import { readFileSync } from 'node:fs';
+// Helm upgrades of charts with hooks, and of StatefulSets without volumes. The approver agrees to everything.
 import { describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
 import { PROTECTED } from '../../../src/base/domain/cluster/marks.ts';
 import type { LogRequest } from '../../../src/base/domain/diagnosis/clue.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
-import { RECOMMENDED_POLICY } from '../../../tools/generate/recommended-policy.ts';
 import { say } from '../../model/people.ts';
 import { type Json, ownedBy, timestamp } from '../../soak/cluster/objects.ts';
 import { helmApply } from '../../soak/world/chart.ts';
@@ -18,15 +15,11 @@ const APPLIED = 'Running migrations:\n  Applying base.0291_order_locale... OK';
 const DATA = { name: 'data', persistentVolumeClaim: { claimName: 'data' } };
 const volumeMounts = [{ name: 'data', mountPath: '/data' }];
 
-const stepsOf = (path: string): Json[] =>
-  parse(readFileSync(path, 'utf8'))
-    .spec.actions.filter((step: Json) => step.rollback || step.revert)
-    .map((step: Json) =>
-      step.revert ? { ...step, revert: { ...step.revert, healthyFor: '20s' } } : step,
-    );
-const NEWEST = stepsOf(RECOMMENDED_POLICY.path);
-const VERSION_3 = stepsOf(RECOMMENDED_POLICY.path.replace(/v\d+\.yaml$/, 'v3.yaml'));
-const only = (action: string, steps = NEWEST) => steps.filter((step) => step[action]);
+const STEPS: readonly Json[] = [
+  { name: 'back', rollback: {} },
+  { name: 'undo', revert: { healthyFor: '20s' } },
+];
+const only = (action: string) => STEPS.filter((step) => step[action]);
 
 /** A web server and a worker with one image and one claim, and without probes. */
 const withWorker = (web: Json, server: Json): void => {
@@ -165,7 +158,7 @@ it.each([
   ['has replaced the previous one', 1],
   ['exits too fast to be Ready', 0],
 ])('undoes a release with one approval if the new pod %s', async (_, crashAfterS) => {
-  const { stage, run, upgrade, outcome } = await installed(withWorker, NEWEST);
+  const { stage, run, upgrade, outcome } = await installed(withWorker, STEPS);
   stage.cluster.configured = (spec) => ({ startS: 1, ...(webCrashes(spec) && { crashAfterS }) });
   upgrade(['web', 'worker'], false);
   const end = startHook(stage, {});
@@ -180,30 +173,23 @@ it.each([
 });
 
 it('reverts a web server without its protected worker, and says so', async () => {
-  const { stage, run, upgrade, outcome } = await installed(
-    (web, server) => {
-      const worker = JSON.parse(JSON.stringify(web).replaceAll('"web"', '"worker"'));
-      worker.metadata.labels = { ...worker.metadata.labels, [PROTECTED]: 'true' };
-      Object.assign(worker.spec.template.spec.containers[0], { args: ['work'], envFrom: [] });
-      server.put({ group: 'apps', resource: 'deployments' }, worker);
-    },
-    only('revert', VERSION_3),
-  );
+  const { stage, run, upgrade, outcome } = await installed((web, server) => {
+    const worker = JSON.parse(JSON.stringify(web).replaceAll('"web"', '"worker"'));
+    worker.metadata.labels = { ...worker.metadata.labels, [PROTECTED]: 'true' };
+    Object.assign(worker.spec.template.spec.containers[0], { args: ['work'], envFrom: [] });
+    server.put({ group: 'apps', resource: 'deployments' }, worker);
+  }, only('revert'));
   stage.crashes = webCrashes;
   upgrade(['web', 'worker'], true);
   await run(420);
   expect(outcome(), stage.incident.message).toEqual(healed('revert', 'PartialUndo'));
 });
 
-it('names a Job that may have migrated data, also beside a harmless hook', async () => {
-  const step = { name: 'back', rollback: { afterHook: 'RequireApproval' } };
-  const { stage, run, upgrade } = await installed(
-    (web) => {
-      web.spec.replicas = 1;
-      web.spec.strategy = { type: 'Recreate' };
-    },
-    [step],
-  );
+it('is refused after a Job that may have migrated data, also beside a harmless hook', async () => {
+  const { stage, run, upgrade } = await installed((web) => {
+    web.spec.replicas = 1;
+    web.spec.strategy = { type: 'Recreate' };
+  }, only('rollback'));
   stage.crashes = webCrashes;
   const ends = [{ isHook: false }, { name: 'shop-warm', args: ['warm'] }].map((hook) =>
     startHook(stage, hook),
@@ -211,15 +197,14 @@ it('names a Job that may have migrated data, also beside a harmless hook', async
   await run(10);
   for (const end of ends) end();
   upgrade(['web'], false);
-  await run(240, () => stage.records.length > 0);
-  expect(stage.records[0]?.spec.approvalReason, stage.incident.message).toContain(
-    'Job shop-migrate',
-  );
+  await run(240, () => stage.incident?.reason === 'NoWayBack');
+  expect([stage.records, stage.incident.reason]).toEqual([[], 'NoWayBack']);
+  expect(stage.incident.message).toContain('Job shop-migrate');
 });
 
 describe.each(['rollback', 'revert'])('%s', (action) => {
-  const withHook = async (hook: Hook & { isBefore?: boolean; web?: string }, steps = NEWEST) => {
-    const chart = await installed(withWorker, only(action, steps));
+  const withHook = async (hook: Hook & { isBefore?: boolean; web?: string }) => {
+    const chart = await installed(withWorker, only(action));
     const { stage, logs, run, upgrade } = chart;
     Object.assign(logs, { hook: hook.log, web: hook.web ?? '' });
     stage.crashes = webCrashes;
@@ -258,11 +243,6 @@ describe.each(['rollback', 'revert'])('%s', (action) => {
   ])('is refused after a Job that %s', async (_, hook, reason) => {
     const { stage } = await withHook(hook);
     expect([stage.records, stage.incident.reason], stage.incident.message).toEqual([[], reason]);
-  });
-
-  it('is refused after any hook without `afterHook`', async () => {
-    const { stage } = await withHook({ seconds: 5, stays: true, log: NOTHING }, VERSION_3);
-    expect([stage.records, stage.incident.reason]).toEqual([[], 'NoWayBack']);
   });
 
   it('leaves a sound release alone whose pods exit until its hook has ended', async () => {

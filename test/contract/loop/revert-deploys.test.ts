@@ -79,12 +79,9 @@ it('leaves a selector alone that names one pod, as a failover script writes it',
   expect([stage.records, stage.incident.reason]).toEqual([[], 'OwnedByController']);
 });
 
-it.each([
-  ['RequireApproval', 'AwaitingApproval'],
-  ['Refuse', 'MinHealthy'],
-])(
-  'with `fewReplicas: %s`, stopping the only pod first leads to %s',
-  async (fewReplicas, reason) => {
+it.each([undefined, 'Refuse'])(
+  'asks to stop the only pod first, with `fewReplicas: %s`',
+  async (fewReplicas) => {
     const stage = await RevertStage.healthy({
       revert: { fewReplicas },
       strategy: { type: 'Recreate' },
@@ -92,7 +89,7 @@ it.each([
     });
     stage.select('wbe');
     deploy(stage, 'helm', ({ spec }) => Object.assign(spec.containers[0], { image: 'web:2' }));
-    await stage.run(90, () => stage.incident?.reason === reason);
-    expect(stage.incident.reason).toBe(reason);
+    await stage.run(90, () => stage.incident?.reason === 'AwaitingApproval');
+    expect(stage.incident.reason).toBe('AwaitingApproval');
   },
 );

@@ -102,7 +102,7 @@ export class RevertStage {
         { name: 'crashes', crashLoop: {} },
       ],
       actions: [
-        { name: 'back', rollback: {} },
+        { name: 'back', rollback: { startupGrace: '1s' } },
         { name: 'undo', revert: { healthyFor: '20s', ...revert } },
       ],
       verify: { initialDelay: '5s', window: '20s', interval: '5s' },

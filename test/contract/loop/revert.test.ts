@@ -15,7 +15,6 @@ import {
 import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';
 import { BAD, GOOD, incompressible, MAPS, RevertStage, SERVICES, WEB } from './revert-stage.ts';
 
-const OPT_IN = { annotations: { 'homeostat.dev/auto-revert': 'true' } };
 const broken = async (options?: Json) => (await RevertStage.healthy(options)).misconfigure();
 const stored = ({ server }: RevertStage) =>
   Object.keys((server.find(SECRETS, REVERT_SECRET) as Json).data ?? {});
@@ -110,22 +109,15 @@ describe('an edited ConfigMap', () => {
     },
   );
 
-  it.each([
-    ['Auto', { automatic: true }, OPT_IN, undefined],
-    ['Approve', { automatic: true }, {}, undefined],
-    ['Approve', {}, OPT_IN, undefined],
-    ['Approve', { automatic: true }, OPT_IN, { type: 'Recreate' }],
-  ])(
-    'is reverted in mode %s with %j, %j and the strategy %j',
-    async (mode, revert, metadata, strategy) => {
-      const stage = await broken({ revert, metadata, strategy });
-      expect(stage.records.map(({ spec }) => spec.mode)).toEqual([mode]);
-      expect(stage.get(MAPS).data.URL).toBe(mode === 'Auto' ? GOOD : BAD);
-    },
-  );
+  it('needs approval also with `automatic` and its annotation', async () => {
+    const metadata = { annotations: { 'homeostat.dev/auto-revert': 'true' } };
+    const stage = await broken({ revert: { automatic: true }, metadata });
+    expect(stage.records.map(({ spec }) => spec.mode)).toEqual(['Approve']);
+    expect(stage.get(MAPS).data.URL).toBe(BAD);
+  });
 
-  it('that another pod reads needs approval', async () => {
-    const stage = await RevertStage.healthy({ revert: { automatic: true }, metadata: OPT_IN });
+  it('that another pod reads has that pod in its request', async () => {
+    const stage = await RevertStage.healthy();
     const { spec } = stage.get(DEPLOYMENTS).spec.template;
     stage.server.put(PODS, { metadata: { ...WEB, name: 'report' }, spec, status: {} });
     expect((await stage.misconfigure()).records[0].spec.approvalReason).toContain('report');

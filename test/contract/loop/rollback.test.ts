@@ -55,7 +55,8 @@ describe('a rollback in mode Auto', () => {
   it.each([
     ['RequireApproval', 403, true],
     ['RequireApproval', null, false],
-    [undefined, 403, false],
+    [undefined, 403, true],
+    ['Allow', 403, false],
   ])(
     'with unreadConfigMaps %s and the refusal %s asks: %s',
     async (unreadConfigMaps, status, asks) => {

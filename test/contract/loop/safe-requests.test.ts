@@ -155,11 +155,9 @@ describe('a deploy with a bad setting', () => {
   });
 });
 
-it('reports a reverted value that returns unread, and asks when it does harm, also with `automatic`', async () => {
-  const metadata = { annotations: { 'homeostat.dev/auto-revert': 'true' } };
-  const stage = await (
-    await RevertStage.healthy({ revert: { automatic: true }, metadata })
-  ).misconfigure();
+it('reports a reverted value that returns unread, and asks when it does harm', async () => {
+  const stage = await (await RevertStage.healthy()).misconfigure();
+  await stage.decide();
   stage.kill();
   stage.edit({ LOG: 'b' });
   stage.restartPods();

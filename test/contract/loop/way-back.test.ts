@@ -169,11 +169,11 @@ describe('Ready pods that have to stop first', () => {
   it.each([
     ['all requests fail', { replicas: 3 }, ['back Approve', 'web:1']],
     ['`minHealthy` is set', { policy: { safety: { minHealthy: 1 } } }, ['web:2']],
-    ['half of the requests work', { fault: some }, ['back Approve', 'web:1']],
-    ['most requests work', { fault: (ms: number) => some(ms / 2) }, ['web:2']],
+    ['half of the requests work', { fault: some, actions: [BACK] }, ['back Approve', 'web:1']],
+    ['most requests work', { fault: (ms: number) => some(ms / 2) }, ['back Approve', 'web:1']],
     [
-      'half of them work, with `fewReplicas`',
-      { fault: some, actions: [BACK, undo({ fewReplicas: 'RequireApproval' })] },
+      'half of them work, and `revert` is enabled',
+      { fault: some, actions: [BACK, undo()] },
       ['undo Approve', 'web:1'],
     ],
   ])('if %s', async (_, options, expected) => {

@@ -1451,25 +1451,25 @@ spec:
                           enum:
                             - RequireApproval
                             - Refuse
-                          description: "What to do while requests fail or during an outage, if a workload with one or two replicas must stop a pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says; under the default `minHealthy` also for more replicas, as with Recreate, if a tenth of the requests fail. Defaults to Refuse."
+                          description: No effect. A revert asks if a failing workload has to stop a pod first.
                         afterHook:
                           type: string
                           enum:
                             - RequireApproval
                             - Refuse
-                          description: "What to do if a Job ran with the new image, but nothing shows that it has migrated data. RequireApproval: it asks, with a warning, also if `afterMigration` is Refuse; for a hook that is named as a migration, only in a total outage or while only previous pods serve. Defaults to Refuse, which counts every such Job as a migration."
+                          description: No effect. An undo always asks after a hook that shows no migration.
                         workers:
                           type: string
                           enum:
                             - RequireApproval
                             - Refuse
-                          description: "What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, or has a queue that does not drain, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse."
+                          description: No effect. A revert asks if a worker has to stop its pods first.
                         restartPods:
                           type: boolean
                           description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
                         automatic:
                           type: boolean
-                          description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. It still asks for the address of a store, a key, an access control, a setting named for maintenance, or after a logged migration. Defaults to false.'
+                          description: No effect. A revert asks unless its step waives `UndoesDeploy`.
                         git:
                           type: string
                           enum:
@@ -1510,7 +1510,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                               message: must be a duration from 1s to 1h, such as 90s or 1h30m
-                          description: For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Without it, they are waited for only while a Job of the same release runs.
+                          description: For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Defaults to 5m.
                         git:
                           type: string
                           enum:
@@ -1534,19 +1534,19 @@ spec:
                           enum:
                             - RequireApproval
                             - Allow
-                          description: "What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval: it asks first. Defaults to Allow."
+                          description: "What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval (the default): it asks first."
                         afterMigration:
                           type: string
                           enum:
                             - Refuse
                             - Allow
-                          description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback needs approval; after a Job or an init container, it is refused unless the verdict on the release is `Cause`. A migration in the log of a new pod needs approval unless this is Allow."
+                          description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. Refuse (the default): there is no rollback; after a mere hook, or a migration in the log of a new pod, it asks. Allow: none of these counts."
                         afterHook:
                           type: string
                           enum:
                             - RequireApproval
                             - Refuse
-                          description: "What to do if a Job ran with the new image, but nothing shows that it has migrated data. RequireApproval: it asks, with a warning, also if `afterMigration` is Refuse; for a hook that is named as a migration, only in a total outage or while only previous pods serve. Defaults to Refuse, which counts every such Job as a migration."
+                          description: No effect. An undo always asks after a hook that shows no migration.
                         criticalDaemonSets:
                           type: string
                           enum:

@@ -26,8 +26,6 @@ export const EXPECTED_MEMORY = 'homeostat.dev/expected-memory' as const;
 export const QUEUE = 'homeostat.dev/queue';
 /** Namespace annotation: the other namespaces whose workloads may name the queues of its brokers, or `*`. */
 export const QUEUE_READERS = 'homeostat.dev/queue-readers';
-/** Annotation of a ConfigMap: with exactly `true`, `revert.automatic` applies to it. */
-export const AUTO_REVERT = 'homeostat.dev/auto-revert';
 /**
  * Annotation of a policy that is older than the admission policy that checks waivers. The policy's waivers count if the
  * value is the uid of that admission policy's binding.

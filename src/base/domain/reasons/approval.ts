@@ -12,7 +12,6 @@ export const APPROVAL_REASONS = {
   UndoesDeploy: {
     when: 'The action is a revert of a deploy or an edit.',
     example: 'A Helm upgrade has set a wrong URL.',
-    fields: ['revert.automatic'],
   },
   NotSideBySide: {
     when: 'Only requests speak for a revert, and no previous pod served well while the new ones had the fault.',
@@ -120,7 +119,6 @@ export const APPROVAL_REASONS = {
   ServiceGap: {
     when: 'Pods stop before their replacements are Ready, or the default cooldown is skipped.',
     example: 'The strategy is `Recreate`.',
-    fields: ['revert.fewReplicas', 'revert.workers'],
   },
   NodeAgent: {
     when: 'Other pods of a node may depend on the pods of this DaemonSet.',

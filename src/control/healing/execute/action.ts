@@ -134,8 +134,6 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly isFallback?: boolean;
   /** The policy's `safety.minHealthy`. */
   readonly minHealthy?: number | string;
-  /** True if a target of the policy names the workload in its `resourceName`. */
-  readonly isNamedTarget?: boolean;
   /** True if a policy names the workload as a `quorum` target. */
   readonly isQuorumGroup?: boolean;
   /** Results of {@link Action.reads} by name: an object, `null` if it does not exist, or the items of a list. */
@@ -154,7 +152,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly claimUsers?: readonly ClaimUser[];
   /** Those of {@link Action.claims} to which another workload of the same application writes too. */
   readonly sharedClaims?: readonly string[];
-  /** The recent Jobs of the namespace. Read only for a step with `afterHook: RequireApproval`. */
+  /** For a rollback or a revert: the recent Jobs of the namespace. */
   readonly jobRuns?: readonly JobRun[];
   /** For a rollback or a revert: no pod of its first workload serves, or nearly all requests fail. */
   readonly isTotalOutage?: boolean;

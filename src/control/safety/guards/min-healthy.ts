@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import type { HealingPolicy } from '../../../api/healing-policy.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../api/safety.ts';
 import { isUndo } from '../../../base/domain/actions/action-traits.ts';
 import {
@@ -40,26 +40,11 @@ const mayInterrupt = ({ plan, approvalReason }: Asked): boolean => {
 };
 
 /** Telemetry can be wrong or forged, so only an approver decides that Ready pods are not worth keeping. */
-const mayStopAll = (plan: Plan, { spec }: HealingPolicy, pods: PredictedState['pods']): boolean => {
-  const choices = spec.actions
-    .map(actionOf)
-    .map(({ type, params }) => ({ type, ...Object(params) }));
-  const isAccepted = choices.some(
-    ({ type, fewReplicas }) => isUndo(type) && fewReplicas === 'RequireApproval',
-  );
-  return (
-    isUndo(plan.step.action) &&
-    (plan.needsApproval === true || !plan.live) &&
-    subjectKey(plan.diagnosis.evidence) === plan.target.workload.uid &&
-    servesBadly(
-      plan.diagnosis.evidence,
-      pods,
-      spec.safety.minHealthy,
-      WORTH_A_GAP[isAccepted ? 'accepted' : 'usual'],
-    ) &&
-    choices.every(({ fewReplicas }) => fewReplicas !== 'Refuse')
-  );
-};
+const mayStopAll = (plan: Plan, { spec }: HealingPolicy, pods: PredictedState['pods']): boolean =>
+  isUndo(plan.step.action) &&
+  (plan.needsApproval === true || !plan.live) &&
+  subjectKey(plan.diagnosis.evidence) === plan.target.workload.uid &&
+  servesBadly(plan.diagnosis.evidence, pods, spec.safety.minHealthy, WORTH_A_GAP);
 
 const limitFor = (
   asked: Asked,
@@ -98,7 +83,7 @@ const remedyFor = (
 export const minHealthy: Guard<'minHealthy'> = {
   id: 'minHealthy',
   title:
-    'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder, the pods of a call cycle or, for an approved undo under the default value, pods that fail half of their requests, or a tenth with `revert.fewReplicas: RequireApproval`, and workers with `revert.workers: RequireApproval`?',
+    'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder, the pods of a call cycle or, for an approved undo under the default value, workers and pods that fail a tenth of their requests?',
   check: ({ plan, policy, predicted, objection, approvalReason, workload }) =>
     withFacts({ policy, predicted }, (known) => {
       const name = workloadText(plan.target.workload);

@@ -19,11 +19,12 @@ import { isHomeostatChange, isRestartOnly } from '../../../../base/domain/diagno
 import { isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
 import { restsOnResponses } from '../../../../base/domain/evidence/outage.ts';
+import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';
 import { exitsAtStart } from '../../diagnose/release/slow-start.ts';
-import { whyMistimedSince } from '../../diagnose/release/timing.ts';
+import { STARTUP_GRACE, whyMistimedSince } from '../../diagnose/release/timing.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
@@ -41,9 +42,6 @@ import {
   scalingOf,
   undoOf,
 } from './pods.ts';
-
-/** The time that new pods get to start. It equals `rollback.startupGrace` in the recommended policy. */
-const STARTUP_GRACE_MS = 300_000;
 
 /** A pod that was created this long before the recorded time of a deploy still counts as part of it. */
 const CREATION_SLACK_MS = 2_000;
@@ -133,7 +131,7 @@ const whyNoContrast = (facts: RevertInput): Clause | null => {
   if (coincidence) return because('NoContrast', coincidence);
   // New pods that exit before they are Ready may be waiting for a dependency. While other pods serve, they get time.
   const isWithinStartupGrace =
-    exitsAtStart(release) && peers.some(serves) && nowMs < fromMs + STARTUP_GRACE_MS;
+    exitsAtStart(release) && peers.some(serves) && nowMs < fromMs + durationMs(STARTUP_GRACE);
   if (isWithinStartupGrace || release.isCold === true)
     return because('NoContrast', 'the new pods may still be starting');
   return null;

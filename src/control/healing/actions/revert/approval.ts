@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Words the approval request of a revert: what it restores, and the risks to weigh. A quarantine or a kill switch looks
- * exactly like a fault, so a revert always asks, unless `isAutomatic` holds or the step waives the reasons.
+ * exactly like a fault, so a revert always asks, unless the step waives the reasons.
  */
 
 import {
@@ -13,14 +13,12 @@ import {
   present,
 } from '../../../../base/domain/actions/approval-case.ts';
 import { readyReplicasIn, serves } from '../../../../base/domain/actions/healing.ts';
-import { AUTO_REVERT, RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
+import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
 import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
-import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { undoStep } from '../../diagnose/changes/owner-command.ts';
 import { unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { addsSomething } from './edits.ts';
 import { fieldsText, writtenFields } from './fields.ts';
@@ -34,45 +32,12 @@ import {
   type RevertInput,
   replacesPods,
   restarts,
-  scalingOf,
   workloadsOf,
 } from './pods.ts';
 import { risksOfGoingBack } from './taken-back.ts';
 
-/** The restarts after which a pod counts as crashing. A single exit may be due to a dependency that was not up yet. */
-export const MIN_CRASHES = 2;
-
 /** `reason`: the longest text that a HealingAction stores. `fields`: the part of it that the field names always get. */
 const MAX_LENGTH = { reason: 960, fields: 200 } as const;
-
-/**
- * Whether the option `revert.automatic` applies: one annotated ConfigMap was edited, the pods that started with the
- * edit crash, and the older pods are Ready, which shows that nothing else is wrong.
- */
-const isAutomatic = (facts: RevertInput): boolean => {
-  const { revert, peers, policyParams, workload } = facts;
-  // Checksum annotations only follow from the ConfigMap, so they do not count as a second edit.
-  const [edit, ...others] = editsOf(facts).filter(({ checksums }) => !checksums);
-  if (edit?.object.kind !== 'ConfigMap' || others.length > 0) return false;
-  if (workloadsOf(facts).length > 1 || scalingOf(facts) !== undefined) return false;
-  const pods = peers.filter(({ deleting }) => !deleting);
-  const withEdit = pods.filter((pod) => hasStartedSince(pod, edit.atMs));
-  const withoutEdit = pods.filter((pod) => !hasStartedSince(pod, edit.atMs));
-  const isOptedIn =
-    Object(policyParams).automatic === true &&
-    // `live` is in the order of the writes, which begin with the ConfigMap.
-    textAt(revert?.live[0], 'metadata', 'annotations', AUTO_REVERT) === 'true';
-  const isDeployment = workload.rollout !== null && workload.argo === undefined;
-  const oldPodsAreReady = withoutEdit.length > 0 && withoutEdit.every(({ ready }) => ready);
-  const newPodsCrash =
-    withEdit.every(({ ready }) => !ready) &&
-    withEdit.some(
-      ({ createdAtMs, containers }) =>
-        createdAtMs > edit.atMs - ROUNDING_MS &&
-        containers.some(({ restartCount }) => restartCount >= MIN_CRASHES),
-    );
-  return isOptedIn && isDeployment && oldPodsAreReady && newPodsCrash;
-};
 
 /** The earlier HealingActions for the same values. */
 export const earlierReverts = ({ history, record, revert }: RevertInput) =>
@@ -192,16 +157,12 @@ const openingOf = ({ revert }: RevertInput): Clause =>
         brief: 'the change may have been intended',
       };
 
-/**
- * Returns the clauses of the approval request; none if the option `revert.automatic` applies and nothing is in doubt.
- */
+/** Returns the clauses of the approval request. */
 export const whyAsk = (facts: RevertInput): Clauses => {
   const { revert } = facts;
   const earlier = earlierReverts(facts).findLast(
     ({ actedAtMs, phase }) => actedAtMs !== null && phase !== 'Blocked',
   );
-  const doubts = doubtsOf(facts, earlier?.name);
-  if (doubts.length === 0 && isAutomatic(facts)) return [];
   // A text that is too long is truncated at its end, so the risks come first.
   const rest = [
     because(
@@ -209,7 +170,7 @@ export const whyAsk = (facts: RevertInput): Clauses => {
       aboutWorkloads(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),
     ),
     because('GitConsent', gitNote(facts)),
-    ...doubts,
+    ...doubtsOf(facts, earlier?.name),
     ...[
       ...(revert?.notes ?? []),
       ...consequencesOf(facts),

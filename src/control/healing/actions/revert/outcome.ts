@@ -22,7 +22,7 @@ import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { podWaitOf, startObstacle } from '../../execute/shared/pod-start.ts';
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';
-import { MIN_CRASHES } from './approval.ts';
+import { MIN_CRASHES } from './pods.ts';
 import { ifWorse, isComparisonDue } from './take-back.ts';
 
 export const INCIDENTS = { ...RECORDS, resource: 'incidents' } as const;

@@ -3,7 +3,6 @@
 
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
-import { AUTO_REVERT } from '../../../../base/domain/cluster/marks.ts';
 import { afterHook } from '../../execute/shared/deploy/hooks.ts';
 import { SUSPEND_FOR } from '../../execute/shared/suspend.ts';
 
@@ -21,16 +20,12 @@ export const revertParams = z
     fewReplicas: z
       .enum(['RequireApproval', 'Refuse'])
       .optional()
-      .describe(
-        'What to do while requests fail or during an outage, if a workload with one or two replicas must stop a pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says; under the default `minHealthy` also for more replicas, as with Recreate, if a tenth of the requests fail. Defaults to Refuse.',
-      ),
+      .describe('No effect. A revert asks if a failing workload has to stop a pod first.'),
     afterHook,
     workers: z
       .enum(['RequireApproval', 'Refuse'])
       .optional()
-      .describe(
-        'What to do if a worker must stop its pods before the restored ones start, as with Recreate. A worker got the same image or variable as the failing workload, or has a queue that does not drain, and serves no requests. RequireApproval: it asks, unless you have changed `minHealthy`. Defaults to Refuse.',
-      ),
+      .describe('No effect. A revert asks if a worker has to stop its pods first.'),
     restartPods: z
       .boolean()
       .optional()
@@ -40,9 +35,7 @@ export const revertParams = z
     automatic: z
       .boolean()
       .optional()
-      .describe(
-        `In mode Auto, needs no approval for a ConfigMap with the annotation \`${AUTO_REVERT}: "true"\` that only one Deployment reads, whose new pods crash beside Ready old ones. It still asks for the address of a store, a key, an access control, a setting named for maintenance, or after a logged migration. Defaults to false.`,
-      ),
+      .describe('No effect. A revert asks unless its step waives `UndoesDeploy`.'),
     git: z
       .enum(['Advise', 'Override', 'Suspend'])
       .optional()

@@ -28,6 +28,9 @@ import { IN_A_ROW_MS } from './scope.ts';
 
 export type RevertInput = ActionFacts<RevertParams>;
 
+/** The restarts after which a pod counts as crashing. A single exit may be due to a dependency that was not up yet. */
+export const MIN_CRASHES = 2;
+
 /** Returns the facts of each workload of the revert. All use the parameters that were resolved for the first. */
 export const workloadsOf = (facts: RevertInput): readonly RevertInput[] => [
   facts,
@@ -243,10 +246,8 @@ export const predict = (facts: RevertInput): readonly PredictedState[] => {
     // Now.
     {
       ...present,
-      mayStopOne: at(facts.policyParams, 'fewReplicas') === 'RequireApproval',
-      mayPause:
-        at(facts.policyParams, 'workers') === 'RequireApproval' &&
-        facts.revert?.workers?.includes(keyOf(workload.ref)) === true,
+      mayStopOne: true,
+      mayPause: facts.revert?.workers?.includes(keyOf(workload.ref)) === true,
     },
     // At the worst moment of the rollout.
     {

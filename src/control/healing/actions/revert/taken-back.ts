@@ -34,7 +34,7 @@ const changedInConfigMaps = (facts: RevertInput): readonly Setting[] =>
       ),
     );
 
-/** Warns of what would rule the revert out, but for a total outage or the option `afterHook`. */
+/** Warns of what would rule the revert out, but for a total outage or because the Job is a mere hook. */
 const outageRisks = (facts: RevertInput): Clauses => {
   const undo = undoOf(facts);
   const member = upgradedMember(undo);

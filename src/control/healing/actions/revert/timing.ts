@@ -34,8 +34,7 @@ import { startsBadlyWithoutClaim } from '../../../safety/pod-data.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/faults/cases.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
-import { MIN_CRASHES } from './approval.ts';
-import { revertStepOf } from './healthy-versions.ts';
+import { MIN_CRASHES } from './pods.ts';
 import { changesWorkload, hasNewImage, needsUndo, type Scope, showsInRequests } from './scope.ts';
 
 /** Within this time of a deploy, the ConfigMaps have been polled again. */
@@ -255,10 +254,9 @@ const isLongAfter = ({ context: { symptoms } }: Scope, releasedMs: UnixMs): bool
 
 /**
  * Whether only a revert could stop a pod. While some requests still succeed, `minHealthy` forbids a rollback to stop a
- * pod of a workload with one or two replicas. With the option `fewReplicas`, a revert may request approval for that.
+ * pod of a workload with one or two replicas. A revert may request approval for that.
  */
 const needsFewReplicas = ({ first, context }: Scope, policy: HealingPolicy): boolean =>
-  Object(revertStepOf(policy)?.params).fewReplicas === 'RequireApproval' &&
   policy.spec.safety.minHealthy === DEFAULT_MIN_HEALTHY &&
   first.desiredReplicas <= 2 &&
   first.readyReplicas === first.desiredReplicas &&

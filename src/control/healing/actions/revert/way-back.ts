@@ -156,8 +156,7 @@ export const wayBack: readonly Check[] = [
       afterMigration(migration(facts) ?? '', stepOfOwner(facts), facts.workload.ref.namespace),
   }),
   {
-    title:
-      'With `afterHook`: have the Jobs of the release ended or failed, and have its pods failed since?',
+    title: 'Have the Jobs of the release ended or failed, and have its pods failed since?',
     reason: 'NotCorroborated',
     objection: (facts) => {
       // Only the failing workload can show that it fails despite the Jobs. One that works has nothing to wait for.

@@ -22,19 +22,12 @@ import type {
   SettleResult,
 } from '../../execute/action.ts';
 
-/**
- * Says why the rollback of a Rollout needs approval. Earlier versions of Homeostat only aborted, so mode Auto alone is
- * no consent to more.
- */
+/** Says why the rollback of a Rollout needs approval. */
 export const argoDoubt = (facts: ActionFacts): Clause | null => {
   const { argo, ref } = facts.workload;
   if (!argo) return null;
   const plan = planRollback(facts);
   if (typeof plan === 'string') return null;
-  const argoOption = at(facts.policyParams, 'argoRollouts');
-  // Earlier versions aborted at once for a policy that names the Rollout. Without the newer option, such a policy keeps
-  // that behavior, even during an analysis.
-  if (plan.isAbort && facts.isNamedTarget && argoOption === undefined) return null;
   if (argo.analysis)
     return because('ArgoAnalysis', `${argo.analysis} is deciding on this update of ${ref.name}`);
   if (plan.isGuess)
@@ -43,7 +36,7 @@ export const argoDoubt = (facts: ActionFacts): Clause | null => {
       `revision ${plan.to.number} of ${ref.name} is not known to have been the stable one`,
     );
   // `Allow` covers only the promotion, which is why a running analysis and a guessed revision are checked first.
-  if (plan.isAbort || argoOption === 'Allow') return null;
+  if (plan.isAbort || at(facts.policyParams, 'argoRollouts') === 'Allow') return null;
   return because(
     'ArgoRollout',
     `the update of ${ref.name} is promoted, and the step does not set \`rollback.argoRollouts: Allow\``,

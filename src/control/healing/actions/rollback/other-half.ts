@@ -169,27 +169,23 @@ const earlierReleases = (undo: Undo): Undo => ({
 });
 
 /**
- * Names a Job or an init container that may have migrated data. While only previous pods serve there is none to name,
- * since a rollback then exposes the data to nothing new.
- */
-const migrationStep = ({ to }: RollbackPlan, undo: Undo, hasRun: boolean): string | undefined => {
-  const serving = undo.peers.filter(serves);
-  if (serving.length > 0 && serving.every(({ templateHash }) => templateHash === to.hash))
-    return undefined;
-  return hasRun ? migrationOf(undo) : skippedMigration(earlierReleases(undo));
-};
-
-/**
  * Names what may have migrated data: a Job, an init container, or a new image that has run on a volume claim. An abort
  * is never held back by one.
  * @param hasRun whether the current release has run. If not, only the skipped releases can have migrated data.
  */
 export const migrationIn = (plan: RollbackPlan, undo: Undo, hasRun = true): string | undefined => {
   if (plan.isAbort) return undefined;
-  const step = migrationStep(plan, undo, hasRun);
-  if (step !== undefined) return step;
-  if (!hasRun) return skippedUpgrade(earlierReleases(undo));
-  return upgradedMember(undo) ?? skippedUpgrade(undo);
+  const serving = undo.peers.filter(serves);
+  // While only previous pods serve, a Job or an init container does not count: a rollback then exposes the data to
+  // nothing new.
+  const onlyPreviousServe =
+    serving.length > 0 && serving.every(({ templateHash }) => templateHash === plan.to.hash);
+  if (!hasRun) {
+    const earlier = earlierReleases(undo);
+    return (onlyPreviousServe ? undefined : skippedMigration(earlier)) ?? skippedUpgrade(earlier);
+  }
+  const step = onlyPreviousServe ? undefined : migrationOf(undo);
+  return step ?? upgradedMember(undo) ?? skippedUpgrade(undo);
 };
 
 /** Names a migration after which the rollback needs approval at least. */
@@ -198,26 +194,11 @@ export const possibleMigration = (plan: RollbackPlan, facts: ActionFacts & Facts
     ? undefined
     : migrationIn(plan, undoOf(plan, facts), !hasNotRun(verdictOn(facts)));
 
-/** Like `possibleMigration`, without the Jobs that `afterHook` has a warning for. */
-export const unexcusedMigration = (plan: RollbackPlan, facts: ActionFacts & Facts) =>
-  possibleMigration(plan, facts) &&
-  migrationIn(plan, withExcuses(undoOf(plan, facts), facts), !hasNotRun(verdictOn(facts)));
-
-/** Names a migration that rules the rollback out. */
+/** Names a migration that rules the rollback out, which a mere hook does not. */
 export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
   const plan = planRollback(facts);
-  if (typeof plan === 'string') return undefined;
-  if (possibleMigration(plan, facts) === undefined) return undefined;
-  const verdict = verdictOn(facts);
-  const undo = withExcuses(undoOf(plan, facts), facts);
-  // `Allow` has already given no migration, so an option that is set here is `Refuse`.
-  if (at(facts.policyParams, 'afterMigration') !== undefined)
-    return migrationIn(plan, undo, !hasNotRun(verdict));
-  // Without the option, a single release that is the confirmed cause needs only approval.
-  if (verdict.verdict === 'Cause' && skippedBy(plan).length === 0) return undefined;
-  // This is `migrationIn` without `upgradedMember`. That the last image has converted its files is only a guess, so it
-  // leads to a warning and not to a refusal.
-  return migrationStep(plan, undo, !hasNotRun(verdict)) ?? skippedUpgrade(earlierReleases(undo));
+  if (typeof plan === 'string' || possibleMigration(plan, facts) === undefined) return undefined;
+  return migrationIn(plan, withExcuses(undoOf(plan, facts), facts), !hasNotRun(verdictOn(facts)));
 };
 
 /** Names what the rollback would leave of its deploy, and may be the cause. `isSetting`: pods read it when they start. */

@@ -33,13 +33,13 @@ export const rollbackParams = z
       .enum(['RequireApproval', 'Allow'])
       .optional()
       .describe(
-        'What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval: it asks first. Defaults to Allow.',
+        'What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval (the default): it asks first.',
       ),
     afterMigration: z
       .enum(['Refuse', 'Allow'])
       .optional()
       .describe(
-        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback needs approval; after a Job or an init container, it is refused unless the verdict on the release is `Cause`. A migration in the log of a new pod needs approval unless this is Allow.',
+        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. Refuse (the default): there is no rollback; after a mere hook, or a migration in the log of a new pod, it asks. Allow: none of these counts.',
       ),
     afterHook,
     criticalDaemonSets,

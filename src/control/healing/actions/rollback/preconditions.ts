@@ -60,7 +60,6 @@ import {
   otherHalf,
   possibleMigration,
   stepOfOwner,
-  unexcusedMigration,
 } from './other-half.ts';
 import type { RollbackParams } from './params.ts';
 import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
@@ -163,13 +162,6 @@ const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
       'Migration',
       `has persistent data that revision ${from.number} may have changed${slowStartNote}`,
     );
-  // `outageRisks` words the warning about a hook.
-  const migration = unexcusedMigration(plan, facts);
-  if (migration)
-    return because(
-      'Migration',
-      `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`,
-    );
   // `halfWarning` already reports what stays, so a changed checksum needs no second warning.
   if (leftOfDeploy(plan, facts) !== undefined) return null;
   const checksum = Object.entries(annotationsOf(from.template)).find(
@@ -226,6 +218,7 @@ const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
     missingDependencies(neededByPrevious(facts), facts) ??
     optedOut(plan) ??
     otherHalf(plan, facts) ??
+    halfWarning(plan, facts) ??
     notRestored(plan, facts)?.text ??
     (possibleMigration(plan, facts) && 'was released with a Job that may have migrated its data');
   const next = obstacle === undefined ? manualRollback(plan, facts.workload.ref) : `It ${obstacle}`;
@@ -267,7 +260,7 @@ const replacedPods = (facts: Facts) => {
       );
 };
 
-/** Warns of what would rule the rollback out, but for a total outage or the option `afterHook`. */
+/** Warns of what would rule the rollback out, but for a total outage or because the Job is a mere hook. */
 export const outageRisks = (facts: Facts): Clauses => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return [];
@@ -389,8 +382,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
       ),
   },
   {
-    title:
-      'With `afterHook`: have the Jobs of the release ended or failed, and have its pods failed since?',
+    title: 'Have the Jobs of the release ended or failed, and have its pods failed since?',
     reason: 'NotCorroborated',
     objection: withPlan((plan, facts) => {
       const why = possibleMigration(plan, facts) && awaitedHook(undoOf(plan, facts), facts);

@@ -73,7 +73,7 @@ export const claims = (facts: ActionFacts) => {
 /** Says that the rollback stops more Ready pods than `minHealthy` allows, where an approver may accept that. */
 export const interruption = (facts: ActionFacts): string | null => {
   const { evidence, peers, workload, minHealthy = 0 } = facts;
-  if (!evidence || !servesBadly(evidence, peers, minHealthy, WORTH_A_GAP.accepted)) return null;
+  if (!evidence || !servesBadly(evidence, peers, minHealthy, WORTH_A_GAP)) return null;
   const [readyNow = 0, readyAtWorst = 0] = predict(facts).map(readyReplicasIn);
   return readyAtWorst < Math.min(readyNow, healthyFloor(minHealthy, workload.desiredReplicas))
     ? `${workload.ref.name} has to stop pods first, which leaves ${readyAtWorst} of ${workload.desiredReplicas} Ready meanwhile, but ${percent(evidence.measures['errorShare'] ?? 1)} of their requests fail already`

@@ -15,6 +15,7 @@ import {
   slowStartBesideAllPreviousPods,
   startupAllowanceMs,
 } from '../../diagnose/release/slow-start.ts';
+import { NO_GRACE } from '../../diagnose/release/timing.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
@@ -100,7 +101,7 @@ export const riskOfWaiting = (facts: Facts): string | null => {
     );
   const keepsCrashing =
     allCrash(newPods(plan, facts)) && facts.nowMs >= plan.from.createdAtMs + TRANSIENT_MS;
-  return !isGated && keepsCrashing && slowStart({ ...facts, params: {} }) === null
+  return !isGated && keepsCrashing && slowStart({ ...facts, params: NO_GRACE }) === null
     ? `the pods of revision ${plan.from.number} keep exiting, and have no readiness probe, so they can replace the previous pods at any restart`
     : null;
 };
@@ -131,8 +132,8 @@ export const mayYetStart = (plan: RollbackPlan, facts: Facts): string | null => 
   const isAlreadyRecorded = record.spec !== undefined;
   if (!wouldAsk || isAlreadyRecorded || isPastDeadline(plan, facts)) return null;
   const why =
-    // Empty `params` leave out `startupGrace`, which is no evidence, and delays only an automatic rollback.
-    slowStart({ ...facts, params: {} }) ??
+    // `startupGrace` is no evidence, and delays only an automatic rollback.
+    slowStart({ ...facts, params: NO_GRACE }) ??
     awaitedMigration(plan, facts) ??
     startedAfterExits(plan, facts) ??
     longerStart(plan, facts);

@@ -7,8 +7,8 @@ const POLL_LAG_MS = 15_000;
 const MAX_NAMED = 3;
 
 /**
- * Asks for approval if the step sets `unreadConfigMaps: RequireApproval`, and a ConfigMap has not been read since the
- * fault began. New pods that fail on an unseen edit look exactly like a bad release.
+ * Asks for approval if a ConfigMap has not been read since the fault began. New pods that fail on an unseen edit look
+ * exactly like a bad release.
  */
 export const unreadConfigMaps = ({
   policyParams,
@@ -16,7 +16,7 @@ export const unreadConfigMaps = ({
   nowMs,
   sinceMs = nowMs,
 }: ActionFacts): string | null => {
-  if (at(policyParams, 'unreadConfigMaps') !== 'RequireApproval') return null;
+  if (at(policyParams, 'unreadConfigMaps') === 'Allow') return null;
   if (configMapReads === undefined) return 'edits of ConfigMaps are not observed';
   const fromMs = Math.min(sinceMs, nowMs - POLL_LAG_MS);
   const names = configMapReads.flatMap(({ name, readMs }) =>

@@ -28,7 +28,7 @@ import { raisesOn } from './lost-limit.ts';
 import { reads } from './revisions.ts';
 import { jobsOfRelease } from './slow-start.ts';
 import { surroundingReads } from './surroundings.ts';
-import { timingParams } from './timing.ts';
+import { NO_GRACE, timingParams } from './timing.ts';
 import { verdictOn } from './verdict.ts';
 
 /** Objects are read again after this time, or when the watches show a change. */
@@ -48,7 +48,8 @@ const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => 
     .sort((a, b) => b.policy.spec.priority - a.policy.spec.priority)
     .flatMap(({ policy }) => policy.spec.actions.filter(({ triggers }) => !triggers).map(actionOf))
     .find(({ type }) => restoresTemplate(type));
-  return timingParams.safeParse(step?.params).data ?? {};
+  // The grace period delays an automatic rollback. Without such a step, it would only delay the diagnosis.
+  return timingParams.safeParse(step?.params).data ?? NO_GRACE;
 };
 
 /** Returns the new pod to examine: the pod of the symptom, or else one that cannot start, or else the oldest. */

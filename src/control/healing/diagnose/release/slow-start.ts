@@ -17,6 +17,7 @@ import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerdictFacts } from './facts.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
+import { STARTUP_GRACE } from './timing.ts';
 
 /** The kubelet's longest back-off, with time to start the container. */
 const BACKOFF_MS = 330_000;
@@ -176,8 +177,7 @@ const whyMayStart = ({ plan, exits }: StartupExits, facts: VerdictFacts): string
   if (endedJob !== undefined)
     return `Job ${endedJob.name} has ended, and its new pods get one more attempt`;
 
-  if (params.startupGrace === undefined) return null;
-  const graceEndMs = plan.from.createdAtMs + durationMs(params.startupGrace);
+  const graceEndMs = plan.from.createdAtMs + durationMs(params.startupGrace ?? STARTUP_GRACE);
   const exitedOnlyInGrace = exits.lastEndMs < graceEndMs;
   const mayStillStart = nowMs < Math.max(graceEndMs + OVERTIME_MS, attemptEndMs);
   if (!exitedOnlyInGrace || !mayStillStart) return null;

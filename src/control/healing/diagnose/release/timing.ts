@@ -12,6 +12,10 @@ import type { RollbackPlan } from './revisions.ts';
 
 /** The default of `rollback.within`. */
 const DEFAULT_WITHIN = '1h';
+/** The default of `rollback.startupGrace`. */
+export const STARTUP_GRACE = '5m';
+/** Parameters under which only evidence, such as a running Job, makes exits count as a slow start. */
+export const NO_GRACE = { startupGrace: '0s' } as const;
 /** The onset of a failure is the start of a bucket of telemetry, and comes from another clock than the API server's. */
 const ONSET_SLACK_MS = 60_000;
 
@@ -77,6 +81,6 @@ export const timingParams = z.object({
   startupGrace: durationFrom('1s', '1h')
     .optional()
     .describe(
-      'For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Without it, they are waited for only while a Job of the same release runs.',
+      `For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Defaults to ${STARTUP_GRACE}.`,
     ),
 });

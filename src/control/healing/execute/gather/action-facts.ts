@@ -231,9 +231,6 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       params: params.value,
       policyParams: policyParamsOf(plan, policy.value),
       minHealthy: policy.value.spec.safety.minHealthy,
-      isNamedTarget: policy.value.spec.targets.some(
-        ({ kind, resourceName }) => kind === ref.kind && resourceName === ref.name,
-      ),
       target: target.value,
       workload: workload.value,
       peers: peers.value,

@@ -13,7 +13,6 @@ import { bothFacts, mapFact, readList } from '../../../gather/reads.ts';
 import { servesBadly, servesSteadily } from '../../../safety/failing-pods.ts';
 import type { ActionFacts, JobRun } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
-import { asksAfterHook } from '../shared/deploy/hooks.ts';
 import { ROUNDING_MS } from '../shared/deploy/timestamps.ts';
 
 /** The logs of further Jobs are not read, so it stays unknown what they did. */
@@ -50,12 +49,12 @@ const runOf = async (
   };
 };
 
-/** Adds the runs of the recent Jobs, if the step has `afterHook: RequireApproval`. */
+/** Adds the runs of the recent Jobs to the facts of an undo. */
 export const withJobRuns = async (
   ports: ExecutionPorts,
   input: Fact<ActionFacts>,
 ): Promise<Fact<ActionFacts>> => {
-  if (input.kind === 'unknown' || !asksAfterHook(input.value)) return input;
+  if (input.kind === 'unknown') return input;
   const { deploy, workload, sinceMs, nowMs } = input.value;
   const releasedMs = releasedMsOf(input.value);
   const jobs = (deploy?.jobs ?? [])

@@ -14,7 +14,6 @@ import {
 import { startupAllowanceMs } from '../../diagnose/release/slow-start.ts';
 import type { Templates } from '../../diagnose/release/undo.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
-import { asksAfterHook } from './deploy/hooks.ts';
 
 /** A HealingAction that was recorded as automatic has no approver who could weigh a warning. */
 const mayWarn = ({ isTotalOutage, record }: ActionFacts): boolean =>
@@ -48,7 +47,6 @@ const routineUsers = (facts: ActionFacts) =>
       isRoutine &&
       endMs === Infinity &&
       mayWarn(facts) &&
-      asksAfterHook(facts) &&
       facts.peers.some(({ claims }) => claims.includes(claim)),
   );
 

@@ -42,15 +42,6 @@ describe('rollback', () => {
     },
   );
 
-  it('aborts during an analysis, as released, only for a named Rollout without the field', () => {
-    const canary = { currentStepAnalysisRunStatus: { name: 'web-1', status: 'Running' } };
-    const selected = { ...asRollout({ ...UPDATING, canary }), policyParams: {} };
-    const named = { ...selected, isNamedTarget: true };
-    expect(askedText(rollback, named)).toBeNull();
-    expect(askedText(rollback, selected)).toContain('web-1');
-    expect(asks(named)).toBe(true);
-  });
-
   it('sends no abort that was planned before the promotion', () => {
     const facts = asRollout();
     const spec = Object({ intents: rollback.intents(asRollout(UPDATING)) });

@@ -67,22 +67,20 @@ it.each([
 );
 
 it.each([
-  [0.79, undefined, '51%', true, 'Pass'],
-  [0.79, undefined, '51%', false, 'Refuse'],
-  [0.79, undefined, 2, true, 'Refuse'],
-  [0.79, 'Refuse', '51%', true, 'Refuse'],
-  [0.3, undefined, '51%', true, 'Refuse'],
-  [0.3, 'RequireApproval', '51%', true, 'Pass'],
-  [0.05, 'RequireApproval', '51%', true, 'Refuse'],
+  [0.79, '51%', true, 'Pass'],
+  [0.79, '51%', false, 'Refuse'],
+  [0.79, 2, true, 'Refuse'],
+  [0.3, '51%', true, 'Pass'],
+  [0.05, '51%', true, 'Refuse'],
 ] as const)(
-  'a rollback that stops all pods, with an error share of %d, fewReplicas %s, minHealthy %s and approval (%s)',
-  (errorShare, fewReplicas, limit, needsApproval, kind) => {
+  'a rollback that stops all pods, with an error share of %d, minHealthy %s and approval (%s)',
+  (errorShare, limit, needsApproval, kind) => {
     const input = having({
       predicted: states([3, 0, 3], 3),
       policy: policy({
         safety: { minHealthy: limit },
         triggers: [{ name: 'errors', errorRate: {} }],
-        actions: [{ name: 'undo', revert: { fewReplicas } }],
+        actions: [{ name: 'back', rollback: {} }],
       }),
     });
     const { diagnosis, step, target } = input.plan;

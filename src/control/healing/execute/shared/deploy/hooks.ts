@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The option `afterHook` of `rollback` and `revert`. Charts run their hooks at every upgrade, often under the name
- * `migrate`, and most runs change nothing. So a hook alone need not rule an undo out: with this option, the undo asks.
+ * Decides which Jobs of a release rule out a `rollback` or a `revert`. Charts run their hooks at every upgrade, often
+ * under the name `migrate`, and most runs change nothing. So a hook alone only makes the undo ask.
  *
  * | The Job | The undo |
  * | --- | --- |
@@ -16,7 +16,6 @@ import { because, type Clause } from '../../../../../base/domain/actions/approva
 import { PROGRESS_DEADLINE_MS } from '../../../../../base/domain/cluster/workload-kinds.ts';
 import { isNamedMigration, type SeenJob } from '../../../../../base/domain/diagnosis/migration.ts';
 import { humanDuration } from '../../../../../base/domain/text/duration.ts';
-import { at } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../action.ts';
 import { jobsOfDeploy } from './migration.ts';
@@ -24,9 +23,7 @@ import { jobsOfDeploy } from './migration.ts';
 export const afterHook = z
   .enum(['RequireApproval', 'Refuse'])
   .optional()
-  .describe(
-    'What to do if a Job ran with the new image, but nothing shows that it has migrated data. RequireApproval: it asks, with a warning, also if `afterMigration` is Refuse; for a hook that is named as a migration, only in a total outage or while only previous pods serve. Defaults to Refuse, which counts every such Job as a migration.',
-  );
+  .describe('No effect. An undo always asks after a hook that shows no migration.');
 
 /** How long a running Job that is not named as a migration delays the request. */
 const RUNNING_MS = 120_000;
@@ -34,9 +31,6 @@ const RUNNING_MS = 120_000;
 const RECOVERY_MS = 90_000;
 /** The kubelet's longest back-off, with time to start the container. */
 const BACKOFF_MS = 330_000;
-
-export const asksAfterHook = ({ policyParams }: Pick<ActionFacts, 'policyParams'>): boolean =>
-  at(policyParams, 'afterHook') === 'RequireApproval';
 
 const runOf = ({ name, createdMs }: SeenJob, { jobRuns }: ActionFacts) =>
   jobRuns?.find((each) => each.name === name && each.createdMs === createdMs);
@@ -62,19 +56,16 @@ const isExcused = (job: SeenJob, facts: ActionFacts): boolean => {
 };
 
 /** Returns the undo without the possible migrations that are only a reason to ask. */
-export const withExcuses = (undo: Undo, facts: ActionFacts): Undo =>
-  asksAfterHook(facts)
-    ? {
-        ...undo,
-        excused: {
-          job: (job) => isExcused(job, facts),
-          claims: hasLittleToLose(facts) ? (facts.sharedClaims ?? []) : [],
-        },
-      }
-    : undo;
+export const withExcuses = (undo: Undo, facts: ActionFacts): Undo => ({
+  ...undo,
+  excused: {
+    job: (job) => isExcused(job, facts),
+    claims: hasLittleToLose(facts) ? (facts.sharedClaims ?? []) : [],
+  },
+});
 
 const excusedJobs = (undo: Undo, facts: ActionFacts): readonly SeenJob[] =>
-  asksAfterHook(facts) ? jobsOfDeploy(undo).filter((job) => isExcused(job, facts)) : [];
+  jobsOfDeploy(undo).filter((job) => isExcused(job, facts));
 
 /** Whether the pods have had no chance to work since a Job ended. A pod in back-off has one only at its next start. */
 const awaitsAttempt = (endedMs: number, { peers, isNew, nowMs }: Undo): boolean => {
@@ -117,7 +108,7 @@ const whatItDid = (job: SeenJob, facts: ActionFacts): string => {
   return `ran for ${humanDuration(1_000 * seconds)}, and it is not known whether it has migrated data`;
 };
 
-/** Warns of the Job that would rule the undo out without the option. */
+/** Warns of a Job that may have migrated data, but does not rule the undo out. */
 export const hookWarning = (undo: Undo, facts: ActionFacts): Clause | null => {
   const jobs = excusedJobs(undo, facts);
   const isUnknown = (job: SeenJob): boolean => runOf(job, facts)?.log !== 'NothingToDo';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, it } from 'vitest';
-import { caseOf, clausesText } from '../../../../../../src/base/domain/actions/approval-case.ts';
+import { clausesText } from '../../../../../../src/base/domain/actions/approval-case.ts';
 import {
   leftBehind,
   preconditions,
@@ -65,7 +65,8 @@ it.each<[string, object, object, string?]>([
 });
 
 it.each([
-  [undefined, true, 'two', undefined],
+  [undefined, true, 'two', 'NoWayBack'],
+  [undefined, true, 'one', undefined],
   [undefined, false, 'two', 'NoWayBack'],
   ['Allow', false, 'two', undefined],
   ['Refuse', true, 'two', 'NoWayBack'],
@@ -74,7 +75,7 @@ it.each([
   'a rollback with `afterMigration: %s`, a contrast (%s) and serving pods of %s',
   (afterMigration, isCause, templateHash, reason) => {
     const { release, target, ...rest } = released();
-    const jobs = [{ name: 'hook', images: ['two'], createdMs: atMs, releases: [] }];
+    const jobs = [{ name: 'migrate', images: ['two'], createdMs: atMs, releases: [] }];
     const facts = {
       ...rest,
       target,
@@ -90,9 +91,9 @@ it.each([
 );
 
 it.each([
-  [undefined, { startedAtMs: atMs - 100_000 }, undefined],
-  [undefined, { restartCount: 1 }, undefined],
-  [undefined, {}, undefined],
+  [undefined, { startedAtMs: atMs - 100_000 }, 'NoWayBack'],
+  [undefined, { restartCount: 1 }, 'NoWayBack'],
+  [undefined, {}, 'NoWayBack'],
   ['Refuse', {}, 'NoWayBack'],
   ['Allow', { startedAtMs: atMs - 100_000 }, undefined],
 ])(
@@ -117,8 +118,6 @@ it.each([
       policyParams: { afterMigration },
     };
     expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
-    if (afterMigration === undefined)
-      expect(caseOf(leftBehind(facts)).reasons).toContain('Migration');
   },
 );
 

@@ -55,6 +55,7 @@ export const released = ({
   return {
     ...actFacts,
     params: {},
+    configMapReads: [],
     sinceMs: nowMs - 60_000,
     release: contrastAgainst(releases.at(-1)?.[0] ?? ''),
     read: { revisions, workload: { metadata, spec: revisions.at(-1)?.spec } },

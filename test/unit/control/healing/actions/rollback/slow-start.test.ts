@@ -83,7 +83,8 @@ const FAILED = { conditions: [{ type: 'Failed', status: 'True', lastTransitionTi
 
 describe('pods that exit before they are Ready', () => {
   it.each<[Situation, boolean]>([
-    [{}, false],
+    [{}, true],
+    [{ grace: '30s' }, false],
     [{ job: {}, now: 590 }, true],
     [{ job: {}, now: 610 }, false],
     [{ job: {}, now: 610, deadline: 1_800 }, true],
@@ -91,9 +92,9 @@ describe('pods that exit before they are Ready', () => {
     [{ job: {}, serving: 3 }, true],
     [{ job: {}, grace: '5m', serving: 2 }, false],
     [{ job: { status: { failed: 1 } } }, true],
-    [{ job: { status: FAILED } }, false],
-    [{ job: { spec: { suspend: true } } }, false],
-    [{ job: done(-10) }, false],
+    [{ job: { status: FAILED }, grace: '30s' }, false],
+    [{ job: { spec: { suspend: true } }, grace: '30s' }, false],
+    [{ job: done(-10), grace: '30s' }, false],
     [{ job: done(400), exit: 340, now: 630 }, true],
     [{ job: done(400), exit: 401, now: 630 }, true],
     [{ job: done(400), exit: 643, now: 650 }, false],
@@ -132,7 +133,7 @@ describe('pods that exit before they are Ready', () => {
     [{ grace: '5m' }, 'Suspect'],
     [{ job: {} }, 'Suspect'],
     [{ job: done(899), exit: 340, now: 900 }, 'Suspect'],
-    [{}, 'Cause'],
+    [{ grace: '30s' }, 'Cause'],
     [{ grace: '5m', exit: 339, now: 340 }, 'Cause'],
     [{ grace: '5m', serving: 2 }, 'Cause'],
     [{ grace: '5m', fault: 'errors' }, 'Cause'],
@@ -158,5 +159,5 @@ it.each<[string, boolean, object, object, string?]>([
   ['of an earlier upgrade', false, HELM, { ...HELM, creationTimestamp: time(-3_600) }],
   ['of a CronJob', false, HELM, { ...HELM, ownerReferences: [CRON] }, IMAGE],
 ])('a Job %s belongs to the release: %s', (_, expected, metadata, own, image = 'flyway:10') => {
-  expect(waits(factsOf({ metadata, job: { image, metadata: own } }))).toBe(expected);
+  expect(waits(factsOf({ metadata, grace: '30s', job: { image, metadata: own } }))).toBe(expected);
 });
