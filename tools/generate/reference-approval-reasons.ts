@@ -28,7 +28,7 @@ const RUNS_ALONE: Readonly<Record<ActionId | OtherAction, string>> = {
   rollback:
     '[Only the new pods have the fault](rollback.md#when-a-rollback-is-automatic), and nothing else explains it. Nothing shows a migration, and no [address of a store, key, access control or maintenance setting](revert.md#settings-that-always-need-approval) goes back.',
   revert:
-    'With the waiver `UndoesDeploy`, as a rollback, if it [takes back nothing that was in use](revert.md#waived-reverts): the new pods never started, or they failed every request, or only images, probes, resources or ports go back. Or [for one annotated ConfigMap](revert.md#automatic-reverts-of-one-configmap).',
+    'With the waiver `UndoesDeploy`, as a rollback, if it [takes back nothing that was in use](revert.md#waived-reverts): the new pods never started, or they failed every request, or only images, probes, resources or ports go back.',
   restartWorkload:
     'With the waiver `TrialRestart`: [one replica](trials.md#which-pod-is-restarted) fails its requests or has stopped using CPU time, while another is Ready. It holds no data, and its replacement starts first.',
   raiseLimit:
