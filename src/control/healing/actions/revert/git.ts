@@ -7,7 +7,6 @@
  */
 
 import type { GitBaseline } from '../../../../api/suspension.ts';
-import { because, hasReason } from '../../../../base/domain/actions/approval-case.ts';
 import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
 import { SUSPENDED_BY } from '../../../../base/domain/cluster/marks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -24,7 +23,6 @@ import {
   applicationFor,
   baselineMissing,
   fluxLabels,
-  parentToWeigh,
   planSuspension,
   probeSuspend,
   type Suspendable,
@@ -240,14 +238,6 @@ export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): 
     ...plain.dependencies?.(facts),
     ...suspensionReads(suspendable(facts)),
   }),
-  whyAsk: (facts) => {
-    const clauses = plain.whyAsk?.(facts) ?? [];
-    // A revert that asks anyway keeps its clauses. One that would not ask may still have to, because of a parent
-    // application.
-    return hasReason(clauses)
-      ? clauses
-      : [because('GitConsent', parentToWeigh(suspendable(facts)))];
-  },
   preconditions: [
     ...plain.preconditions,
     {
