@@ -6,7 +6,7 @@ import { atomicList, setOf } from './rule.ts';
 
 export const MAX_CLAUSES = 32;
 
-/** No enum, so that a release can read the reasons that a later one adds. */
+/** No enum, so that a stored reason stays readable when it is no longer used. */
 const reasonsSchema = atomicList(z.string().max(63), { max: 64 });
 
 export const waiveSchema = setOf(z.enum(WAIVABLE_REASONS), { max: 16 })

@@ -17,7 +17,7 @@ const MAX = INVESTIGATION_LIMITS;
 const ATOMIC = { 'x-kubernetes-list-type': 'atomic' } as const;
 
 const name = z.string().max(MAX.name);
-/** No enum, so that a later version can add values. */
+/** No enum, so that a stored value stays readable when it is no longer used. */
 const word = z.string().max(63);
 const workload = z.string().max(320).describe('The workload, as `KIND/NAME`.');
 const count = z.int().min(0);

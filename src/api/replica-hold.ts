@@ -2,8 +2,8 @@
 /**
  * ReplicaHold: the record of one policy scaling one workload. Each change is written here before it is sent.
  *
- * It is no HealingAction: that is one deed on one pod with an end, and an earlier release heals nothing in a
- * namespace where it cannot read one. It has no owner: what it holds is given back before it is deleted.
+ * It is no HealingAction: that is one action on one pod, with an end. It has no owner: what it holds is given back
+ * before it is deleted.
  */
 
 import { z } from 'zod';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The settings of an operator, read from its pod: they are there for every version, also while it is down. */
+/** The settings of an operator, read from its pod: they are there also while it is down. */
 import { countAt, listAt, textAt } from '../kubernetes/objects/raw-json.ts';
 
 /** Port of a pod that does not name one. */

@@ -12,8 +12,8 @@ export const ASKING = {
 } as const;
 
 /**
- * Lists what waits, in one namespace or in all. Only `actions` says whether it could be read: an older installation has
- * no ReplicaHolds or QuorumGroups, and a role made for it does not grant them.
+ * Lists what waits, in one namespace or in all. Only `actions` says whether it could be read: an approver of healing
+ * actions need not be allowed to read the other kinds.
  */
 export const pendingIn = async (cluster: Cluster, scope: { readonly namespace?: string }) => {
   const list = async (kind: RequestKind) => {

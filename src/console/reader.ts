@@ -30,12 +30,12 @@ export type ListName =
 /** The period over which the service map adds up requests. */
 export const MAP_WINDOW_MS = 60_000;
 
-/** The response of `/telemetry/graph`. An earlier operator does not name the workloads. */
+/** The response of `/telemetry/graph`. */
 export interface GraphAnswer extends Omit<ServiceGraph, 'pairing'>, WithGap {
   readonly sinceMs: UnixMs;
   readonly untilMs: UnixMs;
   readonly omittedEdges: number;
-  readonly workloads?: readonly ServiceWorkload[];
+  readonly workloads: readonly ServiceWorkload[];
 }
 
 /** An answer that all shards contribute to. */

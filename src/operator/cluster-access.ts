@@ -46,7 +46,7 @@ import { namespaceToOwn, shardLeadership } from './manager/shards/fence.ts';
 import { ShardOwnership } from './manager/shards/ownership.ts';
 import { waitForPredecessors } from './manager/shards/predecessors.ts';
 import { observeRequest } from './observers.ts';
-import { isForRevert, isOnlyForChanges, rbac } from './rbac.ts';
+import { isForRevert, rbac } from './rbac.ts';
 
 /**
  * Who may not read these hears of it where they are used, from their watch or from an action that waits: it is no
@@ -179,11 +179,9 @@ const createOwnership = (
   });
 };
 
-/** @param isAbsent whether a kind is not installed */
 const createObservedTransport = (
   { config, endpoint, identity, clock, metrics }: ClusterAccessOptions,
   { denials, leadership }: Pick<ClusterAccess, 'denials' | 'leadership'>,
-  isAbsent: (resource: string) => boolean,
 ): Transport =>
   createTransport({
     endpoint,
@@ -203,14 +201,12 @@ const createObservedTransport = (
           rbac.rollback.some(({ resources }) => resources.includes(target.resource))) ||
         (target?.verb === 'get' &&
           ['configmaps', 'endpoints', 'pods/log', 'serviceaccounts'].includes(target.resource)) ||
-        (target !== null && isOnlyForChanges(target.verb, target.resource)) ||
         (target !== null && isForRevert(target.verb, target.resource)) ||
         rbac.gitops.some(({ resources }) => resources.includes(target?.resource ?? '')) ||
         (target?.resource === 'nodes' && target.group === 'metrics.k8s.io') ||
         (['configmaps', 'incidents'].includes(target?.resource ?? '') &&
           target?.namespace === config.namespace) ||
         config.platformKinds.includes(`${target?.resource}.${target?.group}`) ||
-        isAbsent(target?.resource ?? '') ||
         (target?.resource === EVENTS.resource && target.group === EVENTS.group);
       if (target !== null && !isOptional) denials.answered(target, entry.status, entry.message);
     },
@@ -230,9 +226,7 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
   const denials = new Denials(clock, (sentence) =>
     log.error('the API server denied a request', { detail: sentence }),
   );
-  const transport = createObservedTransport(options, { denials, leadership }, (resource) =>
-    watches.isAbsent(resource),
-  );
+  const transport = createObservedTransport(options, { denials, leadership });
   const writeDeadlineMs = config.leaseDuration / 5;
   const guard: Guard = {
     writeDeadlineMs,

@@ -180,7 +180,6 @@ const createLoop = (
       approvalsChanged: (namespace, signal) => watches.approvalsChanged(namespace, signal),
       neighbours: (namespace) => watches.neighbours(namespace),
       longLists,
-      hasInvariants: () => watches.hasInvariants(),
       ...loopLookups(() => loop),
       changes: watches.state.changes,
       migrationLogs: logs.readPodLog && new MigrationLogReader(clock, logs.readPodLog),

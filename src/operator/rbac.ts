@@ -45,7 +45,7 @@ export const OPERATOR_NAMESPACE = 'OPERATOR_NAMESPACE';
 
 const OWN = ['homeostat.dev'];
 const FOR_CHANGES = 'What changed before an Incident.';
-export const FOR_PLATFORM = 'Faults of the platform.';
+const FOR_PLATFORM = 'Faults of the platform.';
 const TOTALS = 'The totals of each namespace.';
 const FOR_NODE_MEMORY = 'Before a resize: how much memory is promised to the pods of the node.';
 const FOR_TARGETS = 'Their changes, and policies that target them.';
@@ -374,17 +374,6 @@ const own: readonly Grant[] = [
     why: 'Each replica publishes its address on its own pod, and discovers the others that way.',
   },
 ];
-
-/** Returns whether only the change log, the platform's rules or an optional kind of workload needs a permission. The roles of earlier versions lack these. */
-export const isOnlyForChanges = (verb: string, resource: string): boolean => {
-  const grants = [...watched, ...cluster].filter(
-    ({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb),
-  );
-  return (
-    grants.length > 0 &&
-    grants.every(({ why }) => [FOR_CHANGES, FOR_TARGETS, FOR_PLATFORM].includes(why))
-  );
-};
 
 /** Returns whether a permission is one of those that are granted for `revert` by kind and namespace. */
 export const isForRevert = (verb: string, resource: string): boolean =>

@@ -67,7 +67,7 @@ describe.skipIf(skip !== undefined)('stores that no policy names', { concurrent:
     await untilSaid(group, 'it needs a login', ({ summary }) => summary?.includes('a login'));
     expect(await doctorOn('cache')).toContainEqual(
       expect.objectContaining({
-        state: 'warning',
+        state: 'note',
         says: expect.stringMatching(/requires a login.*cache_cache-node_/),
       }),
     );

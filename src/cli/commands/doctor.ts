@@ -9,6 +9,7 @@ import type { Subcommand } from '../subcommand.ts';
 
 const SIGNS = {
   fine: { good: '✓' },
+  note: { faint: '-' },
   warning: { warn: '!' },
   problem: { bad: '✗' },
   unknown: { warn: '?' },
@@ -42,7 +43,7 @@ export const doctor: Subcommand = {
     ['Find out why nothing is healed', 'doctor'],
     ['In a pipeline: exit code 1 when something is wrong', 'doctor -o json'],
   ],
-  more: 'Checks the CRDs, the operator, its permissions, approvals, metrics-server, memory metrics, traces, clocks, unfinished work, etcd tokens, Patroni and Sentinel, and access to queries. It changes nothing.',
+  more: 'Checks the CRDs, the operator, their version, its permissions, approvals, metrics-server, memory metrics, traces, clocks, unfinished work, etcd tokens, Patroni and Sentinel, and settings without effect. It changes nothing.',
   options: [['--operator <namespace>', `namespace of the operator (default: ${DEFAULT_PLACE})`]],
   run: async (asked) => {
     const cluster = await asked.cluster();

@@ -9,12 +9,13 @@ import type { Cluster } from '../cluster.ts';
 export interface Finding {
   /**
    * `unknown`: it could not be checked, which is not the same as fine. `warning`: a risk that does not keep Homeostat
-   * from working, and does not change the exit code.
+   * from working, and does not change the exit code. `note`: nothing is wrong, but more data or a choice of the user
+   * would let it do more.
    */
-  readonly state: 'fine' | 'warning' | 'problem' | 'unknown';
+  readonly state: 'fine' | 'note' | 'warning' | 'problem' | 'unknown';
   /** The message. */
   readonly says: string;
-  /** Commands that fix it, each ready for a shell. The name is a released key of `doctor -o json`. */
+  /** Commands that fix it, each ready for a shell. */
   readonly mend?: readonly string[];
 }
 

@@ -122,7 +122,7 @@ const settingFindings = (rows: readonly ConcurrencyCoverage[]): readonly Finding
     );
     return [
       {
-        state: 'warning',
+        state: 'note',
         says: `${names}: ${says}`,
         ...(variable !== undefined && { mend: commands }),
       },
@@ -163,12 +163,12 @@ export const concurrency: Check = async ({ cluster, operator }) => {
     leader: '',
   });
   const rows = listAt(page, 'workloads') as readonly ConcurrencyCoverage[];
-  if (rows.length === 0 || problem !== undefined) {
-    const why = problem ?? 'no workload with such a trigger has sent spans yet';
+  if (problem !== undefined)
     return [
-      { state: 'unknown', says: `cannot check the telemetry for deadlocks and races: ${why}` },
+      { state: 'unknown', says: `cannot check the telemetry for deadlocks and races: ${problem}` },
     ];
-  }
+  // The check `traces` names the workloads that send no spans.
+  if (rows.length === 0) return [];
   const settings = settingFindings(rows);
   const fine: Finding = {
     state: 'fine',

@@ -74,7 +74,7 @@ const accessFinding = async (
   };
 };
 
-/** No policy names a discovered store, so missing access is only a warning, and does not change the exit code. */
+/** No policy names a discovered store, so it is the user's choice to give access to it. */
 const discoveredFinding = (
   context: CheckContext,
   { namespace, name }: Place,
@@ -92,7 +92,7 @@ const discoveredFinding = (
       says: `${subject} is watched and only reported; it is ${status.verdict}`,
     };
   return {
-    state: 'warning',
+    state: 'note',
     says: `${subject} is recognized, but its state is not known: ${why}. Keys for it in the Secret of \`quorum.existingSecret\` begin with \`${namespace}_${name}_\`. This command lists what it needs, with any NetworkPolicy`,
     mend: [`${context.program} manifests quorum ${name} -n ${namespace}${operatorFlag(context)}`],
   };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Checks what a `resize` step with `when: NearLimit` needs. Without it, a leaking pod is only restarted, which may be too late. */
+/** Checks what a `resize` step needs. Without it, a leaking pod is only restarted, which may be too late. */
 import type { WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import { chartUpgrade } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
@@ -10,22 +10,21 @@ import { askOneReplica } from '../operator-pages.ts';
 import type { Check, CheckContext, Finding } from './check.ts';
 import { installationOf } from './installation.ts';
 import { nameList } from './name-list.ts';
-import { awaitsOfferFixes } from './next-step.ts';
 import { isAllowed } from './permissions.ts';
 import { allPolicies } from './policies.ts';
 import { collectorCommand } from './telemetry.ts';
 
 const CANNOT = 'a container near its memory limit cannot be given room';
 
-const resizesEarly = (policy: KubeObject): boolean =>
+const resizes = (policy: KubeObject): boolean =>
   textAt(policy, 'spec', 'mode') !== 'Observe' &&
-  listAt(policy, 'spec', 'actions').some((each) => at(each, 'resize', 'when') === 'NearLimit');
+  listAt(policy, 'spec', 'actions').some((each) => at(each, 'resize'));
 
 const versionFindings = async ({ cluster }: CheckContext): Promise<readonly Finding[]> => {
   const served = await cluster.request({ method: 'GET', path: '/api/v1' });
   if (listAt(served, 'resources').some((each) => textAt(each, 'name') === 'pods/resize')) return [];
   const says = `${CANNOT}: the API server does not serve pods/resize. Upgrade the cluster to Kubernetes 1.33 or later; until then a leaking pod is only restarted`;
-  return [{ state: 'warning', says }];
+  return [{ state: 'note', says }];
 };
 
 const permissionFindings = async (
@@ -40,8 +39,8 @@ const permissionFindings = async (
     return (await Promise.all(reviews)).includes(false);
   };
   const missing: { readonly value: string; readonly what: string }[] = [];
-  // The next step of a dry run, `offerFixes`, grants this one.
-  if (!policies.every(awaitsOfferFixes) && (await lacks(rbac.nodeMetrics)))
+  const lacksNodeMetrics = await lacks(rbac.nodeMetrics);
+  if (lacksNodeMetrics)
     missing.push({ value: 'rbac.nodeMetrics=true', what: 'read the memory usage of nodes' });
   if (installation.watched.length > 0 && (await lacks(rbac.nodePods)))
     missing.push({ value: 'rbac.nodePods=true', what: 'list the pods of all namespaces' });
@@ -50,7 +49,10 @@ const permissionFindings = async (
   const ofChart = policies.find(isRenderedByChart);
   const command = ofChart && chartUpgrade(ofChart, values);
   const says = `${CANNOT}: the operator may not ${missing.map(({ what }) => what).join(' or ')}, so it cannot tell how much is free. Set ${values} in the chart`;
-  return [{ state: 'warning', says, ...(command && { mend: [command] }) }];
+  // `rbac.nodePods` shows the pods of other teams, so it is a choice.
+  return [
+    { state: lacksNodeMetrics ? 'warning' : 'note', says, ...(command && { mend: [command] }) },
+  ];
 };
 
 /** A workload that sends no memory at all is reported in telemetry.ts. */
@@ -69,20 +71,19 @@ const rssFindings = async (
     .filter(({ workload, lacksRss }) => lacksRss && isCovered(workload.namespace))
     .map(({ workload }) => `${workload.namespace}/${workload.name}`);
   if (lacking.length === 0) return [];
-  const says = `no RSS is received from ${nameList(lacking.toSorted())}. They can be given room, but their restart then rests on a forecast, since the working set includes page cache. Let Prometheus keep container_memory_rss, or run a Collector on each node`;
+  const says = `no RSS is received from ${nameList(lacking.toSorted())}. They can be given room, but their restart needs approval, since the working set includes page cache. Let Prometheus keep container_memory_rss, or run a Collector on each node`;
   return [{ state: 'warning', says, mend: [await collectorCommand(context)] }];
 };
 
 export const earlyResize: Check = async (context) => {
-  const policies = (await allPolicies(context)).policies.filter(resizesEarly);
+  const policies = (await allPolicies(context)).policies.filter(resizes);
   if (policies.length === 0) return [];
   const tooOld = await versionFindings(context);
   if (tooOld.length > 0) return tooOld;
   const denied = await permissionFindings(context, policies);
-  const isReady = denied.length === 0 && !policies.every(awaitsOfferFixes);
   const says = 'a container near its memory limit can be given room, if its node has enough free';
   return [
-    ...(isReady ? [{ state: 'fine', says } as const] : denied),
+    ...(denied.length === 0 ? [{ state: 'fine', says } as const] : denied),
     ...(await rssFindings(context, policies)),
   ];
 };

@@ -13,6 +13,7 @@ import { databases } from './databases.ts';
 import { earlyResize } from './early-resize.ts';
 import { etcdTokens } from './etcd-tokens.ts';
 import { gitops, unlistedRepositories } from './gitops.ts';
+import { idleSteps } from './idle-steps.ts';
 import { ingress } from './ingress.ts';
 import { kinds } from './kinds.ts';
 import { leader } from './leader.ts';
@@ -22,10 +23,8 @@ import { nextStep } from './next-step.ts';
 import { permissions } from './permissions.ts';
 import { podOwners } from './pod-owners.ts';
 import { prometheus } from './prometheus.ts';
-import { queries } from './queries.ts';
 import { quorumOptions } from './quorum-options.ts';
 import { quorumSetup } from './quorum-setup.ts';
-import { raisedLimits } from './raised-limits.ts';
 import { reverts } from './reverts.ts';
 import { runbooks } from './runbooks.ts';
 import { shards } from './shards.ts';
@@ -33,15 +32,16 @@ import { surge } from './surge.ts';
 import { targets } from './targets.ts';
 import { telemetry } from './telemetry.ts';
 import { traces } from './traces.ts';
-import { trials } from './trials.ts';
 import { unfinished } from './unfinished.ts';
 import { unmatchedTraffic } from './unmatched-traffic.ts';
+import { version } from './version.ts';
 import { workers } from './workers.ts';
 
 /** Every check, in the order in which things must be fixed. */
 export const checks: readonly Check[] = [
   kinds,
   leader,
+  version,
   shards,
   collector,
   permissions,
@@ -50,8 +50,7 @@ export const checks: readonly Check[] = [
   targets,
   reverts,
   runbooks,
-  trials,
-  raisedLimits,
+  idleSteps,
   metricsServer,
   prometheus,
   surge,
@@ -71,6 +70,5 @@ export const checks: readonly Check[] = [
   leftoverScaling,
   gitops,
   unlistedRepositories,
-  queries,
   nextStep,
 ];

@@ -39,12 +39,12 @@ export const ingress: Check = async ({ cluster, operator }) => {
       programByNamespace.set(textAt(pod, 'metadata', 'namespace'), program);
   }
   const trusted = trustedBy(operatorPod);
-  // The warning offers no ready command, because any tenant can label a pod as a proxy.
+  // The note offers no ready command, because any tenant can label a pod as a proxy.
   return [...programByNamespace].map(([namespace, program]): Finding => {
     const proxy = `the proxy ${program} in namespace ${namespace}`;
     if (!trusted.includes(namespace))
       return {
-        state: 'warning',
+        state: 'note',
         says: `${proxy} is not trusted, so its spans and metrics do not count for workloads in other namespaces. If only administrators can deploy there, set the chart value 'prometheus.trustedNamespaces={${[...trusted, namespace]}}'`,
       };
     return settingOf(operatorPod, 'act-on-all-request-sources') === 'true'

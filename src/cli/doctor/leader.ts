@@ -26,7 +26,7 @@ export const leader: Check = async (context) => {
   if (state.leader !== '') return [{ state: 'fine', says }];
   if (state.replicas === 0) {
     const deployments = await deploymentsOf(context);
-    const install = `helm install ${DEFAULT_NAME} charts/homeostat -n ${operator} --create-namespace --set queries.restricted=true`;
+    const install = `helm install ${DEFAULT_NAME} charts/homeostat -n ${operator} --create-namespace --wait`;
     const command = deployments.length === 0 ? install : scaleUpCommand(deployments, operator);
     return [
       { state: 'problem', says: `no operator pod is running in ${operator}`, mend: [command] },

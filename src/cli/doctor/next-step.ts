@@ -37,7 +37,7 @@ export const nextStep: Check = async (context) => {
   const { policies, missing } = await allPolicies(context);
   if (policies.length === 0 && missing === undefined) {
     const says =
-      'next step: nothing is watched without a policy. For a dry run, set recommendedPolicy.enabled=true in the chart, or apply examples/policies/recommended.yaml';
+      'nothing is watched without a policy. For a dry run, set recommendedPolicy.enabled=true in the chart, or apply examples/policies/recommended.yaml';
     return [{ state: 'warning', says }];
   }
   const policy = policies.find(isRenderedByChart);
@@ -47,5 +47,5 @@ export const nextStep: Check = async (context) => {
   if (!step) return [];
   const command = chartUpgrade(policy, step.values);
   const says = `next step: ${step.why}, ${command ? 'run:' : `set ${step.values} in the chart`}`;
-  return [{ state: 'warning', says, ...(command && { mend: [command] }) }];
+  return [{ state: 'note', says, ...(command && { mend: [command] }) }];
 };

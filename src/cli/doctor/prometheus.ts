@@ -99,7 +99,7 @@ const capabilityFinding = ({ sources }: PrometheusStatus, capability: Capability
     present.length > 0
       ? `Prometheus has ${what} from ${exporters}, but no series names an object in a namespace with a policy. It would allow ${allows}`
       : `Prometheus has no ${what}. Unless OTLP brings that, Homeostat lacks ${allows}: ${from}`;
-  return { state: 'warning', says };
+  return { state: 'note', says };
 };
 
 /** Warns of series that the operator ignores, or reads only in part. */
@@ -113,7 +113,7 @@ const ignoredSeriesFindings = ({ sources }: PrometheusStatus): readonly Finding[
         : 'drop labels with many values, such as paths with ids';
       return `the ${id} series of ${listed(names)} are not read, because there are too many: ${remedy}`;
     });
-  const reduced = sources.flatMap(({ id, withoutBuckets = [] }) =>
+  const reduced = sources.flatMap(({ id, withoutBuckets }) =>
     withoutBuckets.length === 0
       ? []
       : `the ${id} series of ${listed(withoutBuckets)} are read without buckets, because there are too many. Rates, errors and mean durations are known, but percentiles and latency triggers are not: export fewer buckets or routes`,
@@ -128,17 +128,20 @@ const ignoredSeriesFindings = ({ sources }: PrometheusStatus): readonly Finding[
 const declarationFindings = ({
   proposed = [],
   unmatched = [],
-}: PrometheusStatus): readonly Finding[] =>
-  [
-    ...unmatched.map(
-      (name) =>
-        `the declared metric ${name} has no series in Prometheus for a namespace with a policy. Unless OTLP brings it, check its name, type and labels in the chart value declaredMetrics`,
-    ),
-    ...proposed.map(
-      ({ name, fields }) =>
-        `Prometheus has ${name}, which is not read. If it counts the requests that its pods serve, add to helm upgrade: --set-json 'declaredMetrics.${name}=${JSON.stringify(fields)}'`,
-    ),
-  ].map((says) => ({ state: 'warning', says }));
+}: PrometheusStatus): readonly Finding[] => [
+  ...unmatched.map(
+    (name): Finding => ({
+      state: 'warning',
+      says: `the declared metric ${name} has no series in Prometheus for a namespace with a policy. Unless OTLP brings it, check its name, type and labels in the chart value declaredMetrics`,
+    }),
+  ),
+  ...proposed.map(
+    ({ name, fields }): Finding => ({
+      state: 'note',
+      says: `Prometheus has ${name}, which is not read. If it counts the requests that its pods serve, add to helm upgrade: --set-json 'declaredMetrics.${name}=${JSON.stringify(fields)}'`,
+    }),
+  ),
+];
 
 const HOURS_A_MONTH = 30 * 24;
 

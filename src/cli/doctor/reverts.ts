@@ -6,7 +6,6 @@
 import {
   admissionPlace,
   checkAdmissionPolicy,
-  FIRST_OBJECTS,
   permissionPolicies,
 } from '../../control/change/approval/admission-policy.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
@@ -29,16 +28,8 @@ export const reverts: Check = async (context) => {
       'reverts are optional: `revert` steps are skipped until the chart value `revert.enabled` is set';
     return hasStep ? [{ state: 'fine', says }] : [];
   }
-  const { first, more } = permissionPolicies(admissionPlace(namespace, leaseName));
-  const required = [
-    { ...first, state: 'problem', consequence: 'reverts cannot be approved' },
-    {
-      ...more,
-      state: 'warning',
-      consequence: `reverts of more than ${FIRST_OBJECTS} objects are refused`,
-    },
-  ] as const;
-  for (const { place, specs, state, consequence } of required) {
+  const required = Object.values(permissionPolicies(admissionPlace(namespace, leaseName)));
+  for (const { place, specs } of required) {
     const [policy, binding] = await Promise.all(
       [KINDS.admissionPolicies, KINDS.admissionBindings].map((type) =>
         context.cluster.get(type, place),
@@ -46,7 +37,13 @@ export const reverts: Check = async (context) => {
     );
     const admission = checkAdmissionPolicy(place, { policy, binding }, specs);
     if (admission.kind !== 'inForce')
-      return [{ state, says: `${consequence}: ${admission.problem}`, mend: commands }];
+      return [
+        {
+          state: 'problem',
+          says: `reverts cannot be approved: ${admission.problem}`,
+          mend: commands,
+        },
+      ];
   }
   if (hasStep) return [{ state: 'fine', says: 'reverts are enabled' }];
   const says =

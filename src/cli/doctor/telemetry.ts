@@ -73,7 +73,7 @@ const silentWorkloads = async ({ cluster, operator }: CheckContext): Promise<rea
   const query = { path: '/telemetry/coverage?limit=5000', leader: '' };
   const { page } = await askOneReplica(cluster, operator, query);
   return (listAt(page, 'workloads') as readonly WatchedCoverage[])
-    .filter(({ triggers }) => (triggers?.total ?? 0) > 0)
+    .filter(({ triggers }) => triggers.total > 0)
     .filter(({ signals }) => ['Absent', 'Stale'].includes(signals.resources.state))
     .map(({ workload: { namespace, kind, name } }) => `${namespace}/${kind}/${name}`)
     .toSorted();

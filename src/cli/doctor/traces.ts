@@ -42,7 +42,7 @@ const rowsInStatus = (policy: KubeObject): readonly Row[] =>
 /** Reads the operator's response. Databases are left out, because they are observed through their clients' traces. */
 const rowsInPage = (page: unknown): readonly Row[] =>
   (listAt(page, 'workloads') as readonly WatchedCoverage[])
-    .filter((each) => each.triggers?.total !== 0 && each.isBackend !== true)
+    .filter((each) => each.triggers.total !== 0 && each.isBackend !== true)
     .map(({ workload: { namespace, name }, signals: { traces, red } }) => ({
       name: `${namespace}/${name}`,
       traces: traces.state,
@@ -65,18 +65,18 @@ const findingsOf = (rows: readonly Row[], operator: string): readonly Finding[] 
     });
   if (onlyMetrics)
     findings.push({
-      state: 'warning',
+      state: 'note',
       says: `${onlyMetrics}: request metrics are received, but no traces. Causes are named from changes, metrics and logs; traces would add the calls between workloads`,
     });
   if (silent)
     findings.push({
-      state: 'warning',
+      state: 'note',
       says: `no traces were received from ${silent}, so their errors, latency and slow queries are not detected. Point their OpenTelemetry SDK or your Collector at Homeostat's Service in ${operator}, port 4317 or 4318`,
     });
   return findings;
 };
 
-/** Missing traces are a warning: crashes and leaks are found without them. */
+/** Traces are optional: crashes and leaks are found without them. */
 export const traces: Check = async ({ cluster, operator }) => {
   const lists = await Promise.all(
     [KINDS.policies, KINDS.clusterPolicies].map((type) => cluster.list({ type })),

@@ -26,7 +26,7 @@ const findingOf = (traffic: UnmatchedTraffic): Finding => {
   };
 };
 
-/** Says nothing without a response: other checks report an operator that is down, and an older one lacks this route. */
+/** Says nothing without a response: other checks report an operator that is down. */
 export const unmatchedTraffic: Check = async ({ cluster, operator }) => {
   const replies = await askEachShard(cluster, operator, {
     path: '/telemetry/proxies?limit=1000',

@@ -117,11 +117,11 @@ export const workers: Check = async (context) => {
   );
   const unread = policyFindings(naming, 'warning', unreadQueueOf);
   if (missing)
-    return [...unread, { state: 'warning', says: `cannot look for workers: ${missing}` }];
+    return [...unread, { state: 'unknown', says: `cannot look for workers: ${missing}` }];
   if (found.length === 0) return unread;
   const names = nameList(found.map(({ namespace, name }) => `${namespace}/${name}`));
   const finding: Finding = {
-    state: 'warning',
+    state: 'note',
     says: `nothing shows whether these workers do their work: ${names}. They serve no requests and send no traces. For each that consumes a queue whose metrics are in Prometheus, name that queue`,
     mend: found
       .slice(0, MAX_COMMANDS)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Every right of the operator as roles beside those of its installation, which may be older than it. */
+/** Every default permission of the operator, as roles beside those of its installation. */
 import { shardObjectName } from '../../base/domain/cluster/shards.ts';
 import { type Grant, LEASE_NAME, OPERATOR_NAMESPACE, rbac } from '../../operator/rbac.ts';
 

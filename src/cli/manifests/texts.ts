@@ -69,6 +69,4 @@ export const TEXTS: Readonly<Record<string, (options: Options) => string>> = {
   collector,
   kinds: definitions,
   permissions,
-  // Its name in earlier releases.
-  rights: permissions,
 };

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Writes the values file. The chart's defaults stay as released, so today's recommendation is here. */
+/** Writes the values file: what was found in the cluster, and what the user has chosen. */
 import { Document, isMap, isScalar, visit } from 'yaml';
-import { RECOMMENDED_WAIVERS } from '../../base/domain/reasons/approval.ts';
 import { TRUSTED_NAMESPACES } from '../../ingestion/prometheus/settings.ts';
 import type { Choices } from './choices.ts';
 
@@ -45,13 +44,6 @@ const rowsOf = (chosen: Installation): readonly Row[] => {
   return [
     ['image', image],
     ['watchNamespaces', namespace && [namespace]],
-    ['recommendedPolicy.enabled', true, 'Watches every workload for the usual faults.'],
-    ['recommendedPolicy.mode', offersFixes ? 'Approve' : 'DryRun'],
-    [
-      'recommendedPolicy.waive',
-      RECOMMENDED_WAIVERS,
-      'Only in mode Auto: these reasons alone do not make a fix wait for approval.',
-    ],
     [
       'recommendedPolicy.git',
       tools ? 'Advise' : undefined,
@@ -59,18 +51,15 @@ const rowsOf = (chosen: Installation): readonly Row[] => {
     ],
     [
       'offerFixes',
-      offersFixes,
-      'If true, it may change workloads, ConfigMaps and Services, each after your approval.',
+      offersFixes || undefined,
+      'It may change workloads, ConfigMaps and Services, each after your approval.',
     ],
-    ['readPodLogs', readsLogs, 'Whether it may read the logs of pods, and quote masked errors.'],
-    ['quoteCrashLogs', readsLogs],
-    ['actOnAllRequestSources', true, 'Also act on what proxies and client libraries count.'],
-    ['queries.restricted', true, "Keeps other pods from reading the operator's data."],
     [
-      'quorum.watchStores',
-      true,
-      'Reports on etcd, Patroni and Sentinel, and changes none of them.',
+      'readPodLogs',
+      readsLogs || undefined,
+      'It may read the logs of pods, and quote masked errors.',
     ],
+    ['actOnAllRequestSources', true, 'Also act on what proxies and client libraries count.'],
     ...ofMonitoring(chosen),
     ['gitops.argocd.namespace', argoCdNamespace],
     ['rbac.podOwners', ownsPods || undefined, 'Lets a replacement start first on OpenShift.'],

@@ -57,7 +57,7 @@ const isUnhealthy = ({ health }: { readonly health: Health }): boolean =>
   health === 'critical' || health === 'warning';
 
 /** Returns a function that finds the workloads behind a node. */
-const workloadsBehind = ({ workloads = [] }: GraphAnswer) => {
+const workloadsBehind = ({ workloads }: GraphAnswer) => {
   const byService = Map.groupBy(workloads, ({ service }) =>
     idOf({ ...service, kind: 'service', system: '' }),
   );

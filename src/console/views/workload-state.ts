@@ -158,7 +158,7 @@ const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
 };
 
 const findingsOf = ({ coverage }: StateFacts): readonly TriggerFinding[] =>
-  coverage?.triggers?.findings ?? [];
+  coverage?.triggers.findings ?? [];
 
 const stateOfFinding = ({ detector, isFiring }: TriggerFinding): StateName =>
   isFiring ? (SEVERITY.get(detector) ?? 'Degraded') : 'AtRisk';

@@ -21,12 +21,12 @@ export interface FleetFacts extends Pick<StateFacts, 'isCertain' | 'nowMs'> {
 }
 
 /** Returns whether a trigger watches a workload. */
-export const isWatched = ({ triggers }: WatchedCoverage): boolean => (triggers?.total ?? 0) > 0;
+export const isWatched = ({ triggers }: WatchedCoverage): boolean => triggers.total > 0;
 
 /** Returns whether nothing would detect a failure for lack of data. */
 export const lacksData = (coverage: WatchedCoverage): boolean =>
   !isSeenByClients(coverage) &&
-  (!hasTelemetry(coverage) || (isWatched(coverage) && coverage.triggers?.evaluated === 0));
+  (!hasTelemetry(coverage) || (isWatched(coverage) && coverage.triggers.evaluated === 0));
 
 /** Triggers still fire for about this long after a fix that has worked. */
 const FADING_MS = 120_000;

@@ -28,8 +28,6 @@ const { group, version } = RECORDS;
 /** What reading the invariants of a workload needs. */
 export interface InvariantPorts extends ReadPorts {
   readonly analysis: Pick<Analysis, 'query'>;
-  /** False: the API server does not know the kind InvariantSpec, so there can be none. Asked when they may not be read. */
-  readonly hasInvariants?: () => Promise<boolean>;
   /** Missing: no workload is a quorum group. */
   readonly group?: GroupLookup;
 }
@@ -41,7 +39,7 @@ const MAX_ENFORCED = 100;
 export const NOT_ASKED = unknown('no InvariantSpec needs this fact, so it was not read');
 
 /**
- * Lists the InvariantSpecs of a namespace. Where the kind is not installed there are none.
+ * Lists the InvariantSpecs of a namespace.
  * The watch cache is not used: one that was created a second ago must count, and proving that a watch is fresh
  * takes as many requests as listing them, and more time.
  */
@@ -51,12 +49,7 @@ const readInvariants = async (
 ): Promise<Fact<readonly InvariantSpec[]>> => {
   const place = { group, version, resource: 'invariantspecs', namespace };
   const fact = await readList(ports, place);
-  if (fact.kind === 'unknown') {
-    const isServed = (await ports.hasInvariants?.().catch(() => true)) ?? true;
-    return isServed
-      ? fact
-      : known([], ports.clock.wallMs(), 'the API server has no InvariantSpecs');
-  }
+  if (fact.kind === 'unknown') return fact;
   const invariants = fact.value.map(parseInvariantSpec);
   const unreadable = invariants.indexOf(null);
   if (unreadable >= 0) {

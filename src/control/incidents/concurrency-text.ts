@@ -10,7 +10,7 @@ export type StoredEdge = StoredGraph['edges'][number];
 
 const TITLES: ReadonlyMap<string, string> = new Map(Object.entries(CONCURRENCY_KINDS));
 
-/** Names the kind of a finding; one from a newer version keeps its constant. */
+/** Names the kind of a finding; an unknown one keeps its constant. */
 export const findingTitle = ({ kind }: StoredFinding): string => TITLES.get(kind) ?? kind;
 
 /** Such as `Lost update (suspected): POST /deposit`. */

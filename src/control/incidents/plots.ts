@@ -31,7 +31,7 @@ interface PlotPorts extends Pick<IncidentPorts, 'clock' | 'cluster'> {
 interface Collected {
   series: Series | null;
   queryAtMs: UnixMs;
-  /** The last write by this process. A CRD that was not upgraded drops the field, so the object cannot say. */
+  /** The last write by this process. */
   written: { readonly atMs: UnixMs; readonly stage: string } | null;
 }
 

@@ -10,7 +10,6 @@ import type { IncidentSource } from '../../api/incident-source.ts';
 import { GROUP, VERSION } from '../../api/scalars.ts';
 import type { GitBaseline } from '../../api/suspension.ts';
 import type { ApiReply, ClusterPort } from '../../base/domain/cluster/cluster.ts';
-import { FairMap } from '../../base/domain/runtime/bounded-cache.ts';
 import type { MonoMs } from '../../base/domain/runtime/clock.ts';
 import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.ts';
 import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
@@ -27,22 +26,12 @@ const INCIDENTS = { group: GROUP, version: VERSION, resource: 'incidents' } as c
 
 /** Backoff for a namespace that refused an Incident, for example because of a quota. */
 const RETRY_MS = 60_000;
-const MAX_PRUNED = 256;
-
-/** A CRD that was not upgraded drops the counts, which must not be written again in every round. */
-const countsRetryAtMs = new WeakMap<ClusterPort, MonoMs>();
-
-const withoutCounts = ({ occurrences: _, current: __, ...status }: IncidentStatus) => status;
 
 /** Opens, updates and closes Incidents for one controller. */
 export class IncidentWriter {
   readonly #ports: IncidentPorts;
   /** By namespace, oldest first. */
   readonly #retryAtMs = new Map<string, MonoMs>();
-  /** By uid, the last status of which the API server dropped some fields, and the version that it became. */
-  readonly #pruned = new FairMap<{ readonly version: unknown; readonly status: IncidentStatus }>(
-    MAX_PRUNED,
-  );
 
   constructor(ports: IncidentPorts) {
     this.#ports = ports;
@@ -62,9 +51,6 @@ export class IncidentWriter {
     const reply = await cluster.send({ verb: 'create', ...INCIDENTS, namespace, body });
     if (reply.kind === 'ok') return true;
     if (reply.kind === 'refused' && reply.status === 409) return false;
-    // A CRD that was not upgraded requires a pod, which the affected workload has.
-    if (reply.kind === 'refused' && reply.status === 422 && detection.kind === 'trigger' && cause)
-      return this.open({ ...detection, cause: undefined });
     log.warn('an Incident could not be created', {
       incident: name,
       entity: namespace,
@@ -94,24 +80,6 @@ export class IncidentWriter {
       await this.#write(incident, { ...incident.status, ...details });
   }
 
-  /** A CRD that was not upgraded drops new fields, which is no reason to send the same status again. */
-  async #send(incident: Incident | Violation, status: IncidentStatus): Promise<ApiReply | null> {
-    const { namespace, uid, resourceVersion } = incident.metadata;
-    const last = this.#pruned.get(uid);
-    // Problems that are not stored get new times in each pass.
-    const sent = incident.status?.problems ? status : { ...status, problems: [] };
-    if (last && last.version === resourceVersion && isSameStatus(last.status, sent)) return null;
-    // Added last, so that a CRD which drops it causes no further writes.
-    const impactLevels = impactLevelsOf({ ...incident, status }, this.#ports.clock.wallMs());
-    const written = { ...status, impactLevels };
-    const reply = await writeStatus(this.#ports.cluster, INCIDENTS.resource, incident, written);
-    const stored = reply.kind === 'ok' ? reply.body : undefined;
-    const version = at(stored, 'metadata', 'resourceVersion');
-    if (version !== undefined && !isSameStatus(at(stored, 'status'), written))
-      this.#pruned.set(namespace, uid, { version, status: sent });
-    return reply;
-  }
-
   #isBackingOff(namespace: string): boolean {
     for (const [each, atMs] of this.#retryAtMs) {
       if (this.#ports.clock.monoMs() < atMs) break;
@@ -125,24 +93,19 @@ export class IncidentWriter {
     next: IncidentStatus,
   ): Promise<T | null> {
     const { cluster, clock, state } = this.#ports;
-    // A CRD that was not upgraded drops the text and the problems, so their absence is no reason to write.
-    const comparable = ({ problems, ...status }: IncidentStatus) =>
-      incident.status?.problems && problems ? { ...status, problems } : status;
-    if (incident.status?.summary === undefined && isSameStatus(incident.status, comparable(next)))
-      return incident;
-    const isCountOnly = isSameStatus(incident.status, withoutCounts(comparable(next)));
-    if (isCountOnly && clock.monoMs() < (countsRetryAtMs.get(cluster) ?? -Infinity))
-      return incident;
     const facts = factsOf(
       { ...incident, status: next },
       state.actions(incident.metadata.namespace),
     );
     const status = withText(facts, clock.wallMs());
-    if (isSameStatus(incident.status, comparable(status))) return incident;
-    const reply = await this.#send(incident, status);
-    if (reply?.kind !== 'ok') return reply === null ? incident : null;
-    if (status.occurrences && at(reply.body, 'status', 'occurrences') === undefined)
-      countsRetryAtMs.set(cluster, clock.monoMs() + RETRY_MS);
+    if (isSameStatus(incident.status, status)) return incident;
+    // Added after the comparison: the levels alone are no reason to write.
+    const impactLevels = impactLevelsOf({ ...incident, status }, clock.wallMs());
+    const reply = await writeStatus(cluster, INCIDENTS.resource, incident, {
+      ...status,
+      impactLevels,
+    });
+    if (reply.kind !== 'ok') return null;
     this.#announce(incident, status);
     const resourceVersion = textAt(reply.body, 'metadata', 'resourceVersion');
     const metadata = { ...incident.metadata, resourceVersion };
@@ -241,7 +204,7 @@ export const recordGitBaseline = (
   return mergeStatus(cluster, metadata, { gitBaseline: { ...empty, ...baseline } });
 };
 
-/** Replaces or removes the source. Returns false unless it was stored: a CRD that was not upgraded drops the field. */
+/** Replaces or removes the source. Returns whether that was stored. */
 export const recordSource = async (
   cluster: ClusterPort,
   { name, namespace, uid }: Incident['metadata'],
@@ -259,5 +222,5 @@ export const recordSource = async (
       { op: source ? 'add' : 'remove', path: '/status/source', value: source },
     ],
   });
-  return reply.kind === 'ok' && (!source || at(reply.body, 'status', 'source') !== undefined);
+  return reply.kind === 'ok';
 };

@@ -46,7 +46,7 @@ export const APPROVALS = {
   namespaced: true,
 } as const;
 
-/** Optional, because an upgrade may not have installed the CRD. */
+/** A decision reads them live, so healing does not wait for their watch. */
 export const INVARIANTS = {
   group: 'homeostat.dev',
   version: 'v1alpha1',
@@ -72,10 +72,7 @@ export const OPTIONAL = [
   REPLICA_HOLDS,
   QUORUM_GROUPS,
   RELEASE_VERDICTS,
-  // The roles of earlier versions may list a built-in kind, but not watch it.
-  ...OPTIONAL_KINDS.map((type) =>
-    type.group.includes('.') ? type : { ...type, mayLackWatch: true as const },
-  ),
+  ...OPTIONAL_KINDS,
 ] as const;
 
 const logged = <Resource extends string>(group: string, resource: Resource, kind: string) =>

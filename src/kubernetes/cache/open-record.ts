@@ -17,7 +17,5 @@ export const openRecord = async (
   const body = { apiVersion: API_VERSION, kind, metadata, spec };
   const reply = isNew ? await cluster.send({ verb: 'create', ...place, body }) : read;
   if (reply.kind === 'ok') return known(reply.body, clock.wallMs(), metadata.name);
-  const isOld = reply.kind === 'refused' && [403, 404].includes(reply.status);
-  const remedy = isOld ? '; install the CRDs and RBAC roles of this version' : '';
-  return unknown(`its ${kind} cannot be created: ${reply.message}${remedy}`);
+  return unknown(`its ${kind} cannot be created: ${reply.message}`);
 };

@@ -3,8 +3,8 @@
  * The request that a HealingAction, ReplicaHold or QuorumGroup wants approved, and the commands that decide it. The
  * operator and the command line share this, so that they agree on what an approval names.
  *
- * The ID is computed from what the object holds, so a request that an earlier version left pending has one too. A
- * HealingAction has one request, since its spec never changes. The other kinds last, and have one after another.
+ * The ID is computed from what the object holds. A HealingAction has one request, since its spec never changes.
+ * The other kinds last, and have one after another.
  */
 
 import type { HealingApproval } from '../../api/healing-approval.ts';
@@ -128,7 +128,7 @@ const writeText = ({ verb, group, resource, name }: WrittenObject): string =>
 
 /**
  * Says why an approval that refers to the right object does not decide its request; `null`: it does. One that names no
- * request, as earlier versions made them, is taken for the pending one, unless it would let data be deleted.
+ * request is taken for the pending one, unless it would let data be deleted.
  */
 export const mismatchOf = (
   { metadata, spec }: HealingApproval,
@@ -141,7 +141,7 @@ export const mismatchOf = (
   if (madeMs > Date.parse(deadline)) return 'it was created after the deadline';
   const unnamed = objects.find((each) => !spec.objects?.map(writeText).includes(writeText(each)));
   if (unnamed !== undefined && spec.decision === 'Approve')
-    return `its \`objects\` do not name ${unnamed.resource}/${unnamed.name}, which an older plugin cannot do`;
+    return `its \`objects\` do not name ${unnamed.resource}/${unnamed.name}`;
   return spec.request === undefined && deletesData && spec.decision === 'Approve'
     ? 'it names no request, and the pending one deletes data'
     : null;

@@ -4,7 +4,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
-import { isOnlyForChanges } from '../../../src/operator/rbac.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';
 import { mcpClient } from '../../rig/mcp-client.ts';
@@ -24,11 +23,9 @@ import { type OperatorProcess, startOperatorProcess } from '../../rig/operator/o
 
 const PASSWORD = 'hunter2-planted';
 const SHOPS = ['selector', 'quota', 'template', 'taint'];
-/** Its operator has the roles of the previous release. */
-const UPGRADED = 'upgraded';
 
 let cluster: ControlPlane;
-let operators: readonly OperatorProcess[] = [];
+let operator: OperatorProcess;
 
 const kubectl = async (namespace: string, ...commands: readonly string[]): Promise<string> => {
   let output = '';
@@ -63,18 +60,6 @@ const shopObjects = (namespace: string) => {
   ];
 };
 
-const previousRoles = operatorObjects({ namespace: 'old', watches: UPGRADED }).map((each) => ({
-  ...each,
-  ...('rules' in each && {
-    rules: each.rules
-      ?.map((rule) => ({
-        ...rule,
-        verbs: rule.verbs.filter((verb) => !isOnlyForChanges(verb, rule.resources[0]!)),
-      }))
-      .filter(({ verbs }) => verbs.length > 0),
-  }),
-}));
-
 beforeAll(async () => {
   cluster = await startControlPlane({ name: 'changes', kwok: true });
   const [main] = await Promise.all([
@@ -83,29 +68,25 @@ beforeAll(async () => {
     cluster.addKwokNodes(1),
   ]);
   await apply(cluster, [
-    ...['new', 'old', UPGRADED, ...SHOPS].map(namespaceObject),
+    ...['new', ...SHOPS].map(namespaceObject),
     ...SHOPS.flatMap((watches) => operatorObjects({ namespace: 'new', watches, configMaps: true })),
-    ...previousRoles,
-    ...[UPGRADED, ...SHOPS].flatMap(shopObjects),
+    ...SHOPS.flatMap(shopObjects),
   ]);
-  await podsReady(cluster, [UPGRADED, ...SHOPS], 3);
-  operators = await Promise.all(
-    Object.entries({ new: SHOPS.join(), old: UPGRADED }).map(async ([namespace, watches]) =>
-      startOperatorProcess({
-        main,
-        namespace,
-        kubeconfig: await cluster.kubeconfigFor({ serviceAccount: { namespace, name: OPERATOR } }),
-        args: [`--watch-namespaces=${watches}`],
-        logFile: join(cluster.dir, `${namespace}.log`),
-        watchdog: cluster.watchdog,
-      }),
-    ),
-  );
-  await cluster.waitFor('the last watches were probed and opened', async () => {
-    const { body } = await operators[0]!.page('/metrics');
+  await podsReady(cluster, SHOPS, 3);
+  const serviceAccount = { namespace: 'new', name: OPERATOR };
+  operator = await startOperatorProcess({
+    main,
+    namespace: 'new',
+    kubeconfig: await cluster.kubeconfigFor({ serviceAccount }),
+    args: [`--watch-namespaces=${SHOPS}`],
+    logFile: join(cluster.dir, 'operator.log'),
+    watchdog: cluster.watchdog,
+  });
+  await cluster.waitFor('the last watches were opened', async () => {
+    const { body } = await operator.page('/metrics');
     return (
       Number(/verb="WATCH",resource="networkpolicies",code="200"\} (\d+)/.exec(body)?.[1]) >=
-      2 * SHOPS.length
+      SHOPS.length
     );
   });
   // For three minutes, every kind is unknown.
@@ -113,7 +94,7 @@ beforeAll(async () => {
 }, 900_000);
 
 afterAll(async () => {
-  await Promise.all(operators.map((each) => each.stop()));
+  await operator?.stop();
   await cluster?.stop();
 });
 
@@ -187,15 +168,6 @@ it('tells an assistant what changed, and takes no field manager for a command', 
   expect(why.changes).toContainEqual(expect.objectContaining({ who: 'kubectl set', mark: 'bad' }));
 });
 
-it('works with the previous roles, and says what is unknown', async () => {
-  await kubectl(UPGRADED, 'set selector service web app=wbe');
-  expect(await statusIn(UPGRADED)).toMatchObject({
-    changes: [{ kind: 'Service', suspect: true }],
-    unknownChanges: ['ConfigMap', 'NetworkPolicy', 'Node', 'Quota', 'Route'],
-  });
-  expect(await operators[1]?.page('/readyz')).toEqual({ status: 200, body: 'ok\n' });
-});
-
 it('marks a taint', async () => {
   await kubectl(
     'taint',
@@ -212,5 +184,5 @@ it('writes and logs no value of a ConfigMap or variable', async () => {
     'new',
     'get incidents,healingpolicies,releaseverdicts,events -A -o json',
   );
-  expect(written + JSON.stringify(operators.map((each) => each.log()))).not.toContain(PASSWORD);
+  expect(written + JSON.stringify(operator.log())).not.toContain(PASSWORD);
 });

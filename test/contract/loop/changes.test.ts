@@ -237,24 +237,6 @@ it.each(['timed out', 'ETIMEDOUT', 'DEADLINE_EXCEEDED', 'SocketTimeoutException'
   },
 );
 
-it('does not write again and again to a CRD that drops the changes', async () => {
-  const { world, server, fail } = await shop();
-  const handle = server.handle.bind(server);
-  let writes = 0;
-  server.handle = (user, request) => {
-    if (request.resource !== 'incidents' || request.patchType !== 'json')
-      return handle(user, request);
-    writes += 1;
-    const text = JSON.stringify(request, (key, value) => (key === 'changes' ? undefined : value));
-    return handle(user, JSON.parse(text));
-  };
-  server.remove(SERVICES, { namespace, name: 'stock' });
-  expect((await fail('Dns', 'DNS', NOT_FOUND)).cause).toBe('stock Configuration');
-  writes = 0;
-  await world.pass(30);
-  expect(writes).toBe(0);
-});
-
 it('does not list what changed after the failure was detected', async () => {
   const { world, isolate, fail, status } = await shop();
   await fail('Silent');

@@ -124,28 +124,6 @@ it('keeps its victims under a new leader that has no diagnosis yet', async () =>
   expect(incidents(world)).toEqual(['stock Open']);
 });
 
-it('is not written again and again if its CRD drops the problems', async () => {
-  const world = await failing('Observe', 'Code');
-  const handle = world.server.handle.bind(world.server);
-  const isWrite = ({ resource, verb }: ApiRequest) => resource === 'incidents' && verb !== 'list';
-  const pruned = (key: string, value: unknown) =>
-    ['problems', 'impact'].includes(key) && typeof value === 'object' ? undefined : value;
-  const sent = vi
-    .spyOn(world.server, 'handle')
-    .mockImplementation((user, request) =>
-      handle(user, JSON.parse(JSON.stringify(request, pruned))),
-    );
-  world.fail('stock', 'cart');
-  await world.pass(10);
-  expect(world.state.incidents()[0]?.status?.problems).toBeUndefined();
-  sent.mockClear();
-  await world.pass(20);
-  expect(sent.mock.calls.filter(([, request]) => isWrite(request))).toEqual([]);
-  world.recover();
-  await world.pass(5);
-  expect(incidents(world)).toEqual(['stock Resolved GoneByItself']);
-});
-
 it('stays folded while doubtful suspects take turns', async () => {
   const world = new CauseWorld({ mode: 'Observe' });
   world.fail('web', 'cart');

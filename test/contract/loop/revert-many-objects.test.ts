@@ -28,18 +28,6 @@ describe('without the admission policy for more than four objects', () => {
     ]);
   });
 
-  it("six are refused with the owner's command", async () => {
-    const stage = await broken(2);
-    uninstall(stage);
-    await stage.run(180, () => stage.incident?.message.includes('more-objects'));
-    expect(stage.records).toEqual([]);
-    expect(stage.incident).toMatchObject({
-      reason: 'NoWayBack',
-      message: expect.stringContaining('more-objects'),
-      manualStep: { command: 'helm rollback shop -n shop' },
-    });
-  });
-
   it('no approval of six counts', async () => {
     const stage = await (await broken(2)).asked();
     uninstall(stage);

@@ -2,7 +2,6 @@
 // An Incident that is opened at the cause of another workload's symptom.
 import { expect, it } from 'vitest';
 import { at } from '../../../src/kubernetes/objects/raw-json.ts';
-import { refuse } from '../../../src/offline/simulate/answers.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 
@@ -35,28 +34,4 @@ it.each([
   expect(status?.diagnosis?.impact).toMatchObject({ workload: 'web', severity: 400 });
   expect(status?.summary?.impact).toMatch(/web .*40 %/);
   expect(`${status?.summary?.cause} ${status?.cause?.summary}`).not.toContain('%');
-});
-
-it('is opened at the symptom, and not written again and again, if the CRD is older', async () => {
-  const world = new CauseWorld();
-  const handle = world.server.handle.bind(world.server);
-  let writes = 0;
-  world.server.handle = (user, request) => {
-    if (request.resource !== 'incidents' || request.body === undefined)
-      return handle(user, request);
-    if (request.verb === 'create' && !at(request.body, 'spec', 'subject', 'pod'))
-      return refuse(422, 'Invalid', '');
-    writes += 1;
-    const body = JSON.parse(
-      JSON.stringify(request.body, (key, value) => (key === 'fact' ? undefined : value)),
-    );
-    return handle(user, { ...request, body });
-  };
-  const { spec } = await withStockDown(false, world);
-  await world.pass(30);
-  expect(spec.subject).toMatchObject({
-    workload: { name: 'cart' },
-    pod: { name: expect.stringMatching(/^cart-/) },
-  });
-  expect(writes).toBeLessThan(8);
 });

@@ -97,7 +97,7 @@ it('a store that needs a login opens no Incident, and doctor names its keys', as
   expect([world.status.verdict, incidents(world)]).toEqual(['Unknown', []]);
   expect(await doctor(world)).toEqual([
     {
-      state: 'warning',
+      state: 'note',
       says: expect.stringMatching(/user name is empty.*db_etcd_/),
       mend: ['homeostat manifests quorum etcd -n db --operator ops'],
     },

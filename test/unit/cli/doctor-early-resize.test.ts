@@ -15,7 +15,6 @@ const annotations = {
 
 interface World {
   readonly mode?: string;
-  readonly resize?: object;
   readonly served?: string;
   /** Resources that the operator may not read in all namespaces. */
   readonly denied?: readonly string[];
@@ -24,15 +23,10 @@ interface World {
 }
 
 const findings = async (world: World) => {
-  const {
-    mode = 'Auto',
-    resize = { when: 'NearLimit' },
-    served = 'pods/resize',
-    args = [],
-  } = world;
+  const { mode = 'Auto', served = 'pods/resize', args = [] } = world;
   const policy = {
     metadata: { namespace: 'shop', name: 'ops-recommended', labels, annotations },
-    spec: { mode, actions: [{ name: 'room', resize }] },
+    spec: { mode, actions: [{ name: 'room', resize: {} }] },
   };
   const pod = {
     metadata: { namespace: 'homeostat-system', name: 'operator', labels },
@@ -69,11 +63,14 @@ const upgrade = (values: string) => ({
 
 it.each<[World, object[]]>([
   [{ lacksRss: 'elsewhere' }, [{ state: 'fine' }]],
-  [{ resize: {}, denied: ['nodes'] }, []],
-  [{ served: 'pods' }, [{ state: 'warning', says: expect.stringContaining('1.33') }]],
+  [{ mode: 'Observe', denied: ['nodes'] }, []],
+  [{ served: 'pods' }, [{ state: 'note', says: expect.stringContaining('1.33') }]],
   [{ denied: ['nodes'] }, [upgrade('rbac.nodeMetrics=true')]],
-  [{ denied: ['nodes'], mode: 'DryRun' }, []],
-  [{ denied: ['pods'], args: ['--watch-namespaces=shop'] }, [upgrade('rbac.nodePods=true')]],
+  [{ denied: ['nodes'], mode: 'DryRun' }, [upgrade('rbac.nodeMetrics=true')]],
+  [
+    { denied: ['pods'], args: ['--watch-namespaces=shop'] },
+    [{ ...upgrade('rbac.nodePods=true'), state: 'note' }],
+  ],
   [
     { lacksRss: 'shop' },
     [

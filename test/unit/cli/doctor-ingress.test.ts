@@ -9,9 +9,9 @@ const TRAEFIK = {
 };
 
 it.each([
-  [[], 'warning', 'ingress-nginx,beyla,edge}'],
-  [[`${TRUST}=`], 'warning', 'prometheus.trustedNamespaces={edge}'],
-  [[`${TRUST}=metrics`], 'warning', 'prometheus.trustedNamespaces={metrics,edge}'],
+  [[], 'note', 'ingress-nginx,beyla,edge}'],
+  [[`${TRUST}=`], 'note', 'prometheus.trustedNamespaces={edge}'],
+  [[`${TRUST}=metrics`], 'note', 'prometheus.trustedNamespaces={metrics,edge}'],
   [[`${TRUST}=edge`], 'warning', 'actOnAllRequestSources=true'],
   [[`${TRUST}=edge`, '--act-on-all-request-sources=true'], 'fine', 'edge'],
 ])('with %j, doctor gives an ingress a %s with %s', async (args, state, value) => {

@@ -13,6 +13,7 @@ const source = (provides: string, change: Partial<SourceStatus> = {}): SourceSta
   series: 5,
   problem: null,
   oversized: [],
+  withoutBuckets: [],
   untrusted: [],
   ...change,
 });
@@ -48,7 +49,7 @@ describe('doctor with Prometheus', () => {
     const stateOf = (word: string) => findings.find(({ says }) => says.includes(word))?.state;
     expect(
       ['memoryLeak', 'errorRate', 'latency', 'service graph', 'volumeFilling'].map(stateOf),
-    ).toEqual(['fine', 'fine', 'warning', 'warning', 'warning']);
+    ).toEqual(['fine', 'fine', 'note', 'note', 'note']);
   });
 
   it.each([
@@ -88,11 +89,11 @@ describe('doctor with Prometheus', () => {
         unmatched: ['misspelled'],
       },
     });
-    for (const text of [
-      'misspelled',
-      'declaredMetrics.api_requests_total={"type":"counter","statusLabel":"code"}',
-    ])
-      expect(findings).toContainEqual({ state: 'warning', says: expect.stringContaining(text) });
+    for (const [state, text] of [
+      ['warning', 'misspelled'],
+      ['note', 'declaredMetrics.api_requests_total={"type":"counter","statusLabel":"code"}'],
+    ] as const)
+      expect(findings).toContainEqual({ state, says: expect.stringContaining(text) });
   });
 
   it('finds a problem in a Prometheus that is away, or has nothing', async () => {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What `doctor` says to an installation that has kept its policies and roles through an upgrade.
+// What `doctor` says about the version, the policies and the permissions of an installation.
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { VERSION } from '../../../src/base/version.ts';
 import type { Finding } from '../../../src/cli/doctor/check.ts';
 import {
   admissionPlace,
@@ -11,7 +12,7 @@ import {
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import type { ApiRequest } from '../../../src/kubernetes/client/transport/transport.ts';
 import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { type Canned, CannedTransport, type Refusal, say } from './canned-cluster.ts';
+import { type Canned, CannedTransport, say } from './canned-cluster.ts';
 
 const RECOMMENDED = healingPolicySpecSchema.parse(
   parse(
@@ -27,13 +28,8 @@ const OF_CHART = {
   annotations: { 'meta.helm.sh/release-name': 'ops', 'meta.helm.sh/release-namespace': 'infra' },
 };
 
-const findings = async (
-  about: string,
-  object: Canned['object'],
-  denied: string[] = [],
-  refusals: Refusal[] = [],
-) => {
-  const canned = new CannedTransport([{ in: 'healingpolicies', object }], refusals);
+const findings = async (about: string, object: Canned['object'], denied: string[] = []) => {
+  const canned = new CannedTransport([{ in: 'healingpolicies', object }]);
   const request = async (sent: ApiRequest) => {
     const resource = textAt(sent.body, 'spec', 'resourceAttributes', 'resource');
     const body = { status: { allowed: !denied.includes(resource) } };
@@ -63,21 +59,31 @@ it.each([
 );
 
 it.each([
-  [1, 'memoryLeak', {}],
-  [0, 'errorRate', {}],
-  [0, 'unavailable', {}],
-])('has %i warnings about a trial after %s with %j', async (count, trigger, restartWorkload) => {
-  const spec = {
-    triggers: [{ name: 'a', [trigger]: {} }],
-    actions: [{ name: 'b', restartWorkload }],
-  };
-  expect(
-    await findings('restartWorkload', { metadata: { ...COPY, name: 'own' }, spec }),
-  ).toHaveLength(count);
+  [1, 'memoryLeak', 'restartWorkload'],
+  [0, 'errorRate', 'restartWorkload'],
+  [1, 'crashLoop', 'restartWorkload'],
+  [1, 'memoryLeak', 'raiseLimit'],
+  [0, 'crashLoop', 'raiseLimit'],
+])('has %i warnings if only %s can lead to %s', async (count, trigger, action) => {
+  const spec = { triggers: [{ name: 'a', [trigger]: {} }], actions: [{ name: 'b', [action]: {} }] };
+  expect(await findings(action, { metadata: COPY, spec })).toHaveLength(count);
 });
 
 it.each([
-  [1, 'warning'],
+  [VERSION, 'fine'],
+  ['0.0.9', 'problem'],
+  ['99.0.0', 'problem'],
+  [undefined, 'unknown'],
+])('finds an operator of version %s: %s', async (installed, state) => {
+  const labels = { 'app.kubernetes.io/version': installed };
+  const metadata = { name: 'operator', namespace: 'homeostat-system', labels };
+  const cluster = new CannedTransport([{ in: 'pods', object: { metadata } }]);
+  const all: Finding[] = JSON.parse((await say(cluster, ['doctor', '-ojson'])).out);
+  expect(all.filter(({ says }) => says.includes('version'))).toMatchObject([{ state }]);
+});
+
+it.each([
+  [1, 'problem'],
   [2, 'fine'],
 ])('says of reverts with %i of their two admission policies: %s', async (count, state) => {
   const args = ['--revert-secret=homeostat-revert', '--lease-name=homeostat'];
@@ -105,36 +111,14 @@ it.each([
   expect(all.filter(({ says }) => says.startsWith('reverts'))).toMatchObject([{ state }]);
 });
 
-it.each([
-  ['warning', ['endpoints', 'ocirepositories'], 'etcd', 404],
-  ['warning', ['jobs'], 'patroni', 200],
-  ['problem', ['endpoints'], 'patroni', 404],
-  ['problem', ['ocirepositories'], 'etcd', 200],
-  ['problem', ['ocirepositories'], 'etcd', 503],
-  ['problem', ['endpoints', 'incidents'], 'etcd', 404],
-])(
-  'reports a %s without %j, with %s, if the API of Flux answers %i',
-  async (state, denied, system, code) => {
-    const policy = { metadata: COPY, spec: { targets: [{ quorum: { system } }] } };
-    const refusals =
-      code === 200 ? [] : [{ path: /^\/apis\/source\.toolkit/, code, message: 'no' }];
-    expect(await findings('the operator may not', policy, denied, refusals)).toMatchObject([
-      { state },
+it.each(['jobs', 'limitranges', 'incidents'])(
+  'has a problem with roles that lack %s',
+  async (denied) => {
+    expect(await findings('the operator may not', { metadata: COPY }, [denied])).toMatchObject([
+      { state: 'problem', mend: [expect.stringContaining('manifests permissions')] },
     ]);
   },
 );
-
-it('says which triggers and permissions a `raiseLimit` step lacks', async () => {
-  const spec = {
-    triggers: [{ name: 'a', memoryLeak: {} }],
-    actions: [{ name: 'b', raiseLimit: {} }],
-  };
-  const all = await findings('raiseLimit', { metadata: { ...COPY, name: 'own' }, spec }, ['nodes']);
-  expect(all.map(({ state, says }) => [state, says.match(/rbac\.\w+/g)])).toEqual([
-    ['fine', ['rbac.nodeMetrics']],
-    ['warning', null],
-  ]);
-});
 
 it.each([
   ['DryRun', RECOMMENDED, OF_CHART, ['offerFixes=true']],
@@ -147,6 +131,7 @@ it.each([
   'gives a next step that makes nothing automatic: %s (%#)',
   async (mode, spec, metadata, values) => {
     const found = await findings('next step', { metadata, spec: { ...spec, mode } });
+    expect(found.filter(({ state }) => state !== 'note')).toEqual([]);
     expect(found.flatMap(({ mend }) => mend)).toEqual(
       values.map(
         (each) => `helm upgrade ops charts/homeostat -n infra --reuse-values --set ${each}`,
@@ -162,7 +147,7 @@ it.each([
   const all: Finding[] = JSON.parse(
     (await say(new CannedTransport([], refusals), ['doctor', '-ojson'])).out,
   );
-  expect(all.filter(({ says }) => says.startsWith('next step'))).toHaveLength(count);
+  expect(all.filter(({ says }) => says.includes('without a policy'))).toHaveLength(count);
 });
 
 it('goes by the newest pod while an upgrade rolls out', async () => {

@@ -82,7 +82,7 @@ it('lists only the workers that nothing observes, each with its command', async 
   expect(checks).toContain(workers);
   expect(await findingsIn([policy({ backlog: {} }), ...OBSERVED, ...blind])).toMatchObject([
     {
-      state: 'warning',
+      state: 'note',
       mend: ['mailer', 'scraped'].map(
         (name) => `kubectl annotate deployment/${name} -n shop homeostat.dev/queue=QUEUE_NAME`,
       ),

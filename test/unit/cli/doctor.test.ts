@@ -78,13 +78,13 @@ describe('doctor', () => {
     expect(await tracesWith({ latency: {} })).toEqual([
       'Present fine',
       'Stale warning',
-      'Absent warning',
+      'Absent note',
     ]);
     expect(await tracesWith({ memoryLeak: {} })).toEqual([]);
   });
 
   it.each([
-    ['PermittedToAct', 'warning', 'active'],
+    ['PermittedToAct', 'note', 'active'],
     ['RBACSatisfied', 'problem', 'lacks permissions'],
   ])('agrees with `status` where %s is False', async (type, state, shown) => {
     const message = 'set rbac.rollback';
@@ -257,9 +257,9 @@ const added = async (rows: readonly ConcurrencyCoverage[]): Promise<readonly Fin
 };
 
 describe('doctor with a concurrency trigger', () => {
-  it('is content when nothing is missing, and unknown without spans', async () => {
+  it('is content when nothing is missing, and silent without spans', async () => {
     expect((await added([ROW])).map(({ state }) => state)).toEqual(['fine', 'fine']);
-    expect((await added([])).map(({ state }) => state)).toEqual(['unknown']);
+    expect(await added([])).toEqual([]);
   });
 
   it('names the settings that help the triggers of a workload', async () => {

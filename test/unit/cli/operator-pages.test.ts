@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// How the command line reaches the query routes of each kind of installation, and what `doctor` says about it.
+// How the command line reaches the query routes of each kind of installation.
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../../src/cli/cluster.ts';
-import { queries } from '../../../src/cli/doctor/queries.ts';
 import { askOneReplica, askOperator } from '../../../src/cli/operator-pages.ts';
 import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
 import type { ForwardedRequest } from '../../../src/kubernetes/client/transport/port-forward.ts';
-import { CannedTransport, say } from './canned-cluster.ts';
+import { CannedTransport } from './canned-cluster.ts';
 
 const NAMESPACE = 'homeostat-system';
 const RESTRICTED = { args: ['--lease-name=blue', '--query-address=127.0.0.1:8081'] };
 const OPEN = { args: ['--lease-name=blue'] };
 
-const pod = (name: string, container: object, labels: object = {}) => ({
+const pod = (name: string, container: object) => ({
   in: 'pods',
   object: {
-    metadata: { name, namespace: NAMESPACE, labels },
+    metadata: { name, namespace: NAMESPACE },
     spec: { containers: [container] },
     status: { phase: 'Running' },
   },
@@ -91,40 +90,4 @@ it.each([
   const cluster = clusterOf([pod('a', OPEN)], { forward });
   const reply = await askOneReplica(cluster, NAMESPACE, { path: '/history?n=1', leader: 'a' });
   expect(reply).toEqual({ page });
-});
-
-describe('doctor', () => {
-  const check = (...pods: readonly ReturnType<typeof pod>[]) =>
-    queries({ cluster: clusterOf(pods), operator: NAMESPACE, program: '' });
-  const env = [{ name: 'HOMEOSTAT_QUERY_ADDRESS', value: '[::1]:9000' }];
-
-  it.each([
-    [RESTRICTED, 'fine'],
-    [{ env }, 'fine'],
-    [OPEN, 'warning'],
-    [{ env, args: ['--query-address='] }, 'warning'],
-    [{ args: [...RESTRICTED.args, '--query-address=0.0.0.0:8081'] }, 'warning'],
-    [{ args: ['--query-address=:8081'] }, 'warning'],
-  ])('finds a replica with %j %s', async (container, state) => {
-    expect(await check(pod('a', RESTRICTED), pod('b', container))).toMatchObject([{ state }]);
-  });
-
-  it('gives the command for the tool that installed the operator', async () => {
-    const helm = { 'app.kubernetes.io/managed-by': 'Helm', 'app.kubernetes.io/instance': 'red' };
-    expect(await check(pod('a', OPEN, helm))).toMatchObject([
-      { mend: [expect.stringMatching(/^helm upgrade red .* queries\.restricted=true$/)] },
-    ]);
-    expect(await check(pod('a', OPEN))).toMatchObject([
-      { mend: [expect.stringMatching(/^kubectl set env deployment\/blue /)] },
-    ]);
-  });
-
-  it('exits with 0 when the warning is all that it finds', async () => {
-    const refusal = { path: /^(?!.*(\/pods$|metrics\.k8s\.io))/, code: 403, message: 'forbidden' };
-    const transport = new CannedTransport([pod('a', OPEN)], [refusal]);
-    Object.assign(transport, { forward: async () => ({ status: 404, body: '' }) });
-    const { code, out } = await say(transport, ['doctor', '-o', 'json']);
-    expect(JSON.parse(out)).toContainEqual(expect.objectContaining({ state: 'warning' }));
-    expect(code).toBe(0);
-  });
 });

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { Ajv } from 'ajv';
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { RECOMMENDED_WAIVERS } from '../../../src/base/domain/reasons/approval.ts';
 import { apiServicesIn, urlOf } from '../../../src/cli/discovery/services.ts';
 import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
 import type { KubeObject } from '../../../src/kubernetes/client/resource.ts';
@@ -129,20 +128,14 @@ const setup = async (objects: readonly Canned[], flags: readonly string[], world
   return { ...said, values, questions, file };
 };
 
-it('writes a dry run with the recommended settings, and grants nothing unasked', async () => {
+it('writes what it found, and grants and waives nothing unasked', async () => {
   const flags = ['--image', 'registry.example:5000/team/homeostat:1.10', '--context', 'prod'];
   const { values, out, file } = await setup(services(...CHARTS.prometheus), flags, {
     groups: ['security.openshift.io'],
   });
   expect(values).toEqual({
     image: { repository: 'registry.example:5000/team/homeostat', tag: '1.10' },
-    recommendedPolicy: { enabled: true, mode: 'DryRun', waive: RECOMMENDED_WAIVERS },
-    offerFixes: false,
-    readPodLogs: false,
-    quoteCrashLogs: false,
     actOnAllRequestSources: true,
-    queries: { restricted: true },
-    quorum: { watchStores: true },
     prometheus: { url: 'http://m-prometheus-server.monitoring:80' },
     alertmanager: { url: 'http://m-alertmanager.monitoring:9093' },
   });
@@ -192,7 +185,7 @@ it('takes flags in place of questions', async () => {
       trustedNamespaces: [...TRUSTED_NAMESPACES, 'team', 'no'],
     },
     gitops: { argocd: { namespace: 'cd' } },
-    recommendedPolicy: { mode: 'Approve', git: 'Advise' },
+    recommendedPolicy: { git: 'Advise' },
     offerFixes: true,
     readPodLogs: true,
     rbac: { podOwners: true },

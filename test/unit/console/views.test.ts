@@ -54,11 +54,11 @@ const detail = async (objects: readonly object[], more: Partial<Reader> = {}) =>
   return value;
 };
 
-const covered = (state: CoverageState, triggers?: WatchedCoverage['triggers']) => {
+const covered = (state: CoverageState, triggers: Omit<WatchedCoverage['triggers'], 'findings'>) => {
   const signal = { state, pods: 1, newestMs: 1 };
   const signals = { traces: signal, red: signal, resources: signal, logs: signal };
   const workload = { ...records.incident.spec.subject.workload, namespace: 'shop' };
-  const rows = [{ workload, pods: 3, signals, ...(triggers && { triggers }) }];
+  const rows = [{ workload, pods: 3, signals, triggers: { ...triggers, findings: [] } }];
   return { coverage: async () => ({ value: { rows, omitted: 0 } }) };
 };
 const WATCHED = covered('Present', { total: 1, evaluated: 1 });
@@ -103,7 +103,6 @@ describe('the overview', () => {
     ['telemetry has stopped', covered('Stale', { total: 1, evaluated: 1 })],
     ['no trigger watches the workload', covered('Present', { total: 0, evaluated: 0 })],
     ['its triggers lack data', covered('Present', { total: 2, evaluated: 0 })],
-    ['an earlier operator does not name the triggers', covered('Present')],
     ['Incidents cannot be read', { ...WATCHED, list: async () => ({ missing: forbidden }) }],
     ['the operator has no leader', { ...WATCHED, problems: async () => [NO_OPERATOR] }],
   ])('is not green if %s', async (_, more) => {

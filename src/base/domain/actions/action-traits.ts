@@ -131,7 +131,7 @@ export type ActionId = keyof typeof TRAITS;
 
 const BY_ID = new Map<string, Traits>(Object.entries(TRAITS));
 
-/** Returns the traits of an action. An unknown name gets defaults, as do the steps of other controllers, and actions recorded by a later version. */
+/** Returns the traits of an action. An unknown name, such as a step of another controller, gets defaults. */
 export const traitsOf = (action: string): Traits =>
   BY_ID.get(action) ?? {
     writes: 'Pod',

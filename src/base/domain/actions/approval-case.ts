@@ -75,6 +75,6 @@ export const withReasons = (
   };
 };
 
-/** Returns whether a step waives every reason. The CRD of a later release may accept names that this one cannot waive. */
+/** Returns whether a step waives every reason. */
 export const isWaived = (reasons: readonly string[], waive: readonly string[]): boolean =>
   reasons.every((reason) => isWaivable(reason) && waive.includes(reason));

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Why an action was refused, and how it ended. The descriptions are published in docs/reference/events-and-reasons.md.
- *
- * A HealingAction stores these reasons in an enum, so an earlier release cannot read one that has a new reason.
+ * A reason may be added. None may be removed, because stored HealingActions have it.
  */
 
 /** Why a guard refused an action. */

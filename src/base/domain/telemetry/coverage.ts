@@ -81,13 +81,12 @@ export interface TriggerFinding {
 export interface TriggerCoverage {
   readonly total: number;
   readonly evaluated: number;
-  /** Missing in the response of an older operator. */
-  readonly findings?: readonly TriggerFinding[];
+  readonly findings: readonly TriggerFinding[];
 }
 
-/** A row of `/telemetry/coverage`. An earlier operator does not report the triggers. */
+/** A row of `/telemetry/coverage`. */
 export interface WatchedCoverage extends WorkloadCoverage {
-  readonly triggers?: TriggerCoverage;
+  readonly triggers: TriggerCoverage;
   /** The memory of its containers is evaluated, but none reports its resident set. */
   readonly lacksRss?: true;
 }

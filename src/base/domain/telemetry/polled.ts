@@ -15,8 +15,8 @@ export interface SourceReading {
   readonly problem: string | null;
   /** Some namespaces that are left out, because they have too many series. */
   readonly oversized: readonly string[];
-  /** Some namespaces that fit only without the buckets of their histograms. Older operators do not send it. */
-  readonly withoutBuckets?: readonly string[];
+  /** Some namespaces that fit only without the buckets of their histograms. */
+  readonly withoutBuckets: readonly string[];
   /** Some namespaces whose series are left out, because the series claim to be about another namespace. */
   readonly untrusted: readonly string[];
 }

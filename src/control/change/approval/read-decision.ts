@@ -42,11 +42,7 @@ const stricter = (a: Admission, b: Admission): Admission =>
   a.kind === 'notInForce' || (b.kind === 'inForce' && a.sinceMs > b.sinceMs) ? a : b;
 
 /** Reads the policies that check whether an approver may write each of `count` objects. */
-export const readPermissionPolicies = async (
-  ports: ReadPorts,
-  place: AdmissionPlace,
-  count: number,
-) => {
+const readPermissionPolicies = async (ports: ReadPorts, place: AdmissionPlace, count: number) => {
   const { first, more } = permissionPolicies(place);
   const [ofFirst, ofMore] = await Promise.all([
     readAdmission(ports, first.place, first.specs),

@@ -81,8 +81,6 @@ export interface ExecutionPorts {
   readonly jobs?: JobReader;
   /** Absent without `readPodLogs`. */
   readonly migrationLogs?: MigrationLogReader | undefined;
-  /** Whether the InvariantSpec CRD is installed. Called when reading InvariantSpecs is forbidden. */
-  readonly hasInvariants?: () => Promise<boolean>;
   /** Without it, no workload is treated as a quorum group. */
   readonly group?: GroupLookup;
   /** What an Incident has recorded about its release in Git. Without it, reconciliation is never suspended. */

@@ -96,8 +96,7 @@ const beginDowntime = (
   const noneReady = { workload, desired, ready: 0 };
   const { replicas = [] } =
     input.availability?.find(({ subject }) => subject.workload?.name === workload) ?? {};
-  // Estimate the start from the pods and counts, and do not just take the present time. A CRD that was not upgraded
-  // drops `downSince`, so each pass may be the first, and a new value each time would cause a write each time.
+  // The pods may have been down before this pass, so the start is estimated from them and from the counts.
   const lostMs = downSinceMs(
     {
       pods: pods.map(({ facts }) => facts),
@@ -205,9 +204,6 @@ const isContained = (input: Input, replicasIn: ReplicasLookup): boolean => {
 
 export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentHarm | undefined => {
   const { incident, problems, remaining } = input;
-  // A stored status without `problems` means that the CRD was not upgraded, and drops `harm` too. Its times would then
-  // be new in each pass and cause a write each time, so nothing is reported.
-  if (incident.status !== undefined && incident.status.problems === undefined) return undefined;
   const { outage, harm: before } = input.before;
   const replicasIn: ReplicasLookup = (uid) => replicasOf(state, input, uid, nowMs);
 

@@ -306,19 +306,12 @@ const areDetailsCurrent = (
   return ageMs < Math.min(MAX_AGE_MS.numbers, ESTIMATE_SHARE * leftMs);
 };
 
-/**
- * Compares the number of problems. A CRD that was not upgraded drops `problems`, which must not cause a write in each
- * pass. Such a CRD drops `impactLevels` too, which is how it is recognized.
- */
-const hasSameProblems = (before: IncidentStatus, { problems }: IncidentReport): boolean =>
-  before.impactLevels === undefined || before.problems?.length === problems?.length;
-
 /** Returns whether a field has changed that a user or another controller acts on. */
 const hasKeyFieldChanged = (before: IncidentStatus, report: IncidentReport): boolean =>
   before.state !== report.state ||
   before.reason !== report.reason ||
   isNearLimit(before.evidence?.[0]) !== isNearLimit((report.evidence ?? before.evidence)?.[0]) ||
-  !hasSameProblems(before, report) ||
+  before.problems?.length !== report.problems?.length ||
   before.blockedUntil !== report.blockedUntil ||
   (before.expectedKill === undefined) !== (report.expectedKill === undefined) ||
   before.leaderToMove !== report.leaderToMove ||

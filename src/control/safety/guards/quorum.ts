@@ -13,7 +13,6 @@ export const quorum: Guard<'quorum'> = {
   check: ({ plan, invariantInputs, predicted }) =>
     withFacts({ invariantInputs, predicted }, (known) => {
       const why = quorumRefusal(known.invariantInputs.group, known.predicted);
-      // Records hold the reason, and an earlier release cannot read one with a new word.
       return why === null
         ? PASS
         : {

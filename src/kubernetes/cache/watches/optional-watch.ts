@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Watches a collection that is not there in every installation. The CRD may be missing, because Helm does not
- * upgrade CRDs, or the permission to list it. Other features are unaffected: the problem is logged once, and the
- * watch is retried in case it gets fixed.
+ * Watches a collection that is not there in every installation, such as the kind of another project. Other features
+ * are unaffected: a problem is logged once, and the watch is retried in case it gets fixed.
  */
 import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
@@ -17,16 +16,16 @@ const RETRY_MS = 60_000;
 /** Time between two probes while the API server gives no clear answer, in ms. */
 const UNCLEAR_MS = 1_000;
 
-/** Steady denials would fire the alert HomeostatRightMissing, for a kind that healing does not need. */
+/** A kind that only the change log needs is soon probed less often: most clusters never get it. */
 const ONLY_LOGGED = { probes: 3, retryMs: 1_800_000 } as const;
 
 /** Options of the watch. */
 export interface OptionalWatchOptions {
-  readonly type: ResourceType & { readonly isOnlyLogged?: true; readonly mayLackWatch?: true };
+  readonly type: ResourceType & { readonly isOnlyLogged?: true };
   /** Empty or missing: all. */
   readonly namespace?: string;
   readonly reflector: Pick<Reflector, 'start' | 'stop'>;
-  readonly transport: Pick<Transport, 'request' | 'watch'>;
+  readonly transport: Pick<Transport, 'request'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -95,8 +94,7 @@ export class OptionalWatch {
 
   #retryMs(): number {
     this.#misses += 1;
-    const { isOnlyLogged, mayLackWatch } = this.#options.type;
-    const isRare = (isOnlyLogged || mayLackWatch) && this.#misses >= ONLY_LOGGED.probes;
+    const isRare = this.#options.type.isOnlyLogged && this.#misses >= ONLY_LOGGED.probes;
     return isRare ? ONLY_LOGGED.retryMs : RETRY_MS;
   }
 
@@ -104,11 +102,7 @@ export class OptionalWatch {
     const { log, type } = this.#options;
     // Most clusters lack the kinds of other projects, and miss nothing.
     if (status !== 403 && type.group !== 'homeostat.dev') return;
-    if (type.isOnlyLogged || type.mayLackWatch)
-      log.info(`changes of ${type.resource} are unknown`, {
-        reason: `the operator may not list and watch ${type.resource}. To have ${type.isOnlyLogged ? 'Incidents name' : 'policies select'} them, upgrade the roles of the operator to those of this version`,
-      });
-    else log.warn(`${type.kind} has no effect`, { reason: reasonOf(type, status) });
+    log.warn(`${type.resource} cannot be watched`, { reason: reasonOf(type, status) });
   }
 
   #settle(): void {
@@ -124,10 +118,6 @@ export class OptionalWatch {
     this.#isServed = await hasResource(transport, type).catch(() => true);
     if (!this.#isServed) return 404;
     try {
-      // The roles of earlier versions may list some of these, but not watch them.
-      const query = { watch: 'true', fieldSelector: 'metadata.name=-', resourceVersion: '0' };
-      if (type.isOnlyLogged || type.mayLackWatch)
-        (await transport.watch({ path, query, signal })).close();
       await transport.request({ method: 'GET', path, query: { limit: '1' }, signal });
       return 200;
     } catch (error) {

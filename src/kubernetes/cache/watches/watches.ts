@@ -5,7 +5,6 @@ import { type ShardIdentity, shardFor } from '../../../base/domain/cluster/shard
 import { isPlatformIncident } from '../../../base/domain/evidence/platform.ts';
 import type { Clock } from '../../../base/domain/runtime/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
-import { hasResource } from '../../client/discovery.ts';
 import type { ObjectMeta } from '../../client/resource.ts';
 import type { Transport } from '../../client/transport/transport.ts';
 import { textsAt } from '../../objects/raw-json.ts';
@@ -15,7 +14,6 @@ import {
   APPROVALS,
   CLUSTER_POLICIES,
   type ClusterState,
-  INVARIANTS,
   LOGGED,
   OPTIONAL,
   WATCHED,
@@ -97,10 +95,7 @@ export class Watches {
 
   #watchShared(): CollectionWatches {
     const { operatorNamespace: namespace, shard } = this.#options;
-    const optional = WATCHED.filter(({ resource }) => resource === 'incidents').map((type) => ({
-      ...type,
-      mayLackWatch: true,
-    }));
+    const optional = WATCHED.filter(({ resource }) => resource === 'incidents');
     return this.#collections({ namespace, required: [], optional }, (change) => {
       const isOwn =
         !shard || shardFor(textsAt(change.object, 'metadata', 'labels'), shard.all) === shard.name;
@@ -258,19 +253,6 @@ export class Watches {
     const missing = WATCHED.map(({ resource }) => resource).filter((each) => unlisted.has(each));
     const isClear = this.#clusterPolicies?.isSettled !== false;
     return isClear ? missing : [...missing, CLUSTER_POLICIES.resource];
-  }
-
-  /** True when a missing permission does not matter, because the kind is not installed. */
-  isAbsent(resource: string): boolean {
-    return (
-      resource === INVARIANTS.resource &&
-      [...this.#places.values()].some(({ optional }) => optional.get(resource)?.isServed === false)
-    );
-  }
-
-  /** Asks the API server whether there can be invariants at all. */
-  hasInvariants(): Promise<boolean> {
-    return hasResource(this.#options.transport, INVARIANTS);
   }
 
   /** What was seen, as the loop reads it. */

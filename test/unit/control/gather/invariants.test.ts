@@ -96,20 +96,8 @@ describe('gatherInvariantInputs', () => {
     });
   });
 
-  it('knows that there are none where the API server has no such kind', async () => {
-    const { fact } = await gates(FORBIDDEN, { hasInvariants: async () => false });
-    expect(namesOf(fact)).toBe(0);
-  });
-
-  it.each<readonly [string, Partial<ExecutionPorts>]>([
-    ['may not be read', { hasInvariants: async () => true }],
-    ['may not be read, and nobody knows whether there are any', {}],
-    [
-      'may not be read, and the API server does not answer',
-      { hasInvariants: () => Promise.reject(new Error('lost')) },
-    ],
-  ])('knows nothing where they %s', async (_, ports) => {
-    expect((await gates(FORBIDDEN, ports)).fact).toMatchObject({
+  it('knows nothing where they may not be read', async () => {
+    expect((await gates(FORBIDDEN)).fact).toMatchObject({
       kind: 'unknown',
       missing: expect.stringContaining('LIST invariantspecs/shop: 403 Forbidden'),
     });

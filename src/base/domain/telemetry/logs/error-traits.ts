@@ -323,6 +323,6 @@ export const ERROR_TRAITS: Readonly<Record<ErrorClass, ErrorTraits>> = {
 
 type Flag = Exclude<keyof ErrorTraits, 'origin' | 'description' | 'nextStep'>;
 
-/** Looks up a trait. Returns false for a missing class, and for an unknown one that a later version has stored. */
+/** Looks up a trait. Returns false for a missing or unknown class. */
 export const errorHas = (errorClass: string | undefined, flag: Flag): boolean =>
   ERROR_TRAITS[errorClass as ErrorClass]?.[flag] === true;

@@ -20,8 +20,6 @@ const MAX_BYTES = {
 } as const;
 /** The size of one entry before compression, which limits the work of reading it. */
 export const MAX_JSON_BYTES = 2 ** 20;
-/** Entries up to this size are not compressed, since earlier versions of the plugin read only those. */
-const PLAIN_BYTES = 2 ** 12;
 /**
  * The magic number of zstd in base64, by which a compressed entry is recognized. An entry may contain a large file
  * several times: in both versions, and in the annotation of `kubectl apply`. zstd finds copies that far apart, and gzip
@@ -44,14 +42,14 @@ export interface Slot {
   readonly expiresMs: UnixMs | undefined;
 }
 
-/** Encodes an entry for the Secret, compressed if it is large; `undefined` if it is larger than `MAX_JSON_BYTES`. */
+/** Compresses and encodes an entry for the Secret; `undefined` if it is larger than `MAX_JSON_BYTES`. */
 export const packed = (entry: Stored): string | undefined => {
   const json = Buffer.from(JSON.stringify(entry));
   if (json.length > MAX_JSON_BYTES) return undefined;
-  return (json.length > PLAIN_BYTES ? zstdCompressSync(json) : json).toString('base64');
+  return zstdCompressSync(json).toString('base64');
 };
 
-/** Returns `undefined` if the entry is missing or damaged. */
+/** Returns `undefined` if the entry is missing or damaged. A Secret may still hold entries in plain JSON. */
 export const unpacked = <T extends Stored>(text = ''): Partial<T> | undefined => {
   try {
     const bytes = Buffer.from(text, 'base64');

@@ -8,18 +8,14 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { ManualRemedy } from '../../../../base/domain/actions/verdict.ts';
 import type { Task } from '../../../../base/domain/runtime/tasks.ts';
 import { isOpen, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
-import { admissionPlace, FIRST_OBJECTS } from '../../../change/approval/admission-policy.ts';
-import { readPermissionPolicies } from '../../../change/approval/read-decision.ts';
 import type { ReadPorts } from '../../../gather/reads.ts';
 import type { Refusal } from '../../../safety/guard-table.ts';
 import { undoWhole } from '../../diagnose/changes/owner-command.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
-import type { ExecutionPorts } from '../../execute/executor-ports.ts';
 import type { DriverPorts } from '../../execute/protocol/driver.ts';
 import { iso, statusPatch } from '../../execute/protocol/state.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { editsOf, type RevertInput } from './pods.ts';
-import { writtenObjects } from './requests.ts';
 import { MAX_JSON_BYTES, packed, type Slot, spaceForRequest } from './secret-shares.ts';
 import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.ts';
 import { stepOfOwner } from './way-back.ts';
@@ -31,8 +27,6 @@ const ORPHANED_MS = 30 * 86_400_000;
 const RETRY_MS = 5_000;
 /** How often a write is retried after a conflict. Conflicts are normal, since all namespaces share one Secret. */
 const MAX_CONFLICTS = 3;
-
-type Ports = ReadPorts & Pick<ExecutionPorts, 'leadership'>;
 
 const refused = (facts: RevertInput, why: string): Refusal & { readonly remedy?: ManualRemedy } => {
   const step = stepOfOwner(facts);
@@ -46,32 +40,9 @@ const refused = (facts: RevertInput, why: string): Refusal & { readonly remedy?:
 /** Words the decoded size: four characters of base64 stand for three bytes. */
 const kibOf = (base64Length: number): string => `${((0.75 * base64Length) / 1024).toFixed(1)} KiB`;
 
-/**
- * Refuses a revert of more objects than the installed admission policies check. Nobody could approve that request, and
- * it would only keep users from running the deploy tool's own undo.
- */
-const uncheckedObjects = async (
-  ports: Ports,
-  { operatorNamespace }: StoreOptions,
-  facts: RevertInput,
-): Promise<Refusal | null> => {
-  const { length } = writtenObjects(facts);
-  if (length <= FIRST_OBJECTS) return null;
-  const { leaseName, installation = leaseName } = ports.leadership;
-  const place = admissionPlace(operatorNamespace, installation);
-  const read = await readPermissionPolicies(ports, place, length);
-  const lacking = (problem: string): Refusal =>
-    refused(
-      facts,
-      `undoing that writes ${length} objects, and more than ${FIRST_OBJECTS} need the admission policies of this version's chart (${problem})`,
-    );
-  if (read.kind === 'unknown') return { ...lacking(read.missing), reason: 'FactMissing' };
-  return read.value.kind === 'inForce' ? null : lacking(read.value.problem);
-};
-
 /** Stores the values of a revert, and retries after a conflict. Returns a refusal if that fails. */
 const put = async (
-  ports: Ports,
+  ports: ReadPorts,
   options: StoreOptions,
   facts: RevertInput,
   conflicts = 0,
@@ -105,13 +76,11 @@ const put = async (
 };
 
 /** Returns why the action cannot be recorded; `null`: it can. */
-export const storeValues = async (
-  ports: Ports,
+export const storeValues = (
+  ports: ReadPorts,
   options: StoreOptions,
   facts: ActionFacts,
-): Promise<Refusal | null> =>
-  (await uncheckedObjects(ports, options, facts as RevertInput)) ??
-  put(ports, options, facts as RevertInput);
+): Promise<Refusal | null> => put(ports, options, facts as RevertInput);
 
 /**
  * Whether the stored values must be loaded to carry on. A dry run writes nothing, and a verification has written all.

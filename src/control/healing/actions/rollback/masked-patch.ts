@@ -4,8 +4,7 @@
  * annotations are masked, and are read from the revision again when the patch is sent.
  *
  * The masked patch names that revision in a JSON Patch `test` that always fails. So the API server refuses the patch if
- * it is sent still masked, as by an earlier version of Homeostat that takes over. The name is kept in the patch because
- * an outdated CRD would drop a new field of the HealingAction.
+ * it is sent still masked.
  */
 
 import { MASK } from '../../../../base/domain/text/redaction/rule.ts';

@@ -298,10 +298,8 @@ export const keepAwaiting = (
   // `missing` remembers why an approved record waits. It becomes the message if the record expires.
   const next = { ...state, missing: isApproved ? message : null };
   const leaderToMove = isApproved && verdict.kind === 'Refuse' ? verdict.leaderToMove : undefined;
-  // `leaderToMove` names the leader of a quorum group that is in the way. An older CRD drops the field, so it would
-  // look new in every round. It therefore counts as new only if the message differs from that of the last round.
-  const isLeaderToMoveNew =
-    leaderToMove !== record.status?.approval?.leaderToMove && state.missing !== message;
+  // `leaderToMove` names the leader of a quorum group that is in the way.
+  const isLeaderToMoveNew = leaderToMove !== record.status?.approval?.leaderToMove;
   const times = timesOf(state, input, now);
   if (
     !isAlreadyReported(record, message) ||

@@ -10,7 +10,7 @@ const MAY_NAME = {
     'the actions, their registry and their traits',
   'api/': 'schemas',
   'control/verify/': 'the model checker has a model of each action that it explores',
-  'cli/doctor/(early-resize|raised-limits|reverts|runbooks|trials)':
+  'cli/doctor/(early-resize|idle-steps|reverts|runbooks)':
     'each checks or prints the settings of particular steps',
   'offline/scan/(remedy|report)': 'a scan has no policy, so it proposes an action itself',
 };

@@ -14,7 +14,6 @@ const open = (first: Error | null, isServed = true) => {
     type: CLUSTER_POLICIES,
     clock,
     transport: {
-      watch: () => Promise.reject(new Error('not expected')),
       request: async ({ path }) => {
         world.requests += 1;
         if (path === '/apis/homeostat.dev/v1alpha1') {

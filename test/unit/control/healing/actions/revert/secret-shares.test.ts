@@ -50,6 +50,7 @@ it.each([3, 12, 32])('shares the Secret among %i namespaces, whatever each store
 it.each([10, 100_000])('reads an entry of %i characters back, but no damaged one', (length) => {
   const entry = { storedMs: 1, value: 'é'.repeat(length) };
   expect(unpacked(packed(entry))).toEqual(entry);
+  expect(unpacked(Buffer.from(JSON.stringify(entry)).toString('base64'))).toEqual(entry);
   expect(unpacked(packed(entry)?.slice(0, 24))).toBeUndefined();
 });
 
