@@ -24,7 +24,7 @@ const MAPS = { group: '', resource: 'configmaps' };
 
 /** A bad release of `stock`, whose previous template has this `envFrom`. */
 const afterBadRelease = async (...envFrom: readonly object[]): Promise<CauseWorld> => {
-  const world = new CauseWorld({ actions: [{ name: 'back', rollback: {} }] });
+  const world = new CauseWorld({ actions: [{ name: 'back', rollback: { startupGrace: '1s' } }] });
   const previous = { namespace, name: 'stock-5d9c7b' };
   world.server.update({ group: 'apps', resource: 'replicasets' }, previous, ({ spec }) => {
     spec.template.spec.containers[0].envFrom = envFrom;

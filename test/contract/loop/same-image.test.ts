@@ -2,11 +2,10 @@
 // One Helm upgrade changes a web server, whose new pods crash, and another workload, which shows no symptom.
 import { expect, it } from 'vitest';
 import type { Json } from '../../soak/cluster/objects.ts';
-import { helmApply } from '../../soak/world/chart.ts';
+import { collectionOf, helmApply } from '../../soak/world/chart.ts';
 import { RevertStage, WEB } from './revert-stage.ts';
 
-const OTHER = { ...WEB, name: 'other' };
-const CRON_JOBS = { group: 'batch', resource: 'cronjobs' };
+const OTHER = { ...WEB, name: 'other', labels: { app: 'other' } };
 /** The change log keeps only a hash of a name that is this long. */
 const PINNED = `example.com/${'team/'.repeat(16)}web:2@sha256:${'f'.repeat(64)}`;
 const BACK = { name: 'back', rollback: { startupGrace: '1s' } };
@@ -22,7 +21,7 @@ interface Upgrade {
 }
 
 const otherSpec = (kind: string, image: string): Json => {
-  const labels = { app: OTHER.name };
+  const { labels } = OTHER;
   const template = {
     metadata: { labels },
     spec: { containers: [{ name: 'other', image, args: ['work'] }, SIDECAR] },
@@ -43,8 +42,7 @@ const firstAction = async ({
   actions = [BACK, UNDO],
   mayRevert = true,
 }: Upgrade) => {
-  const place =
-    kind === 'CronJob' ? CRON_JOBS : { group: 'apps', resource: `${kind.toLowerCase()}s` };
+  const place = collectionOf(kind);
   const other = (image: string) => ({
     apiVersion: `${place.group}/v1`,
     kind,

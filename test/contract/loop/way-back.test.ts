@@ -92,7 +92,8 @@ describe.each([
   it('stays if it ran a migration, although the second one did not', async () => {
     const { stage, deploy, outcome } = await released(0);
     const spec = { template: { spec: { containers: [{ image: 'web:2' }] } } };
-    stage.server.put({ group: 'batch', resource: 'jobs' }, { metadata: WEB, spec });
+    const metadata = { ...WEB, name: 'web-migrate' };
+    stage.server.put({ group: 'batch', resource: 'jobs' }, { metadata, spec });
     await stage.run(90);
     deploy(3);
     expect([...(await outcome(120)), stage.incident.reason]).toEqual(['web:3', 'NoWayBack']);

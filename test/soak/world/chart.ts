@@ -15,7 +15,10 @@ const RELEASE = {
 };
 
 export const collectionOf = (kind: string) =>
-  WORKLOADS[kind] ?? { group: '', resource: `${kind.toLowerCase()}s` };
+  WORKLOADS[kind] ?? {
+    group: kind === 'CronJob' ? 'batch' : '',
+    resource: `${kind.toLowerCase()}s`,
+  };
 
 /** Creates an object as Helm does, or replaces its `data` and the given fields of its `spec` if they differ. */
 export const helmApply = ({ server, clock }: Pick<Cluster, 'server' | 'clock'>, manifest: Json) => {
