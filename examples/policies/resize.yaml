@@ -1,4 +1,4 @@
-# No restart in office hours. A pod that would not last until the evening gets more memory in place.
+# No restart in office hours. A pod that nears its limit gets more memory in place.
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
 metadata:

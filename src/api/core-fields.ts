@@ -40,7 +40,7 @@ export const POLICY_CORE: readonly string[] = [
   ...trigger('alert', 'severities', 'reportOnly'),
   ...withFields('spec.actions[]', 'name', 'mode', 'waive'),
   ...action('restart', 'stateful', 'argoRollouts', 'criticalDaemonSets'),
-  ...action('resize', 'when', 'byPercent', 'maxMemory'),
+  ...action('resize', 'byPercent', 'maxMemory'),
   ...action(
     'rollback',
     'startupGrace',

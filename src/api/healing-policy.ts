@@ -6,7 +6,7 @@
 
 import { z } from 'zod';
 import { COVERAGE_STATES } from '../base/domain/telemetry/coverage.ts';
-import { durationMs } from '../base/domain/text/duration.ts';
+import { durationMs, isDuration } from '../base/domain/text/duration.ts';
 import { addReplicas, addReplicasValidations } from './add-replicas.ts';
 import { storedWaiveSchema, waiveSchema } from './approval-case.ts';
 import { autoscale } from './autoscale.ts';
@@ -58,15 +58,9 @@ export const isActingMode = (mode: Mode | null): boolean => mode === 'Approve' |
 /** One target of a policy: workloads of the policy's own namespace. */
 export type PolicyTarget = z.output<typeof targetSchema>;
 
-/** A detector as policies can name it. */
-export interface ChoosableDetector extends Choosable {
-  /** Schema of `detector.params`, the form of the first release, with its defaults: MemoryLeak alone has it. */
-  readonly releasedParams?: z.ZodType;
-}
-
 /** What can be chosen in the policies of this process. */
 export interface PolicyChoices {
-  readonly detectors: readonly ChoosableDetector[];
+  readonly detectors: readonly Choosable[];
   readonly actions: readonly Choosable[];
 }
 
@@ -75,33 +69,41 @@ const triggerName = nameSchema.describe('Name of the trigger, unique in the poli
 /** A trigger that the API server has taken: whatever detector it names, it can be read. */
 const storedTriggerSchema = z.looseObject({
   name: triggerName,
-  detector: z.object({ type: z.string().max(63), params: z.unknown() }).optional(),
+  detector: z.object({ type: z.string().max(63), params: z.unknown().optional() }).optional(),
 });
 
 /** One trigger of a policy; {@link detectorOf} reads it. */
 export type PolicyTrigger = z.output<typeof storedTriggerSchema>;
 
-const triggerSchema = (detectors: readonly ChoosableDetector[]): z.ZodType<PolicyTrigger> => {
+const triggerSchema = (detectors: readonly Choosable[]): z.ZodType<PolicyTrigger> => {
   const fields: Record<string, z.ZodType> = { ...choiceFields(detectors) };
-  for (const { id, releasedParams } of detectors) {
-    if (releasedParams === undefined) continue;
-    const params = releasedParams.prefault({}).describe('Parameters of the detector.');
+  const params = fields['memoryLeak'];
+  if (params !== undefined)
     fields['detector'] = z
-      .object({ type: z.enum([id]).describe('The detector to use.'), params })
+      .object({ type: z.enum(['MemoryLeak']).describe('The detector to use.'), params })
       .optional()
-      .describe(`Older form of \`${fieldOf(id)}\`, for this detector only. Still supported.`);
-  }
+      .describe('Another way to write `memoryLeak`.');
   const schema = z.object({ name: triggerName, ...fields });
-  const names = Object.keys(fields);
-  const usual = names.find((name) => name === 'memoryLeak');
-  return exactlyOne(schema, 'detector', names, usual) as z.ZodType<PolicyTrigger>;
+  const usual = params && 'memoryLeak';
+  return exactlyOne(schema, 'detector', Object.keys(fields), usual) as z.ZodType<PolicyTrigger>;
+};
+
+/** The API server has written this pair into stored `detector` triggers that had neither value. No user chose it. */
+const withoutWrittenTimes = (params: unknown = {}): unknown => {
+  const { horizon, resolution, ...others } = Object(params);
+  const is = (value: string, written: string) =>
+    isDuration(`${value}`) && durationMs(value) === durationMs(written);
+  return is(horizon, '30m') && is(resolution, '5m') ? others : params;
 };
 
 /** The detector that a trigger names, in whichever form: only the detector reads its parameters. */
 export const detectorOf = ({ name: _, ...fields }: PolicyTrigger): Chosen => {
-  const { field, params } = chosenField(fields);
-  if (field === 'detector' && fields.detector !== undefined) return fields.detector;
-  return { type: `${field.charAt(0).toUpperCase()}${field.slice(1)}`, params };
+  const { field, params: own } = chosenField(fields);
+  const { type, params } =
+    field === 'detector' && fields.detector
+      ? fields.detector
+      : { type: `${field.charAt(0).toUpperCase()}${field.slice(1)}`, params: own };
+  return { type, params: type === 'MemoryLeak' ? withoutWrittenTimes(params) : params };
 };
 
 const stepSettings = {

@@ -26,16 +26,14 @@ export const stepMode = (mode: Mode, policy: Policy, step: Step): Mode =>
 export const stepsInUse = ({ spec }: Policy): readonly PolicyActionStep[] =>
   spec.actions.filter(({ mode }) => mode !== 'Observe');
 
-export const isRoomStep = (step: PolicyActionStep | undefined): boolean =>
-  Object(step?.['resize']).when === 'NearLimit';
-
 /** For checks that take a dry run as if it acted: whether the step would ask first. */
 export const asksFirst = (policy: Policy, step: Step): boolean =>
   policy.spec.mode === 'Approve' || stepMode('Auto', policy, step) === 'Approve';
 
 /** Returns when containers get a higher memory limit as they near theirs, before a leak is known; `false` if never. */
 export const roomOf = (policy: Policy) =>
-  stepsInUse(policy).some(isRoomStep) && (asksFirst(policy, 'resize') ? 'AfterApproval' : 'AtOnce');
+  stepsInUse(policy).some((step) => step['resize'] !== undefined) &&
+  (asksFirst(policy, 'resize') ? 'AfterApproval' : 'AtOnce');
 
 /** Returns whether a rule asks only because it has no mode, which its author may not expect in mode Auto. */
 export const asksByDefault = ({ spec }: Policy, step: { readonly name: string }): boolean =>

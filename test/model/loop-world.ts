@@ -273,6 +273,20 @@ export class LoopWorld {
     this.#operator.hear(gauges, served);
   }
 
+  /** Creates the node of the pods, with memory to spare for a resize. */
+  addNode(): void {
+    this.server.put(
+      { group: '', resource: 'nodes' },
+      {
+        metadata: { name: 'node-1' },
+        status: {
+          allocatable: { memory: '16Gi' },
+          conditions: [{ type: 'Ready', status: 'True' }],
+        },
+      },
+    );
+  }
+
   /** Answers metrics.k8s.io from what the containers really hold. */
   #withMetrics(cluster: ClusterPort): ClusterPort {
     const timestamp = (): string => new Date(this.clock.wallMs()).toISOString();
@@ -289,10 +303,15 @@ export class LoopWorld {
           })),
       },
     });
+    const ofNode = (): ApiReply => ({
+      kind: 'ok',
+      status: 200,
+      body: { timestamp: timestamp(), usage: { memory: '2Gi' } },
+    });
     return {
       send: (request, signal) =>
         request.group === 'metrics.k8s.io'
-          ? Promise.resolve(list(request.namespace))
+          ? Promise.resolve(request.resource === 'nodes' ? ofNode() : list(request.namespace))
           : cluster.send(request, signal),
     };
   }

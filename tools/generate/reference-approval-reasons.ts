@@ -24,7 +24,7 @@ const RUNS_ALONE: Readonly<Record<ActionId | OtherAction, string>> = {
   restart:
     'A [second source](leaks.md#the-second-source) confirms the leak, or Kubernetes reports the fault of the pod. The pod holds no data, nothing suggests [a buffer](leaks.md#a-buffer), and [earlier restarts](leaks.md#a-cache-or-a-leak) leave no doubt that it leaks.',
   resize:
-    'A container that leaks or nears its limit can get more memory [without a restart](leaks.md#when-a-container-is-resized). For [a buffer](leaks.md#a-buffer), the step has `when: NearLimit`.',
+    'A container [nears its limit](leaks.md#room-before-a-verdict), and [its node has the memory](node-memory.md).',
   rollback:
     '[Only the new pods have the fault](rollback.md#when-a-rollback-is-automatic), and nothing else explains it. Nothing shows a migration, and no [address of a store, key, access control or maintenance setting](revert.md#settings-that-always-need-approval) goes back.',
   revert:

@@ -206,7 +206,7 @@ export const leak: Scenario = {
     policyWith({
       actions: [
         { name: 'restart', restart: {} },
-        { name: 'room', resize: { when: 'NearLimit', byPercent: 100 } },
+        { name: 'room', resize: { byPercent: 100 } },
       ],
     }),
     'This is the policy from the README in mode Auto, with the `resize` step of the recommended policy. A container near its limit gets a higher one in place, and is restarted only if it passes the original limit, so a cache that levels off would stay. Without `verify`, Homeostat watches the new pod for ten minutes.',

@@ -58,8 +58,6 @@ export interface Detector<Id extends string = string> {
    * write them into stored policies: `bind` fills them in.
    */
   readonly params: z.ZodObject;
-  /** Schema of the first release's `detector.params`. New detectors have none. */
-  readonly releasedParams?: z.ZodType;
   /** Source of the algorithm. */
   readonly reference: string;
   /** @throws when `params` does not satisfy {@link params}; the CRD has refused that already. */
@@ -73,7 +71,6 @@ export const defineDetector = <Id extends string, P extends z.ZodObject>(definit
   readonly needs: readonly SignalKind[];
   readonly wantedAttributes?: readonly string[];
   readonly params: P;
-  readonly releasedParams?: z.ZodType;
   readonly reference: string;
   readonly bind: (params: z.output<P>, trigger: TriggerRef) => BoundDetector;
 }): Detector<Id> => {

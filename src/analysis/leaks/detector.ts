@@ -15,13 +15,7 @@ import { Ceilings } from './ceilings.ts';
 import { FullHeaps } from './full-heaps.ts';
 import { Ladder } from './ladder.ts';
 import { Level, type LevelSettings } from './level.ts';
-import {
-  boundMemoryLeakParams,
-  DEFAULTS,
-  memoryLeakParams,
-  releasedMemoryLeakParams,
-  timesOf,
-} from './params.ts';
+import { boundMemoryLeakParams, DEFAULTS, memoryLeakParams } from './params.ts';
 import { Plateaus } from './plateaus.ts';
 import { givingRoom } from './room.ts';
 import { Siblings } from './siblings.ts';
@@ -69,13 +63,12 @@ const bound = defineDetector({
   title: 'The memory baseline grows towards the limit',
   needs: ['metrics'],
   params: boundMemoryLeakParams,
-  releasedParams: releasedMemoryLeakParams,
   reference:
     'Sen 1968 (trend), Huber 1981 (regression), Schwarz 1978 (shapes), Gibbs and Candès 2021 (intervals)',
   bind: (params, trigger) => {
     const minSlopeBytesPerHour = params.minSlopeBytesPerHour ?? DEFAULTS.minSlopeBytesPerHour;
     const general = { trigger, detector: 'MemoryLeak', minSlopeBytesPerHour };
-    const { resolution, horizon } = timesOf(params);
+    const { resolution, horizon } = params;
     const withRoom = (analysis: BoundDetector): BoundDetector =>
       params.room ? givingRoom(analysis, trigger, params.room === 'AfterApproval') : analysis;
     if (resolution === undefined) {

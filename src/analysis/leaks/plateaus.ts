@@ -4,7 +4,7 @@
  * a higher limit or beside its Ready replacement, to show whether its memory levels off. This wraps the analysis of one
  * workload, remembers the answer for each template, and tells the controllers by measures of the evidence:
  *
- * - `untested`: the question is open; 1 before the first restart, 2 after it.
+ * - `untested`: the question is open.
  * - `runsUntilMs`: until this time the pod may stay beside its replacement.
  * - `plateauBytes`: the memory levels off here, and growth up to it does not fire.
  * - `reachedLimit`: a pod of the template has reached its limit.
@@ -388,7 +388,7 @@ export class Plateaus implements BoundDetector {
     const isNext = wasRestarted || (queue.isReplacing && !isDetached(facts));
     return withMeasures(evidence, {
       ...series,
-      untested: wasRestarted ? 2 : 1,
+      untested: 1,
       ...(isNext && timeBesideSpare(run, container, queue, nowMs)),
     });
   }

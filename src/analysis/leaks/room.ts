@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Give room first, and restart on proof. This wraps the analysis of one workload for a policy with
- * `resize.when: NearLimit`, and follows each container run through these states (see base/domain/evidence/room.ts):
+ * Give room first, and restart on proof. This wraps the analysis of one workload for a policy with a
+ * `resize` step, and follows each container run through these states (see base/domain/evidence/room.ts):
  *
  * | State | Evidence |
  * | --- | --- |

@@ -17,7 +17,7 @@ import { isStopgap } from '../../base/domain/actions/action-traits.ts';
 import { type Diagnosis, diagnosisOf, type Plan } from '../../base/domain/actions/healing.ts';
 import { isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
-import { isNearLimit, needsRoom } from '../../base/domain/evidence/room.ts';
+import { isNearLimit } from '../../base/domain/evidence/room.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { stackOf } from '../../base/domain/runtime/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
@@ -278,14 +278,8 @@ export class HealingController {
       .map(summarise)
       .filter((record) => !yieldsToLeakSteps(record));
     const { refusals } = this.#parts;
-    const blockers = new Map(
-      diagnoses.map(({ evidence }) => [
-        evidence,
-        refusals.blocker(runKey(evidence), clock.monoMs()),
-      ]),
-    );
     const mode = modeOf(this.#ports, this.#options, policy);
-    const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
+    const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records };
     const risksData = (plan: Plan): boolean => this.#risksData(policy, plan);
     const willNeedApproval = (plan: Plan): boolean =>
       this.#earlyChecks.needsApproval(plan) || this.#needsApproval(policy, plan);
@@ -409,8 +403,7 @@ export class HealingController {
       if (refusals.isBackingOff(refusalKey(plan), generation, clock.monoMs())) continue;
       const isCreated = await this.#submissions.submit(policy, plan, signal);
       // Replicas that started together near their limit together, and may have only seconds left.
-      const isUrgent = needsRoom(plan.diagnosis.evidence) && mayResize;
-      if (isCreated && !isUrgent) busyWorkloads.add(uid);
+      if (isCreated && !mayResize) busyWorkloads.add(uid);
     }
   }
 

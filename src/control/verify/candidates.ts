@@ -207,7 +207,6 @@ const LEVERS: Readonly<Record<Lever, (context: Context) => readonly Candidate[]>
         const last = spec(policy, 'actions', policy.value.spec.actions.length);
         return set(last, { name: 'move-leader', moveLeader: {} });
       }),
-  resize: ({ about }) => stepsWith(about, 'resize').map(({ where }) => [where('maxMemory')]),
   step: ({ about, violation: { step } }) =>
     about.flatMap((policy) => {
       const where = spec(policy, 'actions', step?.index ?? 0);

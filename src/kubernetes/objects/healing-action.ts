@@ -165,7 +165,6 @@ export const summarise = (record: HealingAction): ActionSummary => {
     ...(spec.suspension !== undefined && { resumedFor: status?.suspension?.reason ?? null }),
     ...overwriteOf(record),
     ...replacementDetails(record),
-    ...(isRoomRecord(record) && { isRoom: true }),
     ...(spec.revert !== undefined && { digest: spec.revert.digest }),
     ...(spec.rule !== undefined && { rule: spec.step.name }),
     ...(spec.trial !== undefined && {
@@ -193,7 +192,3 @@ export const isDoubtedRestart = (record: HealingAction): boolean =>
   isAwaitingApproval(record) &&
   record.spec.approvalReason !== undefined &&
   record.spec.cause.since !== undefined;
-
-/** Returns whether a resize gives room, and so does not mean that its container leaks. */
-export const isRoomRecord = (record: HealingAction): boolean =>
-  isStopgapRecord(record) && 'needsRoom' in record.spec.cause.measures;

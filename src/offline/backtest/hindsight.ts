@@ -5,10 +5,8 @@
  */
 
 import { isStopgap, restoresTemplate } from '../../base/domain/actions/action-traits.ts';
-import { needsRoom } from '../../base/domain/evidence/room.ts';
 import { NOT_ASKED } from '../../control/gather/invariants.ts';
-import { resize } from '../../control/healing/actions/resize/action.ts';
-import { resizeParams } from '../../control/healing/actions/resize/size.ts';
+import { unboundedResize } from '../../control/healing/actions/resize/action.ts';
 import type { Action } from '../../control/healing/execute/action.ts';
 import type { GuardInput } from '../../control/safety/guard.ts';
 import {
@@ -63,20 +61,16 @@ const blindSpots = (
       !hasManagers && {
         ownership: 'GitOps ownership of the template is visible only with --show-managed-fields',
       }),
-    ...(isStopgap(plan.step.action) &&
-      needsRoom(plan.diagnosis.evidence) && {
-        ownership:
-          'the free memory of nodes keeps no history, so there is taken to be enough for a resize, also in quotas',
-      }),
+    ...(isStopgap(plan.step.action) && {
+      ownership:
+        'the free memory of nodes keeps no history, so there is taken to be enough for a resize, also in quotas',
+    }),
     rehearsalAccepted: `permissions and admission need an API server${budgets}`,
   };
 };
 
-/** Without `when`, a resize has none of the bounds that only a live cluster can answer. */
 export const inHindsight = (action: Action): Action =>
-  action.id === resize.id
-    ? { ...action, params: resizeParams.transform(({ when: _, ...params }) => params) }
-    : action;
+  action.id === unboundedResize.id ? unboundedResize : action;
 
 /** Asks the guards in their order. */
 export const judgeInHindsight = (action: Action, input: GuardInput, seen: Seen): Hindsight => {

@@ -8,10 +8,9 @@ import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { fieldOf } from '../../../src/api/choice.ts';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
-import { roomOf } from '../../../src/api/step-mode.ts';
 import type { ActionSummary } from '../../../src/base/domain/actions/healing.ts';
 import { raiseLimit } from '../../../src/control/healing/actions/raise-limit/action.ts';
-import { resize } from '../../../src/control/healing/actions/resize/action.ts';
+import { unboundedResize } from '../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
 import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
 import { plansFor } from '../../../src/control/healing/plan/planner.ts';
@@ -280,16 +279,12 @@ const ROWS: readonly Row[] = [
       one: { actions: [{ name: 'resize', resize: {} }] },
       other: { actions: [{ name: 'resize', resize: { [name]: value } }] },
       ends: (each) =>
-        resize.intents({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }),
+        unboundedResize.intents({
+          ...actFacts,
+          params: actionOf(each.spec.actions[0]!).params ?? {},
+        }),
     }),
   ),
-  {
-    field: 'actions[].resize.when',
-    one: { actions: [{ name: 'resize', resize: { when: 'Leaking' } }] },
-    other: { actions: [{ name: 'resize', resize: { when: 'NearLimit' } }] },
-    // loop/room.test.ts plays both.
-    ends: roomOf,
-  },
   ...Object.entries({ within: '1s', git: 'Override', startupGrace: '1s' }).map(
     ([name, value]): Row => ({
       field: `actions[].rollback.${name}`,
@@ -448,7 +443,7 @@ describe('every field of a HealingPolicy changes what happens', () => {
         .filter(
           (path) =>
             !told.includes(path) &&
-            !/\.(autoscale|revert|quorum|moveLeader|steer|fence|reload|replaceMember|recoverQuorum)\.|\]\.triggers|runbook|addReplicas|additive|causes|waive|invariantViolated|quorumLoss|networkPartition|replicationFailure|unavailable|metricsServerOnly|restartWorkload\.|rollback\.(afterMigration|afterHook|pullRequest|suspendFor|requireRecognizableFix)/.test(
+            !/\.(autoscale|revert|quorum|moveLeader|steer|fence|reload|replaceMember|recoverQuorum)\.|\]\.triggers|runbook|addReplicas|additive|causes|waive|invariantViolated|quorumLoss|networkPartition|replicationFailure|unavailable|metricsServerOnly|resize\.when|restartWorkload\.|rollback\.(afterMigration|afterHook|pullRequest|suspendFor|requireRecognizableFix)/.test(
               path,
             ),
         ),

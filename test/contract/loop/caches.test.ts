@@ -27,7 +27,6 @@ it.each([
   ],
   ['the only pod', { replicas: 1, top: 0.9 }],
   ['three pods', { replicas: 3, top: 0.92 }],
-  ['pods that may be resized', { replicas: 2, top: 0.98, ...RESIZE }],
 ])('restarts a cache in %s at most once for each', async (_, options) => {
   const { stage, until } = await leakStage(options);
   const { evictions, kills } = await until(2 * ('fullS' in options ? options.fullS : 480));

@@ -43,7 +43,7 @@ const FULL_S = 400;
 const FIXED_HEAP = { replicas: 1, fullS: 2 * FULL_S, top: 0.6, approves: false };
 
 const ROOM = {
-  steps: [{ name: 'room', resize: { when: 'NearLimit', byPercent: 100 } }],
+  steps: [{ name: 'room', resize: { byPercent: 100 } }],
   adjust: ({ spec }: Json) =>
     Object.assign(spec.template.spec.containers[0].resources.limits, { cpu: '1' }),
 };
@@ -224,30 +224,24 @@ describe('a pod beside its spare', () => {
 
 describe('growth beside a backend', () => {
   const ALONE = { replicas: 1, approves: false };
-  const UNBOUNDED = [{ name: 'more', resize: { byPercent: 100 } }];
 
   it.each([
-    { backend: 'sink', evictions: 0, reasons: ['DataAtRisk'], steps: [] },
-    { backend: 'sink', evictions: 0, reasons: ['DataAtRisk', 'OtherCause'], steps: UNBOUNDED },
-    { backend: 'other', evictions: 1, reasons: [], steps: [] },
-  ])(
-    'asks only if its own is down, when $backend is',
-    async ({ backend, evictions, reasons, steps }) => {
-      const { stage, until } = await leakStage({
-        steps,
-        replicas: 1,
-        approves: false,
-        others: ['sink', 'other'],
-        adjust: ({ spec }: Json) => {
-          ROOM.adjust({ spec });
-          spec.template.spec.containers[0].env = [{ name: 'SINK_URL', value: 'http://sink/write' }];
-        },
-      });
-      stage.cluster.edit(backend, { replicas: 0 }, 'kubectl-scale');
-      expect(await until(450)).toMatchObject({ evictions });
-      expect(reasonsOf(stage).sort()).toEqual(reasons);
-    },
-  );
+    { backend: 'sink', evictions: 0, reasons: ['DataAtRisk'] },
+    { backend: 'other', evictions: 1, reasons: [] },
+  ])('asks only if its own is down, when $backend is', async ({ backend, evictions, reasons }) => {
+    const { stage, until } = await leakStage({
+      replicas: 1,
+      approves: false,
+      others: ['sink', 'other'],
+      adjust: ({ spec }: Json) => {
+        ROOM.adjust({ spec });
+        spec.template.spec.containers[0].env = [{ name: 'SINK_URL', value: 'http://sink/write' }];
+      },
+    });
+    stage.cluster.edit(backend, { replicas: 0 }, 'kubectl-scale');
+    expect(await until(450)).toMatchObject({ evictions });
+    expect(reasonsOf(stage).sort()).toEqual(reasons);
+  });
 
   it('gives room without approval, since the node bounds that, and asks for the restart', async () => {
     const { stage, until } = await leakStage({ ...ROOM, ...ALONE, others: ['sink'] });

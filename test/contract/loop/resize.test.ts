@@ -55,6 +55,7 @@ const open = async (
     policy: { actions: [RESIZE, RESTART], ...policy },
   });
   runKubelet(world, options.kubeletSays);
+  world.addNode();
   installAdmission(world.server);
   await world.clock.advance(5 * SECOND);
   target = world.web.pods()[0] as ModelObject;

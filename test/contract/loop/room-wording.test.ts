@@ -49,7 +49,7 @@ it.each(['Auto', 'Approve'])('nothing calls a cache a leak, or pages, in %s', as
   const { stage } = await leakStage({
     replicas: 1,
     top: 0.95,
-    steps: [{ name: 'room', resize: { when: 'NearLimit', byPercent: 100 }, mode }],
+    steps: [{ name: 'room', resize: { byPercent: 100 }, mode }],
     adjust: ({ spec }: Json) =>
       Object.assign(spec.template.spec.containers[0].resources.limits, { cpu: '1' }),
   });

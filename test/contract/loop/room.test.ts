@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** `resize.when: NearLimit`: a container that nears its limit of 256Mi gets room, and is restarted on proof. */
+/** A container that nears its limit of 256Mi gets room, and is restarted on proof. */
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { leakStage } from './leak-stage.ts';
 import { ours, WEB } from './revert-stage.ts';
 
 const MIB = 2 ** 20;
-const ROOM = { when: 'NearLimit', byPercent: 100 };
+const ROOM = { byPercent: 100 };
 const WITHOUT_RSS = (rss: number, cache: number) => ({ working_set: rss + cache });
 
 const open = async ({ resize = ROOM, mode, ...options }: Json) => {
@@ -56,9 +56,16 @@ describe('a cache', () => {
     expect(phases('resize')).toEqual(['Succeeded', 'Succeeded']);
   });
 
-  it('is restarted under `when: Leaking`', async () => {
-    const { until } = await open({ top: 0.95, resize: { ...ROOM, when: 'Leaking' } });
-    expect(await until(600)).toMatchObject({ evictions: 1, kills: 0 });
+  it.each([{}, { when: 'Leaking' }])('gets room under `resize: %j`', async (resize) => {
+    const { until, phases } = await open({ top: 0.95, resize });
+    expect(await until(600)).toMatchObject({ evictions: 0, kills: 0 });
+    expect(phases('resize')).toEqual(['Succeeded']);
+  });
+
+  it('is restarted without the step, and a leak with it', async () => {
+    const [cache, leak] = [await open({ top: 0.95, steps: [] }), await open({ resize: {} })];
+    expect(await cache.until(600)).toMatchObject({ evictions: 1, kills: 0 });
+    expect(await leak.until(600)).toMatchObject({ evictions: 1, kills: 0 });
   });
 });
 

@@ -3,13 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseHealingPolicy, problemText } from '../../../src/api/parse.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
-import {
-  badPolicies,
-  fullPolicy,
-  goodPolicies,
-  releasedTrigger,
-  smallPolicy,
-} from '../../fixtures/api/policies.ts';
+import { badPolicies, fullPolicy, goodPolicies, smallPolicy } from '../../fixtures/api/policies.ts';
 
 const read = (raw: unknown) => parseHealingPolicy(raw, healingPolicySpecSchema);
 
@@ -25,14 +19,13 @@ describe('parseHealingPolicy', () => {
     expect(parsed).toMatchObject({ kind: 'ok', value: { spec: fullPolicy.spec } });
   });
 
-  it('fills in the parameters in the form of the first release, and only there', () => {
+  it('fills in no parameter of a trigger, in either form', () => {
     const triggers = [
       { name: 'leak', detector: { type: 'MemoryLeak' } },
       { name: 'short', memoryLeak: {} },
     ];
     const parsed = read({ ...smallPolicy, spec: { ...smallPolicy.spec, triggers } });
-    const filledIn = [releasedTrigger, { name: 'short', memoryLeak: {} }];
-    expect(parsed.kind === 'ok' && parsed.value.spec.triggers).toEqual(filledIn);
+    expect(parsed.kind === 'ok' && parsed.value.spec.triggers).toEqual(triggers);
   });
 
   it('refuses a field that does not exist, and says which do', () => {

@@ -391,8 +391,6 @@ export interface ActionSummary {
   readonly resumedFor?: string | null;
   /** Who has restored the values that the action replaced, if anyone has. */
   readonly overwritten?: string;
-  /** Set for a resize that gave room, before a leak was known. */
-  readonly isRoom?: true;
   /** For a rule: the name of its step. */
   readonly rule?: string;
   /** For a revert: the digest of its values. */

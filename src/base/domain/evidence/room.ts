@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the evidence of a container says under a policy with `resize.when: NearLimit`. To *give room* is to raise the
+ * What the evidence of a container says under a policy with a `resize` step. To *give room* is to raise the
  * memory limit of one running container. The *proof* of a leak is that its resident memory then passes the original
  * limit, where it would have been killed. analysis/leaks/room.ts sets these values.
  */

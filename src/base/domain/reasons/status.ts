@@ -49,7 +49,7 @@ export const INCIDENT_REASONS = {
     'The memory limit of a container that neared it was raised in place. It is not known yet whether it leaks.',
   LeveledOff:
     'The memory of a container that was given room has stopped growing. `status.manualStep` makes its limit permanent.',
-  TimeGained: 'The container was resized, and still leaks.',
+  TimeGained: 'The container was resized, and still leaks. Only in stored Incidents.',
   AwaitingRevert:
     'The workload is rolled back, and Argo CD or Flux is suspended until Git no longer has the bad template.',
   SuspensionOverdue:

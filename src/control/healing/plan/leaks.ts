@@ -3,19 +3,14 @@
  * Decides which leaking pods are due for a fix, and in which order. The remedies for leaks call `planForLeaks`.
  *
  * A pod is due when its OOM kill is nearer than the *horizon* of its trigger, or when leak-queue.ts needs it to go
- * early. A fix that needs approval is requested sooner. A *stopgap* is a resize that only postpones the kill. Under
- * `resize.when: NearLimit` the resize comes first, and the fix waits for the proof (see base/domain/evidence/room.ts).
+ * early. A fix that needs approval is requested sooner. If the policy has a resize (a *stopgap*), that comes first, and
+ * the fix waits for the proof (see base/domain/evidence/room.ts).
  */
 
 import { APPROVAL_TIMEOUT, type HealingPolicy, isActingMode } from '../../../api/healing-policy.ts';
 import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
 import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/actions/healing.ts';
-import {
-  awaitsProof,
-  hasRoom,
-  isNearLimit,
-  needsRoom,
-} from '../../../base/domain/evidence/room.ts';
+import { awaitsProof, isNearLimit, needsRoom } from '../../../base/domain/evidence/room.ts';
 import { durationMs } from '../../../base/domain/text/duration.ts';
 import { stopgapOn } from '../../safety/counted-records.ts';
 import { hasTriggerFor } from '../detect/triggers.ts';
@@ -123,28 +118,6 @@ const waitsForPeer = (
 
 /** The kubelet resizes a pod within seconds. If it takes longer, the kubelet has deferred the resize. */
 const RESIZE_MS = 20_000;
-/** The value of the measure `untested` once the memory has grown again after a restart. See analysis/leaks/plateaus.ts. */
-const UNTESTED_AFTER_RESTART = 2;
-/** With less than this share of the time that a replacement takes, the restart no longer waits for a resize. */
-const MIN_TIME_SHARE_FOR_TEST = 0.75;
-
-/**
- * Returns whether the restart waits for a resize. The memory has grown again after one restart, so it may be a cache
- * that fills, and a higher limit will show whether it levels off. The restart does not wait if too little time is left,
- * or if the resize has failed or is stuck.
- */
-export const isTestedByResize = (
-  { plan, timeToOomMs }: PlannedLeak,
-  { mayResize, records = [], nowMs }: PlanInput,
-): boolean => {
-  const { untested, replacementMs = Infinity } = plan.diagnosis.evidence.measures;
-  if (untested !== UNTESTED_AFTER_RESTART || !plan.live || !mayResize?.(plan)) return false;
-  if (timeToOomMs < MIN_TIME_SHARE_FOR_TEST * replacementMs) return false;
-  const resize = stopgapOn(plan.target, records);
-  if (resize === undefined || resize.phase === 'Succeeded') return true;
-  return resize.open && nowMs - resize.createdAtMs < RESIZE_MS;
-};
-
 /** After a resize, the analysis needs a round to see the new limit. */
 const NEW_LIMIT_MS = 60_000;
 
@@ -201,15 +174,12 @@ const asksForException = (
 
 /**
  * Plans a step for leaking pods before they are OOMKilled, the most urgent first. The controller then takes one pod of
- * a workload at a time. A pod that has had its stopgap stays due however much time that gained, because the next chance
- * to replace it may be the only one. Room is no such stopgap, since it is given before a leak is known.
+ * a workload at a time.
  */
 export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] => {
-  const liveRecords = input.records?.filter((record) => record.live) ?? [];
   // A pod whose fix has begun stays in the list, because the controller makes its peers wait for it.
   const leaks = leaksFor(input, step).filter(
-    (leak) =>
-      !(awaitsRoom(leak, input) || isTestedByResize(leak, input)) || hasOpenAction(leak, input),
+    (leak) => !awaitsRoom(leak, input) || hasOpenAction(leak, input),
   );
   const queues = Map.groupBy(
     leaks.filter(
@@ -225,10 +195,7 @@ export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] 
     const skipsCooldown = leak === late && asksForException(leak, input);
     const plan = skipsCooldown ? { ...leak.plan, skipsCooldown } : leak.plan;
     const { evidence } = plan.diagnosis;
-    const stopgap = stopgapOn(plan.target, liveRecords);
-    const hasGainedTime =
-      stopgap !== undefined && !stopgap.isRoom && !needsRoom(evidence) && !hasRoom(evidence);
-    const isDue = leak === early || leak.timeToOomMs < leak.horizonMs || hasGainedTime;
+    const isDue = leak === early || leak.timeToOomMs < leak.horizonMs;
     if (isDue && (!awaitsProof(evidence) || hasOpenAction(leak, input))) return [plan];
     return isTimeToAsk({ ...leak, plan }, input) ? [{ ...plan, needsApproval: true }] : [];
   };

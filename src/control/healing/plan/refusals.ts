@@ -4,7 +4,7 @@
  * once.
  *
  * The key of a refusal is the name of its Incident or, for a leak, the container run. A suffix keeps the refusals of a
- * stopgap (a resize that only postpones an OOM kill), a rule and an early check apart from that of the fix.
+ * stopgap (a resize), a rule and an early check apart from that of the fix.
  */
 
 import type { Refusal } from '../../../api/container-decision.ts';
@@ -14,7 +14,6 @@ import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import { nextBackoffMs } from '../../../base/domain/runtime/backoff.ts';
 import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import type { PlannedRevert } from './planned-revert.ts';
-import type { Blocker } from './remedy.ts';
 
 interface RefusalEntry extends Refusal {
   readonly policyGeneration: number;
@@ -27,8 +26,6 @@ interface RefusalEntry extends Refusal {
   readonly sinceMs: MonoMs;
   /** When the backoff ends. */
   readonly untilMs: MonoMs;
-  /** When the guard expects its refusal to end; Infinity if that is unknown. */
-  readonly endsAtMs: MonoMs;
 }
 
 const BACKOFF = { firstMs: 1_000, maxMs: 15_000 };
@@ -116,13 +113,6 @@ export class Refusals {
       : { ...fix, message: `${fix.message}; ${message}` };
   }
 
-  /** Returns the last refusal for the planner, with its remaining duration. */
-  blocker(key: string, nowMs: MonoMs): Blocker | null {
-    const refusal = this.#byKey.get(key);
-    if (refusal === undefined) return null;
-    return { reason: refusal.reason, leftMs: Math.max(0, refusal.endsAtMs - nowMs) };
-  }
-
   /** True while the plan is in backoff. Editing the policy ends the backoff. */
   isBackingOff(key: string, policyGeneration: number, nowMs: MonoMs): boolean {
     const refusal = this.#byKey.get(key);
@@ -170,14 +160,12 @@ export class Refusals {
     const maxWaitMs = awaitsVerdict ? VERDICT_BACKOFF.maxMs : delayMs;
     const waitMs = Math.min(delayMs, maxWaitMs, wait.againInMs ?? delayMs);
     const untilMs = nowMs + Math.max(waitMs, wait.retryAfterMs ?? 0);
-    const endsAtMs = nowMs + (wait.againInMs ?? Number.POSITIVE_INFINITY);
     this.#byKey.set(key, {
       ...refusal,
       offered: before?.offered ?? [],
       delayMs,
       sinceMs,
       untilMs,
-      endsAtMs,
     });
     return isNew;
   }

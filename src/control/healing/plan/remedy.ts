@@ -19,18 +19,10 @@ import type { Cause } from '../../../base/domain/diagnosis/cause.ts';
 import type { WeighedChange } from '../../../base/domain/diagnosis/changes/verdict.ts';
 import type { CauseVerdict } from '../../../base/domain/diagnosis/release.ts';
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
-import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { TrialFacts } from '../diagnose/restart/verdict.ts';
-
-/** The last refusal of the fix for a container run. */
-export interface Blocker {
-  readonly reason: IncidentReason;
-  /** Remaining duration in ms; Infinity if unknown. */
-  readonly leftMs: number;
-}
 
 /** A firing leak, with the plan that one step of the policy would make for it. */
 export interface PlannedLeak {
@@ -101,8 +93,6 @@ export interface PlanInput {
   readonly trial?: TrialFacts | undefined;
   /** The action of a request that waits for approval, and that a better remedy may overtake. */
   readonly pendingAction?: string | undefined;
-  /** For leaks: the last refusal of each fix, by the evidence of its diagnosis. */
-  readonly blockers?: ReadonlyMap<Evidence, Blocker | null>;
   /** Returns whether a plan will need approval even in mode Auto. */
   readonly willNeedApproval?: (plan: Plan) => boolean;
   /** Returns whether the pod of a plan may hold data, which is one reason to need approval. */

@@ -17,7 +17,6 @@ import {
   isAwaitingApproval,
   isLeakRule,
   isOpen,
-  isRoomRecord,
   isStopgapRecord,
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
@@ -184,26 +183,16 @@ const escalation = ({ leak, refusalOf }: LeakInput): LeakHeadline | null => {
 /** Appends the result of an action that only gains time. On its own, that neither mitigates nor resolves the Incident. */
 const withStopgap = (
   { isStored, ...headline }: LeakHeadline,
-  { actions, status, runs }: LeakState,
+  { actions, status }: LeakState,
 ): LeakHeadline => {
   const stopgap = actions.findLast(
     (action) => isStopgapRecord(action) && action.spec.target.uid === status.current?.pod.uid,
   );
   // A stored message already ends with the stopgap's result, and an approval request is shown unchanged.
   if (stopgap === undefined || isStored || headline.reason === 'AwaitingApproval') return headline;
-  const phase = phaseOf(stopgap);
-  const name = `${actionIdOf(stopgap)} ${phase}`;
+  const name = `${actionIdOf(stopgap)} ${phaseOf(stopgap)}`;
   const text = [name, stopgap.status?.message].filter(Boolean).join(': ');
-  const run = runs.find(({ pod }) => pod.uid === stopgap.spec.target.uid);
-  const isSameRun =
-    String(run?.container.restartCount) === stopgap.spec.cause.measures['restartCount'];
-  const isLeakKnown = !isRoomRecord(stopgap);
-  return phase === 'Succeeded' &&
-    isSameRun &&
-    isLeakKnown &&
-    headline.reason === 'RecoveryUnconfirmed'
-    ? { state: 'Open', reason: 'TimeGained', message: `the container still leaks; ${text}` }
-    : { ...headline, message: `${headline.message}; ${text}` };
+  return { ...headline, message: `${headline.message}; ${text}` };
 };
 
 /** Returns the headline while no run fires, and room decides how the Incident goes on. */
@@ -242,7 +231,7 @@ const isOnlyNearLimit = ({ leak, refusalOf }: LeakInput): boolean => {
   const hasNeared =
     status.evidence !== undefined ||
     firing.length + nearLimit.length > 0 ||
-    actions.some(({ spec }) => 'needsRoom' in spec.cause.measures);
+    actions.some(isStopgapRecord);
   const awaitsRoom = (run: FiringRun): boolean =>
     needsRoom(run.evidence) && !refusalOf(run.evidence) && !lastAttemptOn(run, leak);
   const isFixing = actions.some((each) => !isStopgapRecord(each) && isOpen(each));
@@ -346,7 +335,7 @@ const evidenceFromAction = (action: HealingAction | undefined): Partial<Incident
   const row = {
     quantity,
     workload: action.spec.workload.name,
-    classification: isRoomRecord(action) ? NEAR_LIMIT : 'leak',
+    classification: isStopgapRecord(action) ? NEAR_LIMIT : 'leak',
     observedAt,
     summary,
     measures,

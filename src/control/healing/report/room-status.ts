@@ -9,7 +9,6 @@ import type { ManualStep } from '../../../api/replication.ts';
 import { hasRoom } from '../../../base/domain/evidence/room.ts';
 import { humanDuration } from '../../../base/domain/text/duration.ts';
 import { wholeMib } from '../../../base/domain/text/format.ts';
-import { isRoomRecord } from '../../../kubernetes/objects/healing-action.ts';
 import { type Resize, resizeIn } from '../../../kubernetes/objects/resizes.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
 import { type LeakState, SILENCE_MS } from '../diagnose/leaks/recovery.ts';
@@ -52,7 +51,7 @@ const isAbandoned = ({ evidence, action, resize }: RunWithRoom, nowMs: number): 
 
 /** Lists the runs that were given room, and have not leveled off. */
 const undecided = (leak: LeakState): readonly RunWithRoom[] =>
-  runsWithRoom(leak).filter((run) => isRoomRecord(run.action) && run.leveledBytes === undefined);
+  runsWithRoom(leak).filter((run) => run.leveledBytes === undefined);
 
 /** The room ends with the pod, so the same limit has to go into the pod template. */
 const permanentLimit = ({ spec, metadata }: HealingAction, resize: Resize): ManualStep => {
@@ -83,7 +82,7 @@ const permanentLimit = ({ spec, metadata }: HealingAction, resize: Resize): Manu
 
 /** Returns the headline while it is open whether a container that was given room will level off. */
 export const whileInRoom = (leak: LeakState): Headline | undefined => {
-  const given = runsWithRoom(leak).filter(({ action }) => isRoomRecord(action));
+  const given = runsWithRoom(leak);
   const growing = undecided(leak).find(
     (run) => !isAbandoned(run, leak.nowMs) && unseenMs(run) < GRACE_MS,
   );

@@ -2,7 +2,7 @@
 /** Homeostat's healing steps in the model: the real guards decide, and the real `predict` says what happens. */
 
 import type { InvariantSpec } from '../../../api/invariant-spec.ts';
-import { asksFirst, isRoomStep } from '../../../api/step-mode.ts';
+import { asksFirst } from '../../../api/step-mode.ts';
 import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
 import {
   type Plan,
@@ -124,8 +124,7 @@ const admit = (
  * the restart must be possible with and without them.
  */
 const modelledPlans = ({ problem }: State): readonly Plan[] =>
-  problem?.plans.filter(({ step }) => !isRoomStep(problem.policy.value.spec.actions[step.index])) ??
-  [];
+  problem?.plans.filter(({ step }) => !isStopgap(step.action)) ?? [];
 
 /** Names the policy of a problem as an actor. */
 export const policyActor = ({ policy: { id } }: Pick<ModelProblem, 'policy'>): string =>
@@ -134,14 +133,11 @@ export const policyActor = ({ policy: { id } }: Pick<ModelProblem, 'policy'>): s
 /** The healing controller for one workload. */
 export class Healing {
   readonly #snapshots: Snapshots;
-  /** Whether a VPA would undo a resize, which otherwise changes nothing that the model has. */
-  readonly #isResizeContested: boolean;
   /** The decisions about all plans for the problem of a state without an action and without an outage. */
   readonly admissionsIn: (state: State) => readonly Admission[];
 
-  constructor(snapshots: Snapshots, gates: readonly InvariantSpec[], isResizeContested: boolean) {
+  constructor(snapshots: Snapshots, gates: readonly InvariantSpec[]) {
     this.#snapshots = snapshots;
-    this.#isResizeContested = isResizeContested;
     this.admissionsIn = cachedBy(podsKey, (state) =>
       state.action === null && state.outage === null
         ? modelledPlans(state).map((plan) => admit(snapshots, gates, state, plan))
@@ -154,8 +150,7 @@ export class Healing {
     if (state.action !== null) return [this.#advance(state, 'goes on')];
     return this.admissionsIn(state)
       .filter((each) => each.refusals.length === 0)
-      .flatMap(({ plan, params, risksState }) => {
-        if (isStopgap(plan.step.action)) return this.#resize(state, plan);
+      .map(({ plan, params, risksState }) => {
         const order = Object.entries(params as object).find(([name]) => name === 'order');
         const asks =
           risksState || (state.problem && asksFirst(state.problem.policy.value, plan.step.action));
@@ -163,14 +158,6 @@ export class Healing {
         return this.#advance({ ...state, action: { plan, params, phase: 0 } }, verb);
       });
   };
-
-  #resize(state: State, { step }: Plan): readonly Step[] {
-    if (!this.#isResizeContested || state.resources !== 'Declared' || state.outage !== null)
-      return [];
-    const actor = policyActor(state.problem as ModelProblem);
-    const event = () => `step ${step.name} raises the memory limit of the pod in place`;
-    return [{ to: { ...state, resources: 'Raised' }, label: { actor, event } }];
-  }
 
   /** The last predicted state is the healed workload. */
   #advance(state: State, verb: string): Step {

@@ -69,7 +69,7 @@ const loadsOf = (
 };
 
 /** A conflict over the resources has been shown by then, and nothing new follows from it. */
-const SHOWN: ReadonlySet<State['resources']> = new Set(['Followed', 'Overwritten', 'Reclaimed']);
+const SHOWN: ReadonlySet<State['resources']> = new Set(['Followed', 'Reclaimed']);
 
 /**
  * Interleaves the actors, but for orders that reach nothing new:
@@ -115,8 +115,7 @@ export const modelOf = (given: World): Model | null => {
   const sizes = [initial.replicas, ...loads, 2, 3, 5, 10].filter((each) => each > 0);
   const invariants = isSized ? invariantsOf(snapshots, initial, sizes) : NO_INVARIANTS;
   const verticals = verticalsOf(world);
-  const isResizeContested = verticals.some((each) => each.controls('memory', world.container));
-  const healing = new Healing(snapshots, invariants.gates, isResizeContested);
+  const healing = new Healing(snapshots, invariants.gates);
   const scaling = rule && scalingOf(snapshots, invariants.gates, rule);
   const problems = problemsOf(world);
   const isAmbiguous = scalers.length + inventory.overlapping.length > 1;

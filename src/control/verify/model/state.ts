@@ -47,17 +47,9 @@ export interface State {
   readonly outage: Outage | null;
   /**
    * Who has last changed the resources of the pods. `Shrunk`: the VPA, and `Followed` once an autoscaler has reacted
-   * to that. `Raised`: `resize`, and `Overwritten` once the VPA has undone that. `Claimed`: the first of two VPAs, and
-   * `Reclaimed` once the second has.
+   * to that. `Claimed`: the first of two VPAs, and `Reclaimed` once the second has.
    */
-  readonly resources:
-    | 'Declared'
-    | 'Shrunk'
-    | 'Followed'
-    | 'Raised'
-    | 'Overwritten'
-    | 'Claimed'
-    | 'Reclaimed';
+  readonly resources: 'Declared' | 'Shrunk' | 'Followed' | 'Claimed' | 'Reclaimed';
 }
 
 /** Who makes a move, and what happens. Few moves are ever shown, so the text is built on demand. */

@@ -104,13 +104,6 @@ export const resizingActor = (
   const resource = scaler && sharedResource(vertical, scaler);
   return (state) => {
     const { resources, replicas, problem } = state;
-    if (resources === 'Raised' && vertical.controls('memory', world.container))
-      return move(
-        vertical,
-        state,
-        'Overwritten',
-        'applies its own memory recommendation to the same pod',
-      );
     if (scaler === undefined || resource === undefined || problem !== null) return [];
     const { up, all } = scaler.owner.pauses;
     if (replicas === 0 || replicas >= scaler.max || (up ?? all) !== null) return [];

@@ -73,20 +73,15 @@ export const autoscalersFollowLoad: Property = ({ model, graph }) => {
   ];
 };
 
-/** No autoscaler reacts to a VPA, and no VPA undoes a resize or another VPA. */
+/** No autoscaler reacts to a VPA, and no VPA undoes another VPA. */
 export const resourcesHaveOneOwner: Property = ({ model, graph }) => {
-  const { verticals, scalers, world } = model;
+  const { verticals, scalers } = model;
   const [scaler] = scalers;
   const conflicts = [
     {
       resources: 'Followed',
       vertical: verticals.find((each) => scaler && sharedResource(each, scaler)),
       what: `sets the requests by which ${scaler?.owner.text} measures utilization. Each scale-up lowers the usage per pod and so the requests again, until the maximum is reached`,
-    },
-    {
-      resources: 'Overwritten',
-      vertical: verticals.find((each) => each.controls('memory', world.container)),
-      what: 'controls the memory that `resize` raises, and can take it away again',
     },
     {
       resources: 'Reclaimed',

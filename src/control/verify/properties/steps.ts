@@ -8,7 +8,6 @@ import {
 } from '../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../api/policy-target.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../api/safety.ts';
-import { isStopgap } from '../../../base/domain/actions/action-traits.ts';
 import { isConcurrencyDetector } from '../../../base/domain/evidence/deadlock.ts';
 import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
 import { findLasso } from '../../../theory/checking/lasso.ts';
@@ -20,7 +19,7 @@ import { problemText } from '../model/environment.ts';
 import { type Admission, policyActor } from '../model/healing.ts';
 import type { Model } from '../model/model.ts';
 import { healingRivals, isOutranked } from '../model/problems.ts';
-import { controllerOf, type ModelProblem, type State } from '../model/state.ts';
+import { controllerOf, type ModelProblem } from '../model/state.ts';
 import type { Parsed } from '../rules.ts';
 import {
   type Explored,
@@ -44,7 +43,6 @@ const LEVERS: Readonly<Record<string, readonly Lever[]>> = {
   Conflict: ['priority'],
   NoWayBack: ['rollback'],
   OwnedByGit: ['rollback'],
-  NotResizable: ['resize'],
   NoMaximum: ['maximum'],
 };
 
@@ -98,8 +96,7 @@ const tie = (
 });
 
 const unhealed = ({ model, graph }: Explored, problem: ModelProblem): readonly Violation[] => {
-  const curesIn = (state: State) =>
-    model.healing.admissionsIn(state).filter(({ plan }) => !isStopgap(plan.step.action));
+  const curesIn = model.healing.admissionsIn;
   const trace = findLasso(graph, {
     isWithin: (state) =>
       state.problem === problem &&
@@ -166,26 +163,16 @@ const runsOutsideModel = ({ spec }: HealingPolicy, action: string): boolean =>
         : action === 'restart' && type === UNAVAILABLE,
     );
 
-const deadHealingSteps = ({ model, graph }: Explored, policy: Parsed<HealingPolicy>) => {
-  const admissions = graph.states
-    .filter(({ problem }) => problem?.policy === policy)
-    .flatMap(model.healing.admissionsIn);
+const deadHealingSteps = ({ model }: Explored, policy: Parsed<HealingPolicy>) => {
   const plans = model.problems.flatMap((each) => (each.policy === policy ? each.plans : []));
   return policy.value.spec.actions.flatMap((step, index) => {
     const { type } = actionOf(step);
     if (step.mode === 'Observe' || step.triggers) return [];
     if (runsOutsideModel(policy.value, type) || !actions.some(({ id }) => id === type)) return [];
-    if (!plans.some((plan) => plan.step.index === index)) {
-      const why = `no trigger of the policy detects a problem that a ${type} is used for`;
-      return neverFires(policy, index, why, ['step']);
-    }
-    // A step that cures and is always refused leaves its problem unhealed, which says more.
-    const own = admissions.filter(({ plan }) => plan.step.index === index && isStopgap(type));
-    const [refusal] = own[0]?.refusals ?? [];
-    const isDead = own.every((each) => each.refusals.length > 0 && !isProtected(each));
-    return refusal && isDead && refusal.guard !== 'conflict'
-      ? neverFires(policy, index, refusal.message, [...leversFor([refusal]), 'step'])
-      : [];
+    // A step that is planned and always refused leaves its problem unhealed, which says more.
+    if (plans.some((plan) => plan.step.index === index)) return [];
+    const why = `no trigger of the policy detects a problem that a ${type} is used for`;
+    return neverFires(policy, index, why, ['step']);
   });
 };
 

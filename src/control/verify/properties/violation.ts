@@ -33,7 +33,6 @@ export type Lever =
   | 'annotations'
   | 'moveLeader'
   | 'rollback'
-  | 'resize'
   | 'step';
 
 /** A violated property of one workload. */

@@ -51,12 +51,11 @@ const anyParams = fc.record(
     resolution: duration,
     minSlopeBytesPerHour: fc.constantFrom(-1, 0, 0.5, MIB, 24 * MIB, 2 ** 40, 2 ** 41),
   },
-  // The first release filled in what was left out, and has to go on doing so.
-  { requiredKeys: ['horizon', 'resolution'] },
+  { requiredKeys: ['resolution'] },
 );
 
 describe('parameters of MemoryLeak', () => {
-  it('mean the same in the short form and in that of the first release', async () => {
+  it('mean the same in `memoryLeak` and in `detector`', async () => {
     const seen = new Set<string>();
     await fc.assert(
       fc.property(anyParams, (params) => {
@@ -70,11 +69,14 @@ describe('parameters of MemoryLeak', () => {
     expect([...seen].sort()).toEqual(['leak', 'noise', 'refused']);
   });
 
-  it('are no choice when they are the pair that the first release wrote, however it is put', () => {
+  it('are no choice when they are the pair that the API server wrote, however it is put', () => {
     const horizons = ['30m', '1800s', '0.5h', '20m', '1h'];
     const resolutions = ['5m', '300s', '299s', '10m', '15s'];
-    const bind = (params: object) => memoryLeak.bind(params, TRIGGER);
-    const automatic = bind({});
+    const bind = (params?: object) => {
+      const detector = { type: 'MemoryLeak', ...(params && { params }) };
+      return memoryLeak.bind(detectorOf({ name: 'leak', detector }).params, TRIGGER);
+    };
+    const automatic = bind();
     for (const [i, horizon] of horizons.entries()) {
       for (const [k, resolution] of resolutions.entries()) {
         const bound = bind({ horizon, resolution });
@@ -89,5 +91,13 @@ describe('parameters of MemoryLeak', () => {
     expect(automatic.furtherWindows).not.toEqual([]);
     // One of the two alone was written by a person.
     expect(bind({ resolution: '5m' }).resolutionMs).toBe(300_000);
+  });
+
+  it('keep a threshold that the user wrote beside that pair', () => {
+    const params = { horizon: '30m', resolution: '5m', minSlopeBytesPerHour: MIB };
+    expect(detectorOf({ name: 'leak', detector: { type: 'MemoryLeak', params } })).toEqual({
+      type: 'MemoryLeak',
+      params: { minSlopeBytesPerHour: MIB },
+    });
   });
 });

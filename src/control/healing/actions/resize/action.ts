@@ -1,38 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The action `resize` gives one leaking container more memory, so that it survives until it is replaced. The template
- * is unchanged: no rollout starts, GitOps tools see no drift, and the replacement has the usual limit. The planner
- * calls propose.ts; the executor calls the rest of this action.
+ * The action `resize` gives more memory to one container that nears its limit, which shows whether it leaks. The
+ * template is unchanged: no rollout starts, GitOps tools see no drift, and the replacement has the usual limit. The
+ * planner calls propose.ts; the executor calls the rest of this action.
  */
 
-import { because } from '../../../../base/domain/actions/approval-case.ts';
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
-import { growingBuffer } from '../../execute/shared/buffer.ts';
-import { boundReads, isBounded } from './bounds.ts';
+import { boundOf, boundReads } from './bounds.ts';
 import { guards } from './guards.ts';
 import { settleResize, verifyResize } from './outcome.ts';
-import { preconditions } from './preconditions.ts';
+import { boundPreconditions, preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
 import {
   changeFor,
   changeIn,
   memoryOf,
   type ResizeParams,
-  raisedBytes,
   resizeParams,
+  wantedBytes,
 } from './size.ts';
 
-const withRaisedLimit = (pod: PodFacts, facts: ActionFacts<ResizeParams>): PodFacts => ({
-  ...pod,
-  containers: pod.containers.map((each) =>
-    each.name === facts.container ? { ...each, memoryLimitBytes: raisedBytes(facts) } : each,
-  ),
+type Resize = Action<'resize', ResizeParams>;
+
+/** The parts of the action that depend on the new limit. */
+const raisingTo = (
+  bytesOf: (facts: ActionFacts<ResizeParams>) => number,
+): Pick<Resize, 'predict' | 'intents'> => ({
+  predict: (facts) => {
+    const { peers, target, workload, container } = facts;
+    const raised = (pod: PodFacts): PodFacts => ({
+      ...pod,
+      containers: pod.containers.map((each) =>
+        each.name === container ? { ...each, memoryLimitBytes: bytesOf(facts) } : each,
+      ),
+    });
+    const after = peers.map((pod) => (pod.uid === target.uid ? raised(pod) : pod));
+    return [peers, after].map((pods) => ({ pods, desiredReplicas: workload.desiredReplicas }));
+  },
+  intents: (facts) => {
+    const { namespace, name, uid, resourceVersion } = facts.target;
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}/resize`;
+    const body = JSON.stringify(changeFor(facts, bytesOf(facts)));
+    return [{ seq: 0, verb: 'resize', path, preconditions: { uid, resourceVersion }, body }];
+  },
 });
 
-export const resize: Action<'resize', ResizeParams> = {
+/** For a recording, which cannot answer the bounds of bounds.ts. */
+export const unboundedResize: Resize = {
   id: 'resize',
   ...proposal,
   title: 'Raises the memory limit of one container in place.',
@@ -41,22 +58,10 @@ export const resize: Action<'resize', ResizeParams> = {
     { apiGroups: [''], resources: ['pods/resize'], verbs: ['patch'] },
     { apiGroups: [''], resources: ['limitranges', 'resourcequotas'], verbs: ['list'] },
   ],
-  ...boundReads,
   requires: { resource: 'pods/resize', kubernetes: '1.33' },
   guards,
   preconditions,
-  whyAsk: (facts) => (isBounded(facts.params) ? [] : [because('OtherCause', growingBuffer(facts))]),
-  predict: (facts) => {
-    const { peers, target, workload } = facts;
-    const after = peers.map((pod) => (pod.uid === target.uid ? withRaisedLimit(pod, facts) : pod));
-    return [peers, after].map((pods) => ({ pods, desiredReplicas: workload.desiredReplicas }));
-  },
-  intents: (facts) => {
-    const { namespace, name, uid, resourceVersion } = facts.target;
-    const path = `/api/v1/namespaces/${namespace}/pods/${name}/resize`;
-    const body = JSON.stringify(changeFor(facts));
-    return [{ seq: 0, verb: 'resize', path, preconditions: { uid, resourceVersion }, body }];
-  },
+  ...raisingTo(wantedBytes),
   request: (intent, { namespace, name }, { preconditions, dryRun }) => {
     const { pointer, from, to, of: fields } = changeIn(intent);
     const memoryPath = (field: string): string => `${pointer}/resources/${field}/memory`;
@@ -90,4 +95,11 @@ export const resize: Action<'resize', ResizeParams> = {
   undo: {
     reason: 'Lowering the limit could kill the container. The higher limit ends with the pod.',
   },
+};
+
+export const resize: Resize = {
+  ...unboundedResize,
+  ...boundReads,
+  ...raisingTo((facts) => Math.min(wantedBytes(facts), boundOf(facts).most)),
+  preconditions: [...preconditions, ...boundPreconditions],
 };

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How high a step with `when: NearLimit` may raise a limit. It runs without approval and before a leak is known, so it
- * has the bounds of `raiseLimit`, and a stricter one for the node (node-memory.ts). Other steps read nothing of this.
+ * How high a resize may raise a limit. It runs without approval and before a leak is known, so it has the bounds of
+ * `raiseLimit`, and a stricter one for the node (node-memory.ts).
  */
-import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import { bestEffort } from '../../../gather/reads.ts';
 import { podTotal, tightestBound } from '../../diagnose/limits/bounds.ts';
 import { RESOURCES, stepsIn } from '../../diagnose/limits/resources.ts';
@@ -17,12 +16,6 @@ import {
 import type { ActionFacts } from '../../execute/action.ts';
 import { nodeIncrease, nodeReads, peersAsFull, pendingBytes } from './node-memory.ts';
 
-interface Step {
-  readonly when?: string | undefined;
-}
-
-export const isBounded = (step: Step | undefined): boolean => step?.when === 'NearLimit';
-
 /** Only this pod is resized. */
 export const limitFacts = (facts: ActionFacts): LimitFacts => ({
   ...facts,
@@ -34,11 +27,9 @@ export const limitFacts = (facts: ActionFacts): LimitFacts => ({
 
 /** The parts of the action that gather the bounds. */
 export const boundReads = {
-  takesFromNode: ({ params, target }: ActionFacts<Step>) =>
-    isBounded(params) ? target.nodeName : null,
-  reads: (workload: WorkloadFacts, step?: Step) => (isBounded(step) ? reads(workload) : {}),
-  dependencies: (facts: ActionFacts<Step>) => {
-    if (!isBounded(facts.params)) return {};
+  takesFromNode: ({ target }: ActionFacts) => target.nodeName,
+  reads,
+  dependencies: (facts: ActionFacts) => {
     const { vpas, ...ofNode } = dependencies(limitFacts(facts));
     // A failed read of these is a refusal that names the remedy, so the restart does not wait for the resize.
     return { vpas, ...bestEffort({ ...ofNode, ...nodeReads(facts) }) };
@@ -53,7 +44,7 @@ const LEAST_PORTION = 0.25;
  * parts to those that are as full. A request is void once its amount no longer fits, so it leaves half for what changes
  * while it waits.
  */
-const portionOf = (facts: ActionFacts<Step>, limits: LimitFacts, most: number): number => {
+const portionOf = (facts: ActionFacts, limits: LimitFacts, most: number): number => {
   if (facts.record.spec !== undefined) return most;
   const present = presentLimit(limits);
   const peers = [facts.target, ...peersAsFull(facts)];
@@ -67,8 +58,7 @@ const portionOf = (facts: ActionFacts<Step>, limits: LimitFacts, most: number): 
 };
 
 /** Returns the highest limit in bytes, which is never below the present one, and what sets it. */
-export const boundOf = (facts: ActionFacts<Step>): { by: string; most: number } => {
-  if (!isBounded(facts.params)) return { by: 'nothing', most: Infinity };
+export const boundOf = (facts: ActionFacts): { by: string; most: number } => {
   const limits = limitFacts(facts);
   const present = presentLimit(limits);
   const podLimit = amountAt(facts.rawTarget, 'spec', 'resources', 'limits', 'memory');

@@ -3,7 +3,7 @@ import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { misleadsHpa, setByVpa } from '../../diagnose/limits/objections.ts';
 import { amountText } from '../../diagnose/limits/resources.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import { boundOf, isBounded, limitFacts } from './bounds.ts';
+import { boundOf, limitFacts } from './bounds.ts';
 import { whyNodeUnknown } from './node-memory.ts';
 import { changeIn, memoryOf, type ResizeParams, wantedBytes } from './size.ts';
 
@@ -24,15 +24,15 @@ const whyTooLittle = (facts: ActionFacts<ResizeParams>): string | null => {
   return `its limit of ${limitText} would have to rise to ${amountText('memory', needed)}, and ${by} allows ${allowed}`;
 };
 
-/** A check that applies only with `when: NearLimit`. `problem` says what is wrong, as a clause. */
-const nearLimit = (
+/** `problem` says what is wrong, as a clause. */
+const bound = (
   title: string,
   problem: (facts: ActionFacts<ResizeParams>) => string | null,
 ): Precondition<ResizeParams> => ({
-  title: `With \`when: NearLimit\`: ${title}`,
+  title,
   reason: 'NotResizable',
   objection: (facts) => {
-    const clause = isBounded(facts.params) ? problem(facts) : null;
+    const clause = problem(facts);
     return clause && `the memory limit of ${containerText(facts)} is not raised: ${clause}`;
   },
 });
@@ -94,15 +94,17 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
         : `${containerText(facts)} has the limit ${limitText}: \`byPercent\`, \`maxMemory\` or the pod-level limit allows no increase`;
     },
   },
-  nearLimit('is the limit free of a VerticalPodAutoscaler?', (facts) =>
-    setByVpa(limitFacts(facts)),
-  ),
-  nearLimit('does the utilization that an HPA measures stay the same?', (facts) =>
+];
+
+/** What only a live cluster can answer. */
+export const boundPreconditions: readonly Precondition<ResizeParams>[] = [
+  bound('Is the limit free of a VerticalPodAutoscaler?', (facts) => setByVpa(limitFacts(facts))),
+  bound('Does the utilization that an HPA measures stay the same?', (facts) =>
     misleadsHpa(limitFacts(facts)),
   ),
-  nearLimit('is the free memory of the node known?', whyNodeUnknown),
-  nearLimit(
-    'do the node, the ResourceQuotas and the LimitRanges allow a useful increase?',
+  bound('Is the free memory of the node known?', whyNodeUnknown),
+  bound(
+    'Do the node, the ResourceQuotas and the LimitRanges allow a useful increase?',
     whyTooLittle,
   ),
 ];

@@ -4,7 +4,6 @@ import { z } from 'zod';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Intent } from '../../execute/action.ts';
-import { boundOf } from './bounds.ts';
 
 const MIB = 2 ** 20;
 /** With a steady leak, the container then runs at least 50% longer. */
@@ -16,9 +15,7 @@ export const resizeParams = z
     when: z
       .enum(['Leaking', 'NearLimit'])
       .optional()
-      .describe(
-        '`Leaking`, the default, resizes a container that is known to leak. `NearLimit` gives room to any container whose memory nears its limit, and the restart waits until its resident memory passes the original limit.',
-      ),
+      .describe('No effect. Room is always given before a restart.'),
     byPercent: z
       .int32()
       .min(1)
@@ -32,10 +29,12 @@ export const resizeParams = z
         error: 'must be an amount of memory such as 512Mi or 2Gi',
       })
       .optional()
-      .describe('Maximum memory limit, such as 2Gi. If omitted, `byPercent` is the only ceiling.'),
+      .describe(
+        'Maximum memory limit, such as 2Gi. If omitted, `byPercent` and the free memory of the node are the ceilings.',
+      ),
   })
   .describe(
-    'Raises the memory limit of the container in place, once, so that it does not run out of memory before it is replaced, or to find out whether its memory levels off.',
+    'Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until its resident memory passes the original limit, so a cache that levels off stays.',
   );
 
 /** The field `resize` of a step. */
@@ -96,10 +95,6 @@ export const wantedBytes = (facts: ActionFacts<ResizeParams>): number => {
   return Math.floor(bytes / MIB) * MIB;
 };
 
-/** Computes the new limit in bytes. With `when: NearLimit` it may be lower than wanted; see bounds.ts. */
-export const raisedBytes = (facts: ActionFacts<ResizeParams>): number =>
-  Math.min(wantedBytes(facts), boundOf(facts).most);
-
 /** What the record stores about a resize; the request, the probe and the verification derive from it. */
 export interface ResizeChange {
   readonly container: string;
@@ -112,7 +107,7 @@ export interface ResizeChange {
 }
 
 /** Computes the change that raises the limit. */
-export const changeFor = (facts: ActionFacts<ResizeParams>): ResizeChange => {
+export const changeFor = (facts: ActionFacts, toBytes: number): ResizeChange => {
   const { container, target, rawTarget } = facts;
   const { pointer, limitText: from } = memoryOf(facts);
   const isGuaranteed = textAt(rawTarget, 'status', 'qosClass') === 'Guaranteed';
@@ -120,7 +115,7 @@ export const changeFor = (facts: ActionFacts<ResizeParams>): ResizeChange => {
     container,
     pointer,
     from,
-    to: `${raisedBytes(facts) / MIB}Mi`,
+    to: `${toBytes / MIB}Mi`,
     of: isGuaranteed ? ['limits', 'requests'] : ['limits'],
     restartCount: target.containers.find(({ name }) => name === container)?.restartCount ?? 0,
   };

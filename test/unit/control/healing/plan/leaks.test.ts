@@ -67,20 +67,11 @@ describe('the restart of a leaking pod', () => {
     expect(propose([leak(60)])).toEqual([]);
   });
 
-  it('is due after a resize that gained time, but not after room whose limit a user has changed', () => {
-    const plansAfter = (more: { readonly isRoom?: true }) => {
-      const resize = { action: 'resize', phase: 'Succeeded', targetUid: 'pod-1', container: 'app' };
-      const records = [recordAged(10 * MINUTE, { ...resize, ...more })];
-      const diagnoses = [leak(3_000)];
-      return plansFor([restart], {
-        nowMs: NOW,
-        policy: policy(),
-        mode: 'Auto',
-        diagnoses,
-        records,
-      });
-    };
-    expect([plansAfter({}).length, plansAfter({ isRoom: true }).length]).toEqual([1, 0]);
+  it('does not become due by a resize', () => {
+    const resize = { action: 'resize', phase: 'Succeeded', targetUid: 'pod-1', container: 'app' };
+    const records = [recordAged(10 * MINUTE, resize)];
+    const input = { nowMs: NOW, policy: policy(), diagnoses: [leak(3_000)], records };
+    expect(plansFor([restart], { ...input, mode: 'Auto' })).toEqual([]);
   });
 
   it('asks for the exception from a cooldown with a pod that has no request yet', () => {

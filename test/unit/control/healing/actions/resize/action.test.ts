@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { resize } from '../../../../../../src/control/healing/actions/resize/action.ts';
+import { unboundedResize as resize } from '../../../../../../src/control/healing/actions/resize/action.ts';
 import type { ResizeParams } from '../../../../../../src/control/healing/actions/resize/size.ts';
 import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { dryRunAction } from '../../../../../../src/control/healing/execute/admission.ts';
@@ -50,6 +50,7 @@ const restartedFor = (resourceName: string): Case => ({
   },
 });
 
+// bounds.test.ts has the bounds of the node and the namespace.
 describe('resize', () => {
   it.each<[string, Case, string[]]>([
     ['by half', {}, [`${LIMIT} 384Mi`]],

@@ -304,9 +304,13 @@ describe('a resize near the limit', () => {
     expect((await decide(cluster, raws[0])).refusal?.reason).toBe('NotResizable');
   });
 
-  it('differs from other steps, which read nothing and ignore the node', async () => {
-    const { server, cluster, raws } = nodeWith(500, [FULL]);
-    expect(await decide(cluster, raws[0], { params: {} })).toMatchObject({ to: '750Mi' });
-    expect(server.audit).toEqual([]);
-  });
+  it.each([{}, { when: 'Leaking' }])(
+    'is bounded by the node under `resize: %j`',
+    async (params) => {
+      const [full, roomy] = [nodeWith(500, [FULL]), nodeWith(8_000, [FULL])];
+      const { refusal } = await decide(full.cluster, full.raws[0], { params });
+      expect(refusal?.reason).toBe('NotResizable');
+      expect((await decide(roomy.cluster, roomy.raws[0], { params })).to).toBe('750Mi');
+    },
+  );
 });

@@ -12,7 +12,7 @@ import { observedPod } from '../../../../../../src/kubernetes/objects/pod-facts.
 import { actFacts, NOW } from '../../../safety/valid-input.ts';
 import { SPEC } from '../../execute/protocol/records.ts';
 
-export const NEAR_LIMIT = { when: 'NearLimit', byPercent: 100 } as const;
+export const NEAR_LIMIT = { byPercent: 100 } as const;
 
 export const nodeMetrics = (bytes: number, ageMs = 0) => ({
   timestamp: new Date(NOW - ageMs).toISOString(),
