@@ -1,5 +1,5 @@
 # One Collector for an etcd that runs as pods: it finds the members and sends which peers each is
-# connected to and hears from. A `quorum` target needs this unless it sets `readMetrics`.
+# connected to and hears from. Needed only where the operator cannot read /metrics on the client port.
 #
 # ETCD_NAMESPACE and ETCD_SELECTOR (for example `app=etcd`) say which pods. The Collector's
 # ServiceAccount must be allowed to list and watch pods there. With TLS add `scheme: https` and a

@@ -65,9 +65,7 @@ export const quorumTargetSchema = z.object({
   readMetrics: z
     .boolean()
     .optional()
-    .describe(
-      "For `etcd`: the operator reads each member's peer metrics from `/metrics` on the client port, so no Collector is needed. Defaults to false.",
-    ),
+    .describe("No effect. The operator always reads etcd's peer metrics."),
   serverName: z
     .string()
     .max(253)
@@ -111,9 +109,7 @@ export const steer = {
       stoppedReplicas: z
         .boolean()
         .optional()
-        .describe(
-          'Also withdraws a Patroni replica whose PostgreSQL stays down. Without a readiness probe, its pod is still Ready. Defaults to false.',
-        ),
+        .describe('No effect. A Patroni replica whose PostgreSQL stays down is always withdrawn.'),
       evictIsolated: z
         .boolean()
         .optional()
@@ -177,7 +173,6 @@ export const SYSTEM_ACTIONS: Readonly<
 
 /** The fields of `quorum` that only some databases have. */
 export const FIELD_SYSTEMS = [
-  { field: 'readMetrics', systems: ['etcd'] },
   { field: 'sentinelPort', systems: ['sentinel'] },
   { field: 'allowWithoutFailover', systems: ['patroni', 'sentinel'] },
   { field: 'clusterName', systems: ['patroni', 'sentinel'] },

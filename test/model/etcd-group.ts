@@ -25,6 +25,8 @@ export class EtcdGroup {
   hidden: readonly number[] = [];
   learners: readonly number[] = [];
   isStalled = false;
+  /** Whether the operator can read `/metrics` on the client port. */
+  servesMetrics = (): boolean => true;
   /** The release that each member says it runs. */
   version: (member: number) => string | undefined = () => '3.7.0';
   /** What becomes of a move: `lost` is done without an answer, `dropped` is not done. */
@@ -120,6 +122,7 @@ export class EtcdGroup {
     // As etcd 3.7 under dropped packets, it calls every running peer active.
     peerMetrics: (at, signal) =>
       this.#answer(at, signal, (member) => {
+        if (!this.servesMetrics()) return null;
         const peers = this.members.filter((peer) => peer !== member);
         const received = new Map(this.#received.get(at.host));
         for (const peer of peers.filter((each) => this.hears(member, each)))

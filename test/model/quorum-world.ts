@@ -46,6 +46,7 @@ export class QuorumWorld {
   metrics: Metrics | undefined;
   /** Likewise, its `--watch-stores`. */
   watchStores = false;
+  /** With one, the operator cannot read the metrics itself, which it would prefer. */
   hasCollector = true;
   skewMs = 0;
   scrapeSeconds = 1;
@@ -57,6 +58,7 @@ export class QuorumWorld {
   constructor(size: number, policy: object) {
     this.server.put({ group: '', resource: 'namespaces' }, { metadata: { name: ETCD.namespace } });
     this.etcd = new EtcdGroup(this.clock, size);
+    this.etcd.servesMetrics = () => !this.hasCollector;
     this.workload = this.addWorkload(ETCD.name);
     this.addPolicy(ETCD.name, policy);
     this.server.onChange(({ resource, object }) => {

@@ -48,7 +48,7 @@ const OWN_ACTIONS = {
   etcd: [{ name: 'steer', steer: { evictIsolated: true } }],
   patroni: [
     { name: 'reload', reload: {} },
-    { name: 'steer', steer: { stoppedReplicas: true } },
+    { name: 'steer', steer: {} },
   ],
   sentinel: [
     { name: 'fence', fence: { disconnectClients: true } },

@@ -147,11 +147,9 @@ export class MemberClient {
         answer?.kind === 'ok' ? withReading(before, answer.value, clock.wallMs()) : before;
       return now ? [[pod.facts.uid, now] as const] : [];
     };
-    const all = claim.target.readMetrics
-      ? await within(clock, PROBE_MS, signal, (due) =>
-          Promise.all(pods.map((pod) => read(pod, due))),
-        )
-      : [];
+    const all = await within(clock, PROBE_MS, signal, (due) =>
+      Promise.all(pods.map((pod) => read(pod, due))),
+    );
     this.#readings = new Map(all.flat());
   }
 

@@ -217,16 +217,9 @@ export const misplacedOptions = (
   actions: Options['actions'],
   systems: readonly QuorumTarget['system'][],
 ): readonly OptionObstacle[] =>
-  (
-    [
-      ['evictIsolated', 'etcd'],
-      ['stoppedReplicas', 'patroni'],
-    ] as const
-  ).flatMap(([field, system]) =>
-    obstacle(
-      `steer.${field}`,
-      stepOf(steer, actions)?.params[field] === true &&
-        !systems.includes(system) &&
-        `it is only for \`system: ${system}\`: remove it`,
-    ),
+  obstacle(
+    'steer.evictIsolated',
+    stepOf(steer, actions)?.params.evictIsolated === true &&
+      !systems.includes('etcd') &&
+      'it is only for `system: etcd`: remove it',
   );

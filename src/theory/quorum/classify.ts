@@ -152,7 +152,7 @@ const withoutCuts = (sight: Sight): Finding => {
     return {
       verdict: 'Unknown',
       about: mute,
-      summary: `serving, but current metrics do not cover every link of: ${mute.join(', ')}; without \`quorum.readMetrics\`, check that a Collector scrapes them at least every 15 s, and that its clock is correct`,
+      summary: `serving, but current metrics do not cover every link of: ${mute.join(', ')}; check that they serve /metrics on the client port, or else that a Collector scrapes them at least every 15 s, and that its clock is correct`,
     };
   return linksOf(sight).every(({ state }) => state === 'up')
     ? finding('Healthy', [], 'every voter serves and reaches every other')

@@ -131,7 +131,7 @@ test('the status shows a pause, commits that hang, and a part of the cluster', a
 
 test('a replica that cannot start is withdrawn, with advice, until it has caught up', async () => {
   const { world, plane, patroni, until } = await start({ synchronous_mode: false });
-  world.edit({ actions: [{ name: 'steer', steer: { stoppedReplicas: true } }] });
+  world.edit({ actions: [{ name: 'steer', steer: {} }] });
   const file = join(plane.dir, 'db-2', 'postgresql.auto.conf');
   appendFileSync(file, "shared_preload_libraries = 'missing'\n");
   await patroni.patronictl(['restart', 'orders', 'db-2', '--force']);

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// `quorum.readMetrics`: etcd's links are seen without a Collector.
+// etcd's links are seen without a Collector.
 import { expect, it } from 'vitest';
 import { samplesOf, withReading } from '../../../src/analysis/quorum/peer-readings.ts';
 import { createEtcdAdapter } from '../../../src/control/quorum/adapters/etcd/adapter.ts';
 import { serve } from '../../cluster/quorum/etcd-stage.ts';
 import type { EtcdGroup } from '../../model/etcd-group.ts';
-import { QuorumWorld, TARGET } from '../../model/quorum-world.ts';
+import { QuorumWorld } from '../../model/quorum-world.ts';
 import { PATIENCE_MS } from '../../patience.ts';
 
-const withoutCollector = async (quorum: object) => {
-  const world = new QuorumWorld(3, {
-    targets: [{ ...TARGET, quorum: { system: 'etcd', ...quorum } }],
-  });
+const withoutCollector = async () => {
+  const world = new QuorumWorld(3, {});
   world.hasCollector = false;
   await world.run(20);
   return world;
@@ -25,15 +23,17 @@ it.each<[string, (etcd: EtcdGroup) => unknown, number[]]>([
   ['Crashed', (etcd) => Object.assign(etcd, { dead: [1] }), []],
   ['ObserverPartition', (etcd) => Object.assign(etcd, { hidden: [1] }), []],
 ])('finds %s (%#)', async (verdict, fault, moves) => {
-  const world = await withoutCollector({ readMetrics: true });
+  const world = await withoutCollector();
   expect(world.status.verdict).toBe('Healthy');
   fault(world.etcd);
   await world.run(40);
   expect([world.status.verdict, world.etcd.moves]).toEqual([verdict, moves]);
 });
 
-it('a policy without the field stays blind, so an upgrade starts no action', async () => {
-  const world = await withoutCollector({});
+it('moves nothing if neither the members nor a Collector give the metrics', async () => {
+  const world = await withoutCollector();
+  world.etcd.servesMetrics = () => false;
+  await world.run(20);
   world.etcd.cut([0], [1]);
   await world.run(40);
   expect([world.status.verdict, world.etcd.moves]).toEqual(['Unknown', []]);

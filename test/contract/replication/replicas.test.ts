@@ -225,13 +225,10 @@ describe('moveLeader for a replica that stays cut', () => {
   });
 });
 
-it.each([
-  [{}, []],
-  [{ stoppedReplicas: true }, ['db-1']],
-])('of a stopped and a busy replica, `steer: %j` withdraws %j', async (steer, withdrawn) => {
-  const world = await healthyDatabase('patroni', { actions: [{ name: 'steer', steer }] });
+it('withdraws a stopped replica, and not a busy one', async () => {
+  const world = await healthyDatabase('patroni', { actions: [{ name: 'steer', steer: {} }] });
   world.database.member(1).reports = { role: undefined, isDown: true };
   world.database.member(2).reports = { isBusy: true };
   await world.run(60);
-  expect(world.withdrawn).toEqual(withdrawn);
+  expect(world.withdrawn).toEqual(['db-1']);
 });

@@ -128,7 +128,6 @@ test.for<[string | null, Setup]>([
   [SERVING, { labels: { app: 'db' } }],
   [null, { step: { steer: {} }, readsConfigMaps: false }],
   ['druid', { quorum: { system: 'etcd', managedBy: 'druid' } }],
-  ['system: patroni', { step: { steer: { stoppedReplicas: true } } }],
   ['system: etcd', { quorum: { system: 'patroni' } }],
   ['db-join', { step: { replaceMember: {} } }],
   [null, { step: { replaceMember: {} }, containers: [REPAIRABLE], more: [volume('Retain')] }],

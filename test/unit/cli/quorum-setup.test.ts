@@ -83,7 +83,6 @@ test.for([
     'a-etcd',
     {
       system: 'etcd',
-      readMetrics: true,
       port: 2479,
       serverName: '{pod}.peers.shop.svc.cluster.local',
     },

@@ -12,7 +12,6 @@ export interface RecognizedStore {
     readonly system: 'etcd' | 'patroni' | 'sentinel';
     readonly port?: number | undefined;
     readonly serverName?: string | undefined;
-    readonly readMetrics?: boolean | undefined;
   };
   /** Patroni's name for the cluster, which several StatefulSets may share. */
   readonly scope?: string;

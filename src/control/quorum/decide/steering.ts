@@ -29,10 +29,10 @@ const MIN_CONFIDENCE = 0.95;
 const UNCONFIRMED_MS = 120_000;
 
 /** Names the members that must get no clients, the most urgent first. */
-export const cutOffMembersOf = (
-  { sight, course: { isSteady, finding } }: GroupView,
-  withStopped = false,
-): readonly string[] => {
+const cutOffMembersOf = ({
+  sight,
+  course: { isSteady, finding },
+}: GroupView): readonly string[] => {
   const { kind = 'consensus', progress } = sight.replication ?? {};
   if (!isSteady || !allows(kind, finding.verdict, 'steer') || sight.leader === null) return [];
   if (progress !== undefined) {
@@ -40,7 +40,7 @@ export const cutOffMembersOf = (
     return [
       ...unfitMembers(progress).map(({ name }) => name),
       ...lost.filter((name) => finding.about.includes(name)),
-      ...(withStopped ? stoppedReplicas(progress).map(({ name }) => name) : []),
+      ...stoppedReplicas(progress).map(({ name }) => name),
     ];
   }
   // A voter must fail the operator's probe, and the metrics must show it as cut from the leader: it takes both.
@@ -135,9 +135,7 @@ export const proposeWithdrawal = (
   const step = stepOf(steer, group.policy.spec.actions);
   if (step === null || group.mode === 'Observe') return undefined;
   const open = withdrawnIn(steered);
-  const cutOff = cutOffMembersOf(view, step.params.stoppedReplicas).filter(
-    (name) => !open.includes(name),
-  );
+  const cutOff = cutOffMembersOf(view).filter((name) => !open.includes(name));
   const candidates = cutOff
     .flatMap((member) => group.pods.filter(({ name }) => name === member))
     .filter(({ deleting, labels }) => !deleting && (labels[SERVING] ?? 'true') === 'true')

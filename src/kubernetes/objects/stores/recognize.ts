@@ -85,7 +85,6 @@ export const accessOf = (set: object, system: System): Access => {
     .some((each) => /sentinel.*tls|tls.*sentinel/.test(textAt(each, 'name')));
   const target: QuorumTarget = {
     system,
-    ...(system === 'etcd' && { readMetrics: true }),
     ...(Number(port) !== CLIENT_PORT && { port: Number(port) }),
     ...((scheme === 'https' || hasTlsPort || TLS.test(settings)) && {
       serverName: `{pod}.${textAt(set, 'spec', 'serviceName') || nameOf(set)}.${textAt(set, 'metadata', 'namespace')}.svc.cluster.local`,
