@@ -18,7 +18,6 @@ spec:
           latency: 500ms # for 95% of requests
           concurrency: 4 # requests that one pod handles concurrently
         surge: true # adds pods at once while requests queue
-        surgeCostLimit: true # keeps the cost near 1.4 times that of an HPA
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

@@ -19,7 +19,6 @@ spec:
           latency: 500ms # for 95% of requests
           concurrency: 4 # requests that one pod handles concurrently
         surge: true # adds pods at once while requests queue
-        surgeCostLimit: true # keeps the cost near 1.4 times that of an HPA
         maxReplicas: 40
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -77,13 +77,13 @@ const params = ruled(
       .boolean()
       .optional()
       .describe(
-        'Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They are exempt from the cost limit, unless you set `surgeCostLimit`, and from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window once a queue has been seen, and adds no pods while a dependency is slow. Defaults to false.',
+        'Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They have a cost limit of their own, and are exempt from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window once a queue has been seen, and adds no pods while a dependency is slow. Defaults to false.',
       ),
     surgeCostLimit: z
       .boolean()
       .optional()
       .describe(
-        'With `surge`, makes surges smaller, or leaves them out, to stay near 1.4 times the pod-hours of an HPA at 70 %. Defaults to false.',
+        'With `surge`, makes surges smaller, or leaves them out, to stay near 1.4 times the pod-hours of an HPA at 70 %. Defaults to true.',
       ),
     behavior: z
       .object({

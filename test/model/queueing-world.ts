@@ -81,7 +81,15 @@ export class QueueingWorld extends ScalingWorld {
 
   constructor({ autoscale, ...options }: ScalingOptions = {}, seed = 1) {
     const slo = { latency: '2s', concurrency: WORKERS };
-    const params = { slo, surge: true, minReplicas: 4, maxReplicas: 40, behavior: {} };
+    // Without the cost limit, the size of a surge follows from the queue alone.
+    const params = {
+      slo,
+      surge: true,
+      surgeCostLimit: false,
+      minReplicas: 4,
+      maxReplicas: 40,
+      behavior: {},
+    };
     super({ owner: 'nobody', ...options, autoscale: { ...params, ...autoscale } });
     this.#random = new Random(seed);
     this.pipeline = () => this.#export();

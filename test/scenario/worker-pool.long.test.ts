@@ -48,7 +48,6 @@ const deployScaled = async (name: Name, endpoint: string): Promise<string> => {
       minReplicas: REPLICAS,
       maxReplicas: 10,
       surge: name !== 'plain',
-      surgeCostLimit: true,
     }),
   ]);
   const address = await deploy(name, endpoint);

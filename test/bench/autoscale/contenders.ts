@@ -29,7 +29,7 @@ export interface OwnKnobs {
 }
 
 export const USUAL = { coverage: 0.9, windowSeconds: 600 } as const;
-/** As in the examples, with `surgeCostLimit`. */
+/** `surge: true`, with its default cost limit. */
 export const SURGING = { ...USUAL, surge: { ...USUAL_SURGE, isCostLimited: true } } as const;
 export const SURGING_FREELY = { ...USUAL, surge: USUAL_SURGE } as const;
 

@@ -48,8 +48,8 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
   });
 
   it.each([
-    [true, 'CostLimited'],
-    [undefined, 'Surging'],
+    [undefined, 'CostLimited'],
+    [false, 'Surging'],
   ])(
     'after a costly surge, with surgeCostLimit %s, the next spike finds it %s',
     async (surgeCostLimit, state) => {
@@ -61,10 +61,10 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     },
   );
 
-  it('starts fewer pods with surgeCostLimit', async () => {
-    const peakWith = async (surgeCostLimit: boolean) =>
+  it('starts fewer pods under the default cost limit', async () => {
+    const peakWith = async (surgeCostLimit?: boolean) =>
       (await calm({}, { owner: 'HPA', autoscale: { surgeCostLimit } })).peak(15, 80);
-    expect(await peakWith(true)).toBeLessThan(await peakWith(false));
+    expect(await peakWith()).toBeLessThan(await peakWith(false));
   });
 
   it('does nothing without the option', async () => {

@@ -28,7 +28,7 @@ export const watchQueue = (
   return observeQueue(before, {
     now: nowMs / 1_000,
     sample,
-    budget: step.params.surgeCostLimit ? surgeBudget(allowance) : UNLIMITED,
+    budget: step.params.surgeCostLimit === false ? UNLIMITED : surgeBudget(allowance),
     ready: pods.filter(({ ready, readySinceMs }) => ready && (readySinceMs ?? 0) <= sinceMs).length,
     capacity: capacityOf(learned, step.params.slo.concurrency),
     horizonSeconds: settingsOf(facts).horizonSeconds,
@@ -75,7 +75,7 @@ const SHORT_BURSTS: SurgeStatus = {
 const COST_LIMITED: SurgeStatus = {
   state: 'CostLimited',
   message:
-    'recent surges have cost too much more than an HPA at 70 %, so only the forecast adds pods for now: raise the minimum to be ready for frequent bursts, or remove surgeCostLimit',
+    'recent surges have cost too much more than an HPA at 70 %, so only the forecast adds pods for now: raise the minimum to be ready for frequent bursts, or set surgeCostLimit to false',
 };
 
 const SOURCES = {

@@ -56,7 +56,7 @@ export const rulesOf = (params: Autoscale, bounds: Bounds): ScaleRules => ({
       scaleDown: paceOf(params.behavior?.scaleDown, USUAL_SURGE.scaleDown),
       windowSeconds:
         params.behavior?.scaleDown?.stabilizationWindowSeconds ?? USUAL_SURGE.windowSeconds,
-      isCostLimited: params.surgeCostLimit,
+      isCostLimited: params.surgeCostLimit !== false,
     },
   }),
 });
