@@ -120,9 +120,9 @@ export class EtcdGroup {
           : null,
       ),
     // As etcd 3.7 under dropped packets, it calls every running peer active.
-    peerMetrics: (at, signal) =>
-      this.#answer(at, signal, (member) => {
-        if (!this.servesMetrics()) return null;
+    peerMetrics: async (at, signal) => {
+      if (!this.servesMetrics()) return { kind: 'closed', reason: 'refused' };
+      return await this.#answer(at, signal, (member) => {
         const peers = this.members.filter((peer) => peer !== member);
         const received = new Map(this.#received.get(at.host));
         for (const peer of peers.filter((each) => this.hears(member, each)))
@@ -137,7 +137,8 @@ export class EtcdGroup {
           })),
           received,
         };
-      }),
+      });
+    },
     moveLeader: async (at, to, { leader, term }): Promise<ChangeOutcome> => {
       const successor = this.members.findIndex((each) => idOf(each) === to);
       this.moves.push(successor);

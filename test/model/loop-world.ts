@@ -48,6 +48,8 @@ export interface LoopWorldOptions {
   readonly roundMs?: number;
   /** Bytes that telemetry says of a pod that really holds `bytes`; the default tells the truth. `null`: nothing. */
   readonly tell?: (pod: ModelObject, bytes: number) => number | null;
+  /** The metric in which the memory is reported. */
+  readonly quantity?: 'process.memory.usage' | 'container.memory.rss';
   /** Every pod serves ten requests each time it is sampled, of which so many fail, in 150 to 250 ms. */
   readonly failing?: number;
   /** Traces of the decisions; none by default. */
@@ -266,7 +268,8 @@ export class LoopWorld {
       const value = this.#options.tell === undefined ? bytes : this.#options.tell(pod, bytes);
       if (value === null) return [];
       const claim = { podUid: uid, podName: name, namespace, container: CONTAINER };
-      return [{ claim, quantity: 'process.memory.usage', timeMs: nowMs, value }];
+      const { quantity = 'process.memory.usage' } = this.#options;
+      return [{ claim, quantity, timeMs: nowMs, value }];
     });
     const { failing } = this.#options;
     const served = failing === undefined ? [] : gauges.flatMap((gauge) => servedBy(gauge, failing));

@@ -5,8 +5,8 @@
  * again later. The control loop calls it in each round. root-cause-controller.ts handles every other fault, and writes
  * the status of a leak's Incident too.
  *
- * For each policy, `#healPolicy` submits the fixes first, then the stopgaps, then the rules. A *stopgap* is a resize
- * that only postpones the OOM kill.
+ * For each policy, `#healPolicy` submits the fixes first, then the stopgaps, then the rules. A *stopgap* is a resize,
+ * which gives room and cures no leak.
  */
 
 import type { HealingAction } from '../../api/healing-action.ts';
@@ -376,8 +376,8 @@ export class HealingController {
   }
 
   /**
-   * Submits one stopgap for each workload, or all that give room. They are planned here, after the fixes were submitted, because
-   * a stopgap depends on whether the guards have refused the fix, and for how long.
+   * Submits the automatic stopgaps, and one of the others for each workload. They are planned after the fixes were
+   * submitted, because a fix that has yet to write needs its pod unchanged.
    */
   async #submitStopgaps(
     policy: HealingPolicy,

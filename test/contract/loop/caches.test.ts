@@ -7,12 +7,6 @@ import type { Json } from '../../soak/cluster/objects.ts';
 import { Dice } from '../../soak/dice.ts';
 import { leakStage } from './leak-stage.ts';
 
-const RESIZE = {
-  steps: [{ name: 'room', resize: {} }],
-  adjust: ({ spec }: Json) =>
-    Object.assign(spec.template.spec.containers[0].resources.limits, { cpu: '1' }),
-};
-
 /** A cache fills ever more slowly, because ever more requests hit it. */
 const slowing = (top: number) => (ageS: number) =>
   0.2 + (top - 0.2) * Math.min(1, 1.25 * (1 - Math.exp(-ageS / 250)));
@@ -37,13 +31,10 @@ it.each([
   expect(stage.cluster.podsOf('web')).toHaveLength(options.replicas);
 });
 
-it.each([
-  ['beside a spare', {}, true],
-  ['by a resize', RESIZE, false],
-])('replaces a leak in time that is tested %s', async (_, options, mayBeCache) => {
-  const { stage, until } = await leakStage({ replicas: 2, ...options });
+it('replaces a leak in time that is tested beside a spare', async () => {
+  const { stage, until } = await leakStage({ replicas: 2 });
   expect(await until(1_000)).toMatchObject({ evictions: 4, kills: 0 });
-  expect(stage.incident.summary.todo.includes(EXPECTED_MEMORY)).toBe(mayBeCache);
+  expect(stage.incident.summary.todo).toContain(EXPECTED_MEMORY);
 });
 
 it.each(ofLength([1, 2, 3], [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]))(

@@ -157,11 +157,11 @@ it.each([
 
 it('keeps the page of a shared fault when the tenant whose policy opened it deletes that', async () => {
   const [{ spec }] = stage.server.all(ours('healingpolicies')) as Json;
-  const triggers = [{ name: 'outage', unavailable: {} }];
+  stage.server.remove(ours('healingpolicies'), { namespace: 'shop', name: 'all' });
   for (const namespace of ['b', 'a']) {
     stage.server.put(ours('healingpolicies'), {
       metadata: { namespace, name: namespace },
-      spec: { ...spec, triggers },
+      spec,
     });
     await stage.run(5);
   }
@@ -189,8 +189,8 @@ it("pages from a shard that does not own the operator's namespace", async () => 
 });
 
 it('reads nothing more without the trigger', async () => {
-  stage.server.remove(ours('healingpolicies'), { namespace: 'shop', name: 'all' });
   policy({ triggers: [{ name: 'crashes', crashLoop: {} }] });
+  stage.server.remove(ours('healingpolicies'), { namespace: 'shop', name: 'all' });
   await stage.run(10);
   stage.requests.length = 0;
   put(deadWebhook());

@@ -12,6 +12,7 @@ import { POLICIES } from '../../model/shop.ts';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
+const ACTIONS = { group: 'homeostat.dev', resource: 'healingactions' } as const;
 const RESTART = { name: 'restart', restart: {}, settle: '5m' };
 const RESIZE = { name: 'resize', resize: {}, settle: '10s' };
 const ALL_DAY = { name: 'sale', kind: 'deny', schedule: '0 0 * * *', duration: '23h' };
@@ -51,6 +52,7 @@ const open = async (
     sampleMs: SECOND,
     roundMs: SECOND,
     replicas: 1,
+    quantity: 'container.memory.rss',
     ...options,
     policy: { actions: [RESIZE, RESTART], ...policy },
   });
@@ -81,15 +83,12 @@ const allowRestart = () =>
 const ALIVE = { restartCount: 0, resources: { limits: { memory: '384Mi' } } };
 
 describe('a resize', () => {
-  it.each(['60s', '30m'])(
-    'is not made where the restart comes in time, horizon %s',
-    async (horizon) => {
-      await open({ triggers: [{ name: 'leak', memoryLeak: { horizon, resolution: '2s' } }] });
-      world.leak(target, 0.8);
-      await until('restart', 'Succeeded');
-      expect(records('resize')).toEqual([]);
-    },
-  );
+  it.each(['60s', '30m'])('comes before a restart that is allowed, horizon %s', async (horizon) => {
+    await open({ triggers: [{ name: 'leak', memoryLeak: { horizon, resolution: '2s' } }] });
+    await world.clock.advance(155 * SECOND);
+    expect([phases('resize'), phases('restart')]).toEqual([['Succeeded'], []]);
+    await until('restart', 'Succeeded');
+  });
 
   it('keeps a pod alive until it may be restarted, and takes nothing from that restart', async () => {
     const safety = {
@@ -136,12 +135,12 @@ describe('a resize', () => {
     await until('restart', 'Succeeded');
   });
 
-  it('is made for each replica that waits behind the cooldown of the first', async () => {
+  it('is made for each replica, also for those that wait behind the cooldown of the first', async () => {
     await open({ safety: { cooldown: { perTarget: '1h' } } }, { replicas: 3 });
     for (const pod of world.web.pods()) world.leak(pod);
-    await world.clock.advance(190 * SECOND);
+    await until('restart', 'Succeeded');
     expect(phases('restart')).toEqual(['Succeeded']);
-    expect(phases('resize')).toEqual(['Succeeded', 'Succeeded']);
+    expect(phases('resize')).toEqual(['Succeeded', 'Succeeded', 'Succeeded']);
   });
 
   it('is made for a replacement too, also when that is left to a person', async () => {
@@ -228,6 +227,25 @@ describe('a resize', () => {
     await until('resize', 'Succeeded');
     expect(world.foreignWrites()).toEqual(['patch pods/resize']);
   });
+
+  it.each(['AwaitingApproval', 'Settling'])(
+    'that was stored as %s without the measure of room is finished',
+    async (phase) => {
+      await open({ ...HELD, mode: 'Approve' }, { isKilledAtLimit: false });
+      const approve = () => say(world.server, records('resize')[0] as ModelObject);
+      await until('resize', 'AwaitingApproval');
+      if (phase === 'Settling') approve();
+      await until('resize', phase);
+      world.server.update(ACTIONS, (records('resize')[0] as ModelObject).metadata, ({ spec }) => {
+        spec.action.resize = { when: 'Leaking' };
+        delete spec.cause.measures.needsRoom;
+      });
+      await world.restart();
+      if (phase !== 'Settling') approve();
+      await until('resize', 'Succeeded');
+      expect(world.foreignWrites()).toEqual(['patch pods/resize']);
+    },
+  );
 
   it('leaves a limit alone that somebody has set while it waited', async () => {
     await open({ ...HELD, mode: 'Approve' });

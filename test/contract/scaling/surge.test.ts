@@ -68,7 +68,7 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
   });
 
   it('does nothing without the option', async () => {
-    const world = await calm({}, { autoscale: { surge: undefined } });
+    const world = await calm({}, { autoscale: { surge: undefined, surgeCostLimit: undefined } });
     expect(await world.peak(15, 80)).toBeLessThanOrEqual(8);
     expect(world.status.surge).toBeUndefined();
   });
