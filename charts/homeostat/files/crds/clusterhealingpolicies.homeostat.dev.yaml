@@ -254,7 +254,7 @@ spec:
                             description: "For `patroni` and `sentinel`: lets replicas be restarted, added and removed under the verdict CannotFailOver, if all have caught up. The primary is still not stopped. Defaults to false."
                           readMetrics:
                             type: boolean
-                            description: "For `etcd`: the operator reads each member's peer metrics from `/metrics` on the client port, so no Collector is needed. Defaults to false."
+                            description: No effect. The operator always reads etcd's peer metrics.
                           serverName:
                             type: string
                             maxLength: 253
@@ -271,8 +271,6 @@ spec:
                         message: "must have exactly one of `resourceName` and `selector`: name one workload, or select several by labels"
                       - rule: "!has(self.quorum) || self.kind == 'StatefulSet' && self.apiVersion == 'apps/v1'"
                         message: "must have `kind: StatefulSet` for `quorum`"
-                      - rule: "!has(self.quorum) || !has(self.quorum.readMetrics) || self.quorum.system in ['etcd']"
-                        message: "must have `quorum.system` etcd for `quorum.readMetrics`: remove the field, which no other database has"
                       - rule: "!has(self.quorum) || !has(self.quorum.sentinelPort) || self.quorum.system in ['sentinel']"
                         message: "must have `quorum.system` sentinel for `quorum.sentinelPort`: remove the field, which no other database has"
                       - rule: "!has(self.quorum) || !has(self.quorum.allowWithoutFailover) || self.quorum.system in ['patroni', 'sentinel']"
@@ -448,7 +446,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('24h')
                                 message: must be a duration from 1s to 24h, such as 90s or 1h30m
-                            description: "Advanced: Length of one bucket of samples; all other durations of the detector are multiples of it. By default, both leaks that take minutes and leaks that take weeks are found. 5m with a horizon of 30m is treated as unset."
+                            description: "Advanced: Length of one bucket of samples; all other durations of the detector are multiples of it. Set it only for a leak that kills within about three minutes: by default, both leaks that take minutes and leaks that take weeks are found. 5m with a horizon of 30m is treated as unset."
                           minSlopeBytesPerHour:
                             type: integer
                             format: int64
@@ -625,8 +623,7 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('720h')
                                     message: must be a duration from 1s to 720h, such as 90s or 1h30m
-                                default: 30m
-                                description: Act when the container would run out of memory within this time.
+                                description: Act when the container would run out of memory within this time. By default, as late as still lets the replacement be Ready in time; 30m if `resolution` is set.
                               resolution:
                                 type: string
                                 maxLength: 32
@@ -634,26 +631,20 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('24h')
                                     message: must be a duration from 1s to 24h, such as 90s or 1h30m
-                                default: 5m
-                                description: Length of one bucket of samples; all other durations of the detector are multiples of it.
+                                description: "Length of one bucket of samples; all other durations of the detector are multiples of it. Set it only for a leak that kills within about three minutes: by default, both leaks that take minutes and leaks that take weeks are found. 5m with a horizon of 30m is treated as unset."
                               minSlopeBytesPerHour:
                                 type: integer
                                 format: int64
                                 minimum: 0
                                 maximum: 1099511627776
-                                default: 0
-                                description: Minimum growth that counts as a leak, in bytes per hour.
+                                description: Minimum growth that counts as a leak, in bytes per hour. Defaults to 0.
+                            description: Watches for containers whose memory grows towards their limit.
                             x-kubernetes-validations:
-                              - rule: "!self.horizon.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !self.resolution.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration(self.horizon) >= duration(self.resolution)"
+                              - rule: "!has(self.resolution) || !(has(self.horizon) ? self.horizon : '30m').matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !self.resolution.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration((has(self.horizon) ? self.horizon : '30m')) >= duration(self.resolution)"
                                 message: "`horizon` must be at least `resolution`, or the leak is found too late: lengthen `horizon` or shorten `resolution`"
-                            default:
-                              horizon: 30m
-                              resolution: 5m
-                              minSlopeBytesPerHour: 0
-                            description: Parameters of the detector.
                         required:
                           - type
-                        description: "Advanced: Older form of `memoryLeak`, for this detector only. Still supported."
+                        description: "Advanced: Another way to write `memoryLeak`."
                     required:
                       - name
                     x-kubernetes-validations:
@@ -716,7 +707,7 @@ spec:
                             enum:
                               - Leaking
                               - NearLimit
-                            description: "`Leaking`, the default, resizes a container that is known to leak. `NearLimit` gives room to any container whose memory nears its limit, and the restart waits until its resident memory passes the original limit."
+                            description: "Advanced: No effect. Room is always given before a restart."
                           byPercent:
                             type: integer
                             format: int32
@@ -727,8 +718,8 @@ spec:
                             type: string
                             maxLength: 16
                             pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
-                            description: Maximum memory limit, such as 2Gi. If omitted, `byPercent` is the only ceiling.
-                        description: Raises the memory limit of the container in place, once, so that it does not run out of memory before it is replaced, or to find out whether its memory levels off.
+                            description: Maximum memory limit, such as 2Gi. If omitted, `byPercent` and the free memory of the node are the ceilings.
+                        description: "Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until its resident memory passes the original limit, so a cache that levels off stays."
                       restart:
                         type: object
                         properties:
@@ -1014,10 +1005,10 @@ spec:
                             description: A raised minimum that is not renewed for this long is restored to its original value. Defaults to 5m.
                           surge:
                             type: boolean
-                            description: Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They are exempt from the cost limit, unless you set `surgeCostLimit`, and from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window once a queue has been seen, and adds no pods while a dependency is slow. Defaults to false.
+                            description: Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They have a cost limit of their own, and are exempt from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window once a queue has been seen, and adds no pods while a dependency is slow. Defaults to false.
                           surgeCostLimit:
                             type: boolean
-                            description: With `surge`, makes surges smaller, or leaves them out, to stay near 1.4 times the pod-hours of an HPA at 70 %. Defaults to false.
+                            description: With `surge`, makes surges smaller, or leaves them out, to stay near 1.4 times the pod-hours of an HPA at 70 %. Defaults to true.
                           behavior:
                             type: object
                             properties:
@@ -1149,7 +1140,7 @@ spec:
                             description: How long a member must be serving again before it gets clients. Defaults to 10s.
                           stoppedReplicas:
                             type: boolean
-                            description: Also withdraws a Patroni replica whose PostgreSQL stays down. Without a readiness probe, its pod is still Ready. Defaults to false.
+                            description: No effect. A Patroni replica whose PostgreSQL stays down is always withdrawn.
                           evictIsolated:
                             type: boolean
                             description: Also evicts an etcd member that is `Isolated` and withdrawn, which ends the connections that clients keep. At most once for each partition, and only if its pod starts etcd without a script, and its data and membership outlast the pod. Defaults to false.

@@ -1372,7 +1372,7 @@ spec:
                           enum:
                             - Leaking
                             - NearLimit
-                          description: "`Leaking`, the default, resizes a container that is known to leak. `NearLimit` gives room to any container whose memory nears its limit, and the restart waits until its resident memory passes the original limit."
+                          description: No effect. Room is always given before a restart.
                         byPercent:
                           type: integer
                           format: int32
@@ -1383,8 +1383,8 @@ spec:
                           type: string
                           maxLength: 16
                           pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
-                          description: Maximum memory limit, such as 2Gi. If omitted, `byPercent` is the only ceiling.
-                      description: Raises the memory limit of the container in place, once, so that it does not run out of memory before it is replaced, or to find out whether its memory levels off.
+                          description: Maximum memory limit, such as 2Gi. If omitted, `byPercent` and the free memory of the node are the ceilings.
+                      description: "Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until its resident memory passes the original limit, so a cache that levels off stays."
                     restart:
                       type: object
                       properties:

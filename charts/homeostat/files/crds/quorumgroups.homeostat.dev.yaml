@@ -469,7 +469,7 @@ spec:
                             description: "For `patroni` and `sentinel`: lets replicas be restarted, added and removed under the verdict CannotFailOver, if all have caught up. The primary is still not stopped. Defaults to false."
                           readMetrics:
                             type: boolean
-                            description: "For `etcd`: the operator reads each member's peer metrics from `/metrics` on the client port, so no Collector is needed. Defaults to false."
+                            description: No effect. The operator always reads etcd's peer metrics.
                           serverName:
                             type: string
                             maxLength: 253
