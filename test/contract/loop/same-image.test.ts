@@ -24,7 +24,7 @@ const otherSpec = (kind: string, image: string): Json => {
   const { labels } = OTHER;
   const template = {
     metadata: { labels },
-    spec: { containers: [{ name: 'other', image, args: ['work'] }, SIDECAR] },
+    spec: { volumes: [], containers: [{ name: 'other', image, args: ['work'] }, SIDECAR] },
   };
   if (kind === 'CronJob') return { schedule: '0 3 * * *', jobTemplate: { spec: { template } } };
   const rolling = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
@@ -32,7 +32,9 @@ const otherSpec = (kind: string, image: string): Json => {
     selector: { matchLabels: labels },
     template,
     ...(kind !== 'DaemonSet' && { replicas: 1 }),
-    ...(kind === 'Deployment' ? { strategy: rolling } : { updateStrategy: { type: rolling.type } }),
+    ...(kind === 'Deployment'
+      ? { strategy: rolling }
+      : { updateStrategy: { type: rolling.type, rollingUpdate: { maxUnavailable: 1 } } }),
   };
 };
 
