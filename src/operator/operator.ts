@@ -116,9 +116,14 @@ const logReaders = ({ transport }: ClusterAccess, config: Parts['config']) => {
   const cluster: Requester = {
     request: async (request) => (await transport.request(request)).body,
   };
+  const readPodLog = (from: LogRequest) => readLogPart(cluster, from);
   return {
-    ...(config.quoteCrashLogs && { readLog: (from: LogPlace) => readLogEnd(cluster, from) }),
-    ...(config.readPodLogs && { readPodLog: (from: LogRequest) => readLogPart(cluster, from) }),
+    // The search for a migration quotes nothing, so only RBAC decides whether it may read.
+    migrationLogs: new MigrationLogReader(clock, readPodLog),
+    logs: {
+      ...(config.quoteCrashLogs && { readLog: (from: LogPlace) => readLogEnd(cluster, from) }),
+      ...(config.readPodLogs && { readPodLog }),
+    },
   };
 };
 
@@ -160,7 +165,7 @@ const createLoop = (
   const ledger = new BudgetLedger({ cluster, clock, longLists }, (namespace) =>
     chargesIn(watches.state, namespace),
   );
-  const logs = logReaders(access, config);
+  const { logs, migrationLogs } = logReaders(access, config);
   const execution = new Executor(
     {
       cluster: withArgoHub(cluster, config.argocdDestinations),
@@ -182,7 +187,8 @@ const createLoop = (
       longLists,
       ...loopLookups(() => loop),
       changes: watches.state.changes,
-      migrationLogs: logs.readPodLog && new MigrationLogReader(clock, logs.readPodLog),
+      migrationLogs,
+      readsPodLogs: config.readPodLogs,
       withholds: withholdsIn(watches.state),
       // Loaded only when needed: it brings all detectors into this thread.
       loadChoices: async () => (await import('../control/registered.ts')).registered,

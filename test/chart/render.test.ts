@@ -86,7 +86,8 @@ describe('the chart', () => {
   });
 
   it.each([
-    ['offerFixes=true,readPodLogs=null', [false, false, false]],
+    ['readPodLogs=null', [false, false, false]],
+    ['offerFixes=true,readPodLogs=null', [true, false, false]],
     ['quoteCrashLogs=true', [true, true, false]],
     ['readPodLogs=true', [true, false, true]],
   ])('with %s reads logs: %s', async (value, expected) => {

@@ -12,6 +12,7 @@ import type { Analysis, Binding } from '../../src/base/domain/messages/analysis.
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';
+import { MigrationLogReader } from '../../src/control/healing/diagnose/release/migration-logs.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
 import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
@@ -106,7 +107,15 @@ export class Crowd {
         ledger,
         state: watchedState(this.server),
         execution: new Executor(
-          { cluster, analysis, clock, leadership, metrics, ledger },
+          {
+            cluster,
+            analysis,
+            clock,
+            leadership,
+            metrics,
+            ledger,
+            migrationLogs: new MigrationLogReader(clock, async () => ''),
+          },
           {
             operatorNamespace: 'homeostat-system',
             operatorMaxMode: 'Auto',

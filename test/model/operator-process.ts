@@ -2,6 +2,7 @@
 
 import type { ClusterPort, Leadership } from '../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
+import { MigrationLogReader } from '../../src/control/healing/diagnose/release/migration-logs.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
 import type {
   ExecutionPorts,
@@ -78,6 +79,7 @@ export class OperatorProcess {
         leadership: options.leadership?.(this.leadership) ?? this.leadership,
         metrics: shop.metrics,
         ledger: new BudgetLedger({ cluster, clock: shop.clock }),
+        migrationLogs: new MigrationLogReader(shop.clock, async () => ''),
         ...options.ports,
       },
       { operatorNamespace: 'homeostat-system', operatorMaxMode: 'Auto', writeDeadlineMs: 3_000 },

@@ -69,6 +69,8 @@ export interface Surroundings {
   readonly platformKinds?: readonly string[];
   readonly readLog?: HealingPorts['readLog'];
   readonly readPodLog?: HealingPorts['readPodLog'];
+  /** What `rbac.rollback` lets it read without `readPodLogs`. If both are missing, no log can be read. */
+  readonly readMigrationLog?: HealingPorts['readPodLog'];
   readonly singleProcessOomKill?: boolean;
 }
 
@@ -158,7 +160,8 @@ export class Operator {
           ),
         ...loopLookups(() => this.#loop),
         changes: state.changes,
-        migrationLogs: around.readPodLog && new MigrationLogReader(parts.clock, around.readPodLog),
+        migrationLogs: new MigrationLogReader(clock, around.readPodLog ?? around.readMigrationLog),
+        readsPodLogs: around.readPodLog !== undefined,
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
       },
       {

@@ -266,6 +266,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
       isTelemetryAuthenticated: authenticates(episode),
     },
     readPodLog: logging.read,
+    readMigrationLog: async () => '',
     storesPlots: options.tape !== undefined,
     complain: (message: string) =>
       recorder.complaints.set(message, recorder.complaints.get(message) ?? world.nowS),

@@ -1,6 +1,10 @@
 # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
 # The rollback action.
 - apiGroups: [""]
+  resources: [pods/log]
+  verbs: [get]
+# The rollback action.
+- apiGroups: [""]
   resources: [serviceaccounts]
   verbs: [get]
 # The rollback action.

@@ -62,7 +62,7 @@ const readTail = async (
 export const readLogEnd = async (cluster: Requester, from: LogPlace): Promise<readonly string[]> =>
   maskedLines((await readTail(cluster, from, { lines: 200, bytes: 1_048_576 })).log ?? '');
 
-/** Reads a part of a log with the node's timestamps. It is not masked. @throws also if the log is gone */
+/** Reads a part of a log with the node's timestamps. It is not masked. @throws also if the log is gone, with `code` 410 */
 export const readLogPart = async (cluster: Requester, from: LogRequest): Promise<string> => {
   const query = { timestamps: 'true' };
   const readSince = (sinceMs: number) =>
@@ -75,6 +75,9 @@ export const readLogPart = async (cluster: Requester, from: LogRequest): Promise
     from.sinceMs === undefined
       ? await readTail(cluster, from, LOG_PART, query)
       : { log: await readSince(from.sinceMs), isShortened: false };
-  if (log === null) throw new Error(`the node no longer has the log of pod ${from.pod}`);
+  if (log === null)
+    throw Object.assign(new Error(`the node no longer has the log of pod ${from.pod}`), {
+      code: 410,
+    });
   return isShortened ? EARLIER_LINES + log : log;
 };

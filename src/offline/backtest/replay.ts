@@ -11,7 +11,7 @@ import { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { Incident } from '../../api/incident.ts';
 import { asksFirst } from '../../api/step-mode.ts';
-import { isReplacement } from '../../base/domain/actions/action-traits.ts';
+import { isReplacement, isUndo } from '../../base/domain/actions/action-traits.ts';
 import type { Plan } from '../../base/domain/actions/healing.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
@@ -19,6 +19,7 @@ import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';
 import { actions as remedies } from '../../control/healing/actions/index.ts';
 import type { Action } from '../../control/healing/execute/action.ts';
+import { MigrationLogReader } from '../../control/healing/diagnose/release/migration-logs.ts';
 import { Executor } from '../../control/healing/execute/executor.ts';
 import type { Submission } from '../../control/healing/execute/executor-ports.ts';
 import { refusalKey } from '../../control/healing/plan/refusals.ts';
@@ -82,6 +83,9 @@ const asIn = (policy: HealingPolicy | undefined, plan: Plan): Plan => ({
   needsApproval: policy !== undefined && asksFirst(policy, plan.step),
 });
 
+const NO_LOGS =
+  'The logs of pods are not recorded, so they are taken to show no migration. In a cluster, a rollback asks if they show one or cannot be read';
+
 const ignore = (): void => undefined;
 
 export class Replay {
@@ -144,6 +148,8 @@ export class Replay {
         evaluate: (action, input) => this.#decide(action, input),
         group: (uid) => this.#loop.group(uid),
         changes: state.changes,
+        // `NO_LOGS` says so.
+        migrationLogs: new MigrationLogReader(clock, async () => ''),
         platformCause: (uid) => this.#loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
         evidenceOf: (trigger) => this.#loop.evidenceOf(trigger),
@@ -209,7 +215,10 @@ export class Replay {
       incidents,
       actions,
       blocked,
-      notes: this.#sight.notes(this.#hasPolicies, isFromPrometheus),
+      notes: [
+        ...this.#sight.notes(this.#hasPolicies, isFromPrometheus),
+        ...(actions.some(({ action }) => isUndo(action)) ? [NO_LOGS] : []),
+      ],
     };
   }
 

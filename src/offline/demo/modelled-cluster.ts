@@ -8,6 +8,7 @@ import type { Log } from '../../base/instrumentation/log.ts';
 import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';
 import { actions } from '../../control/healing/actions/index.ts';
+import { MigrationLogReader } from '../../control/healing/diagnose/release/migration-logs.ts';
 import { Executor } from '../../control/healing/execute/executor.ts';
 import { createDatabases } from '../../control/quorum/adapters/databases.ts';
 import { Ingest } from '../../ingestion/otlp/ingest.ts';
@@ -98,6 +99,8 @@ export class ModelledCluster {
         ...parts,
         approvalsChanged: (_, signal) => clock.sleep(MAX_STEP_MS, signal),
         changes: state.changes,
+        // The shop's pods log nothing.
+        migrationLogs: new MigrationLogReader(clock, async () => ''),
         ...loopLookups(() => this.#loop),
       },
       OPTIONS,

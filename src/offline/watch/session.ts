@@ -153,6 +153,7 @@ export class Session {
         ...(readsLogs && {
           migrationLogs: new MigrationLogReader(clock, (from) => readLogPart(logs, from)),
         }),
+        readsPodLogs: readsLogs,
         readOnly: { missingPermission: NO_PERMISSION, onSimulated },
       },
       OPTIONS,

@@ -98,6 +98,7 @@ export class OutageStage {
       complain: (message: string) => this.complaints.push(message),
       onOutput: (...output: unknown[]) => this.outputs.push(output),
       storesPlots: false,
+      readMigrationLog: async () => '',
       platformKinds: ['certificates.cert-manager.io'],
     };
     this.#operator = new Operator(around, ++this.#serial);

@@ -227,7 +227,13 @@ export class RevertStage {
     };
     const around = { cluster: this.cluster, port: { send }, scrapes: null, storesPlots: false };
     return new Operator(
-      this.connect({ ...around, notifier, complain, ...this.surroundings }),
+      this.connect({
+        ...around,
+        notifier,
+        complain,
+        readMigrationLog: async () => '',
+        ...this.surroundings,
+      }),
       ++this.#epoch,
       this.#checkpoint,
     );

@@ -139,6 +139,7 @@ export const schedulerArguments = (input: ControllerInput): readonly string[] =>
 export interface KwokInput {
   readonly kubeconfig: string;
   readonly stagesFile: string;
+  readonly logsFile: string;
   readonly port: number;
 }
 
@@ -146,10 +147,14 @@ export interface KwokInput {
 export const kwokArguments = (input: KwokInput): readonly string[] => [
   `--kubeconfig=${input.kubeconfig}`,
   `--config=${input.stagesFile}`,
+  `--config=${input.logsFile}`,
   '--manage-all-nodes=false',
   `--manage-nodes-with-annotation-selector=${kwokAnnotation}=${kwokAnnotationValue}`,
   '--node-lease-duration-seconds=40',
   `--server-address=127.0.0.1:${input.port}`,
+  // Where the API server asks for the logs of pods.
+  '--node-ip=127.0.0.1',
+  `--node-port=${input.port}`,
 ];
 
 /** Marks a node that kwok simulates. */

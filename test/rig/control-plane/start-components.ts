@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // How each component is started and when it counts as ready. Ports are chosen at the first start
 // and kept for every later one; when another process was quicker, others are tried.
+import { writeFile } from 'node:fs/promises';
 import { request as requestHttp } from 'node:http';
 import { join } from 'node:path';
 import type { BinaryPaths } from '../toolchain/ensure-binaries.ts';
@@ -203,6 +204,19 @@ export const startScheduler = async (site: Site, serverInside: string): Promise<
   });
 };
 
+/** Writes the configuration that gives every simulated container an empty log, and returns its path. */
+const writeKwokLogs = async ({ dir }: Site): Promise<string> => {
+  const [log, config] = [join(dir, 'kwok-pods.log'), join(dir, 'kwok-logs.yaml')];
+  const clusterLogs = {
+    apiVersion: 'kwok.x-k8s.io/v1alpha1',
+    kind: 'ClusterLogs',
+    metadata: { name: 'empty' },
+    spec: { logs: [{ logsFile: log, previousLogsFile: log }] },
+  };
+  await Promise.all([writeFile(log, ''), writeFile(config, JSON.stringify(clusterLogs))]);
+  return config;
+};
+
 /** Starts kwok with the given stages. */
 export const startKwok = async (
   site: Site,
@@ -211,11 +225,12 @@ export const startKwok = async (
 ): Promise<Component> => {
   const { admin } = site.certificates;
   const kubeconfig = await insideKubeconfig(site, serverInside, 'kwok', admin);
+  const logsFile = await writeKwokLogs(site);
   return launch(site, 'kwok', async () => {
     const port = await freePort();
     const local = await site.reach(port);
     return {
-      args: kwokArguments({ kubeconfig, stagesFile, port }),
+      args: kwokArguments({ kubeconfig, stagesFile, logsFile, port }),
       isReady: async () => (await postHttp(local, '/healthz', '')).startsWith('200'),
     };
   });

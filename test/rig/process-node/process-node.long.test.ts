@@ -13,6 +13,7 @@ const program = (source: string) => ({ command: process.execPath, args: ['-e', s
 
 const SERVER = `
 const server = require('node:http').createServer((_, response) => response.end(process.env.GREETING));
+console.log('starting');
 server.listen(8080, process.env.POD_IP);
 process.on('SIGTERM', () => { console.log('asked to stop'); process.exit(0); });`;
 const RELAY = `require('node:http').createServer(async (_, response) =>
@@ -94,6 +95,10 @@ describe('startProcessNode', () => {
       const { status } = await read(name);
       expect(await (await fetch(`http://${status.podIP}:8080/`)).text()).toBe(`hello from ${name}`);
     }
+  });
+
+  it('serves the log of a container', async () => {
+    expect((await cluster.kubectl(['logs', 'one', '--limit-bytes=5'])).stdout).toBe('start');
   });
 
   it('passes connections to a Service to the pods that it selects, and lets pods find it by name', async () => {

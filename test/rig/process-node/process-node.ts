@@ -12,6 +12,7 @@ import {
   registerMetricsApi,
 } from '../control-plane/metrics-api.ts';
 import { ContainerProcess, type Program } from './container-process.ts';
+import { type LogServer, startLogServer } from './log-server.ts';
 import { type ConfigMap, environmentOf, type Pod } from './pod-spec.ts';
 import { type ConditionTimes, podStatus, type RunningContainer } from './pod-status.ts';
 import { type Service, ServiceProxy } from './service-proxy.ts';
@@ -75,6 +76,7 @@ class NodeAgent implements ProcessNode {
   readonly #pods = new Map<string, RunningPod>();
   readonly #folder: string;
   #metrics: MetricsApi | null = null;
+  #logs: LogServer | null = null;
   /** A network of its own, drawn by lot: nodes of other runs have pods with the same ports. */
   readonly #network = `127.${randomInt(64, 255)}.${randomInt(256)}`;
   #nextIp = 0;
@@ -112,6 +114,7 @@ class NodeAgent implements ProcessNode {
     });
     if (created.status !== 201)
       throw new Error(`node ${this.name}: ${JSON.stringify(created.body)}`);
+    this.#logs = await startLogServer(this.#controlPlane.pki, this.name, this.logFile.bind(this));
     await this.#heartbeat();
     this.#metrics = await registerMetricsApi(this.#controlPlane, () => this.#podMetrics());
     this.#loop = this.#run();
@@ -131,6 +134,7 @@ class NodeAgent implements ProcessNode {
     this.#isStopped = true;
     await this.#loop;
     this.#proxy?.stop();
+    this.#logs?.stop();
     await Promise.all(
       [...this.#pods.values()].flatMap(({ containers }) =>
         containers.map(({ process }) => process.stop(1000)),
@@ -175,6 +179,7 @@ class NodeAgent implements ProcessNode {
           allocatable: capacity,
           conditions: [{ ...ready, lastHeartbeatTime: rfc3339(), lastTransitionTime: rfc3339() }],
           addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
+          daemonEndpoints: { kubeletEndpoint: { Port: this.#logs?.port } },
         },
       },
       { contentType: 'application/strategic-merge-patch+json' },

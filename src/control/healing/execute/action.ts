@@ -142,7 +142,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly dependencies?: Readonly<Record<string, unknown>>;
   /** The Jobs that {@link Action.jobs} selects. */
   readonly jobs?: readonly JobFacts[];
-  /** What the logs since {@link Action.migrationLogsSince} show; missing: logs are not read. */
+  /** What the logs since {@link Action.migrationLogsSince} show; missing if the action needs none. */
   readonly migrationLogs?: MigrationLogs;
   /** The last successful read of each ConfigMap of the workload's pods. */
   readonly configMapReads?:

@@ -79,8 +79,10 @@ export interface ExecutionPorts {
   >;
   /** Without it, a Job that was deleted is forgotten. */
   readonly jobs?: JobReader;
-  /** Absent without `readPodLogs`. */
-  readonly migrationLogs?: MigrationLogReader | undefined;
+  /** Without it, every log counts as unreadable, so a rollback of pods that have run asks. */
+  readonly migrationLogs?: MigrationLogReader;
+  /** The chart value `readPodLogs`: the clues include the errors in logs. */
+  readonly readsPodLogs?: boolean;
   /** Without it, no workload is treated as a quorum group. */
   readonly group?: GroupLookup;
   /** What an Incident has recorded about its release in Git. Without it, reconciliation is never suspended. */

@@ -27,6 +27,7 @@ import { exitsAtStart } from '../../diagnose/release/slow-start.ts';
 import { STARTUP_GRACE, whyMistimedSince } from '../../diagnose/release/timing.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
+import { takesBackImage, unreadLogWarning } from '../../execute/shared/deploy/migration.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { isDeleted, type ObjectEdit } from './edits.ts';
 import { isFromGit } from './git.ts';
@@ -176,7 +177,7 @@ const whyIntended = (facts: RevertInput, isSeenByKubernetes: boolean): string | 
 };
 
 export const whyNotAlone = (facts: RevertInput): Clauses => {
-  const { revert, release, evidence, workload, configMapReads, migrationLogs } = facts;
+  const { revert, release, evidence, workload, configMapReads } = facts;
   // "Named": Kubernetes reports a reason to which exactly this change leads, such as a missing ConfigMap key.
   const isNamedByKubernetes = revert?.isNamedByKubernetes === true;
   // "Seen" is weaker: the fault shows in the objects' status, so it does not rest on request metrics.
@@ -209,11 +210,7 @@ export const whyNotAlone = (facts: RevertInput): Clauses => {
       'ChangeRepeated',
       earlierUndo && `HealingAction ${earlierUndo.name} has undone a change before`,
     ),
-    because(
-      'Migration',
-      migrationLogs?.unread &&
-        `the log of pod ${migrationLogs.unread} could not be read, and may show a migration`,
-    ),
+    because('Migration', takesBackImage(undoOf(facts)) && unreadLogWarning(facts)),
     because('GitConsent', isFromGit(facts) && 'the change comes from Git'),
     because('ArgoRollout', workload.argo && 'the Rollout would be promoted without its steps'),
     because(

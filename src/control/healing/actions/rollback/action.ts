@@ -205,6 +205,8 @@ export const rollback: Action<'rollback', RollbackParams> = {
       verbs: ['patch'] as const,
     })),
     { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['get'] },
+    // To search the logs of the new pods for a migration. Nothing is quoted from them.
+    { apiGroups: [''], resources: ['pods/log'], verbs: ['get'] },
   ],
   reads,
   dependencies: (facts) => ({

@@ -11,7 +11,7 @@ import { hasNotRun, verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { hookWarning } from '../../execute/shared/deploy/hooks.ts';
-import { loggedMigrationWarning } from '../../execute/shared/deploy/migration.ts';
+import { loggedMigrationWarning, unreadLogWarning } from '../../execute/shared/deploy/migration.ts';
 import { sensitiveSettings } from '../../execute/shared/deploy/sensitive-settings.ts';
 import {
   changedInTemplates,
@@ -51,7 +51,7 @@ export const risksOfGoingBack = (facts: Facts): Clauses => {
   const hasRun = !hasNotRun(verdictOn(facts));
   return [
     ...sensitiveSettings(hasRun ? changed : changed.filter((each) => !isAttachment(each))),
-    because('Migration', loggedMigrationWarning(facts)),
+    because('Migration', loggedMigrationWarning(facts) ?? unreadLogWarning(facts)),
   ];
 };
 

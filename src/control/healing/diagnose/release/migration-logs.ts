@@ -2,6 +2,9 @@
 /**
  * Searches the start of the new pods' logs for a database migration, after which a rollback would run the previous code
  * on the new schema. A node keeps the logs of only two runs of a container, so a match is remembered.
+ *
+ * The permission to roll back includes this search, also without `readPodLogs`. So no text of a log, and no error of a
+ * read, may leave this file.
  */
 
 import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
@@ -29,11 +32,13 @@ const MAX_CACHED_READS = 1_024;
 const REREAD_MS = 10_000;
 /** Pods have their times in whole seconds. */
 const CLOCK_SLACK_MS = 2_000;
+/** The status codes for a run that has not begun, a pod that is gone, and a log that the node has removed. */
+const NO_SUCH_LOG: readonly unknown[] = [400, 404, 410];
 
 export interface MigrationLogs {
   /** The name of a pod that has logged a migration. */
   readonly migratedBy?: string;
-  /** The name of a running pod whose log could not be read. */
+  /** The name of a pod that may have run, and whose log could not be read. */
   readonly unread?: string;
   /** A pod has logged that the database rejects its statements. */
   readonly hasBadStatements?: true;
@@ -48,8 +53,8 @@ interface Subject {
 /** One run of a container, whose log is searched. */
 interface Run {
   readonly request: LogRequest;
-  /** Only a running container must have a log. That of any other run may be gone, or not exist yet. */
-  readonly isRunning: boolean;
+  /** Only the last run of a container must have a log. An earlier one may be gone, and an init container may not have run. */
+  readonly mustExist: boolean;
 }
 
 /**
@@ -72,15 +77,16 @@ const runsOf = (
   });
   const runs: Run[] = [];
   for (const { name, startedAtMs, lastTermination, restartCount } of pod.containers) {
-    const isRunning = startedAtMs !== null;
-    if (isRunning || lastTermination || isTask) runs.push({ request: requestFor(name), isRunning });
+    if (startedAtMs !== null || lastTermination || isTask)
+      runs.push({ request: requestFor(name), mustExist: true });
     if (restartCount > 0)
-      runs.push({ request: requestFor(name, { previous: true }), isRunning: false });
+      runs.push({ request: requestFor(name, { previous: true }), mustExist: false });
   }
   for (const name of initContainers) {
     // `pod.containers` includes sidecars and failing init containers, so those have their runs already.
     const isListed = pod.containers.some((container) => container.name === name);
-    if (!isListed) runs.push({ request: requestFor(name), isRunning: false });
+    if (!isListed && pod.nodeName !== null)
+      runs.push({ request: requestFor(name), mustExist: false });
   }
   return runs;
 };
@@ -108,14 +114,18 @@ export class MigrationLogReader {
   /** What the log of a Job has shown, by its namespace, name and time of creation. */
   readonly #results = new FairMap<MigrationResult>(MAX_WORKLOADS);
 
-  constructor(clock: Clock, readLog: (from: LogRequest) => Promise<string>) {
+  /** @param readLog if omitted, no log can be read */
+  constructor(
+    clock: Clock,
+    readLog: (from: LogRequest) => Promise<string> = () => Promise.reject(new Error('no logs')),
+  ) {
     this.#readLog = readLog;
     this.#reads = new ReadCache(clock, MAX_CACHED_READS);
   }
 
   /**
-   * Searches the logs of the deploy's pods, and remembers a pod that has migrated. An empty result means that no log
-   * shows a migration. Never rejects.
+   * Searches the logs of the deploy's pods, and remembers a pod that has migrated. An empty result means that the
+   * logs show no migration, or that no container has run. Never rejects.
    * @param sinceMs when the deploy began
    */
   async read(subject: Subject, sinceMs: UnixMs): Promise<MigrationLogs> {
@@ -132,7 +142,10 @@ export class MigrationLogReader {
       this.#migrations.set(namespace, uid, { pod: pod.name, createdMs: pod.createdAtMs });
       return { migratedBy: pod.name };
     }
-    const unread = runs.find(({ isRunning }, index) => isRunning && results[index] === 'unread');
+    const unread = runs.find(
+      ({ mustExist }, index) =>
+        results[index] === 'unread' || (mustExist && results[index] === 'absent'),
+    );
     return {
       ...(unread && { unread: unread.request.pod }),
       ...(results.includes('badStatements') && { hasBadStatements: true }),
@@ -170,14 +183,16 @@ export class MigrationLogReader {
     return this.#results.get(key);
   }
 
-  #search(request: LogRequest): Promise<'migration' | 'badStatements' | 'none' | 'unread'> {
+  #search(
+    request: LogRequest,
+  ): Promise<'migration' | 'badStatements' | 'none' | 'absent' | 'unread'> {
     return this.#reads.throttle(JSON.stringify(request), REREAD_MS, () =>
       this.#readLog(request).then(
         (log) => {
           if (showsMigration(log)) return 'migration';
           return showsBadStatements(log) ? 'badStatements' : 'none';
         },
-        () => 'unread',
+        (error) => (NO_SUCH_LOG.includes(at(error, 'code')) ? 'absent' : 'unread'),
       ),
     );
   }

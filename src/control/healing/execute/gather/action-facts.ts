@@ -21,6 +21,7 @@ import {
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { allowedAtMs } from '../../../safety/leak-exceptions.ts';
 import { JobReader } from '../../diagnose/release/jobs.ts';
+import { MigrationLogReader } from '../../diagnose/release/migration-logs.ts';
 import type { Action, ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 import { attemptFor, recordKeyOf, recordName } from '../protocol/record.ts';
@@ -128,13 +129,14 @@ const withJobs = async (
 };
 
 const withMigrationLogs = async (
-  { migrationLogs: reader }: ExecutionPorts,
+  ports: ExecutionPorts,
   action: Action,
   input: Fact<ActionFacts>,
 ): Promise<Fact<ActionFacts>> => {
-  if (input.kind === 'unknown' || reader === undefined) return input;
+  if (input.kind === 'unknown') return input;
   const sinceMs = action.migrationLogsSince?.(input.value) ?? null;
   if (sinceMs === null) return input;
+  const reader = ports.migrationLogs ?? new MigrationLogReader(ports.clock);
   const migrationLogs = await reader.read(input.value, sinceMs);
   return { ...input, value: { ...input.value, migrationLogs } };
 };

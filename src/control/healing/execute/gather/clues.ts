@@ -19,7 +19,7 @@ export const gatherClues = async (
   ports: ExecutionPorts,
   { plan, action }: GatherRequest,
 ): Promise<Pick<ActionFacts, 'signOfBuffer' | 'loggedErrors'>> => {
-  const { cluesOf, knownCluesOf, clock, migrationLogs } = ports;
+  const { cluesOf, knownCluesOf, clock, readsPodLogs } = ports;
   if (cluesOf === undefined) return {};
   const onsetMs = beganAtMs(plan.diagnosis.evidence);
   let steps = 0;
@@ -31,9 +31,8 @@ export const gatherClues = async (
 
   const signOfBuffer = await gatherSignOfBuffer(ports, plan, ownCluesOf);
   const mayStartPods = action?.replaces !== undefined || restoresTemplate(plan.step.action);
-  // That reader exists only with `readPodLogs`, without which the wait would bring no errors.
-  const mayReadLogs = migrationLogs !== undefined;
-  if (!mayStartPods || !mayReadLogs) return { signOfBuffer };
+  // Without `readPodLogs`, the wait would bring no errors.
+  if (!mayStartPods || !readsPodLogs) return { signOfBuffer };
   const { workload } = plan.target;
   // A leak and a rule need no diagnosis, so nothing may have read the logs yet.
   const lacksDiagnosis = plan.rule !== undefined || isLeakPlan(plan);

@@ -68,7 +68,27 @@ it('remembers a migration when its pod is gone, but not for the next deploy', as
   expect(await reader.read(gone, NOW)).toEqual({});
 });
 
-it('names a pod whose log cannot be read', async () => {
-  const reader = new MigrationLogReader(new VirtualClock(NOW), () => Promise.reject(new Error()));
-  expect(await reader.read(subject, DEPLOYED_MS)).toEqual({ unread: 'new' });
+const CRASHED = { name: 'app', startedAtMs: null, restartCount: 2, lastTermination: {} };
+const WAITING = { name: 'app', startedAtMs: null, restartCount: 0, lastTermination: null };
+const isAny = () => true;
+const isPrevious = ({ previous }: LogRequest) => previous;
+const isInit = ({ container }: LogRequest) => container === 'setup';
+
+it.each<[string, Json, (request: LogRequest) => boolean, number, boolean]>([
+  ['a running pod, without permission', {}, isAny, 403, true],
+  ['a crashed pod, without permission', { containers: [CRASHED] }, isAny, 403, true],
+  ['a crashed pod, whose logs are gone', { containers: [CRASHED] }, isAny, 410, true],
+  ['a previous run, on a node that does not respond', {}, isPrevious, 0, true],
+  ['a previous run, whose log is gone', {}, isPrevious, 410, false],
+  ['an init container that may have run', { containers: [WAITING] }, isInit, 500, true],
+  ['an init container that has not started', { containers: [WAITING] }, isAny, 400, false],
+  ['a pod without a node', { containers: [WAITING], nodeName: null }, isAny, 403, false],
+])('judges the failed read of %s', async (_, pod, fails, code, isUnread) => {
+  const reader = new MigrationLogReader(new VirtualClock(NOW), async (request) =>
+    fails(request) ? Promise.reject(Object.assign(new Error(), { code })) : '',
+  );
+  const peers = [{ ...podOf('new', DEPLOYED_MS), ...pod }];
+  expect(await reader.read({ ...subject, peers }, DEPLOYED_MS)).toEqual(
+    isUnread ? { unread: 'new' } : {},
+  );
 });

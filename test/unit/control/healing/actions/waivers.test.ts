@@ -124,7 +124,6 @@ const CASES: readonly { action: Json; own: string; facts: () => Json; risks: rea
       ['SettingInUse', ({ facts }) => (facts.release.requests = 'SomeSucceeded')],
       ['SettingInUse', ({ facts }) => delete facts.release.requests],
       ['Migration', ({ facts }) => (facts.migrationLogs = { migratedBy: 'web-1' })],
-      ['Migration', ({ facts }) => (facts.migrationLogs = { unread: 'web-1' })],
       editing('StoreAddress', edit('ConfigMap', ['data', 'DB_HOST'], 'a', 'b')),
       ['UntrustedSignal', ({ facts }) => (facts.isPrometheusTrusted = false)],
       ['UnreadConfigMap', ({ facts }) => (facts.configMapReads[0].readMs = null)],

@@ -29,6 +29,8 @@ const imagesOf = ({ raw, from, to }: Undo) => {
   return { newImages, oldImages, release: releases[0] };
 };
 
+export const takesBackImage = (undo: Undo): boolean => imagesOf(undo).newImages.length > 0;
+
 const jobsOfOneDeploy = (undo: Undo): readonly SeenJob[] => {
   const { deploy, fromMs } = undo;
   const images = imagesOf(undo);
@@ -86,3 +88,7 @@ export const migrationOf = (undo: Undo): string | undefined =>
 export const loggedMigrationWarning = ({ migrationLogs }: ActionFacts): string | undefined =>
   migrationLogs?.migratedBy &&
   `the log of pod ${migrationLogs.migratedBy} shows a migration: check that the previous version still works with the data`;
+
+export const unreadLogWarning = ({ migrationLogs }: ActionFacts): string | undefined =>
+  migrationLogs?.unread &&
+  `the log of pod ${migrationLogs.unread} could not be read, and may show a migration: check it. The chart value \`rbac.rollback\` lets Homeostat read it`;
