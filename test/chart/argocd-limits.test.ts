@@ -10,6 +10,7 @@ import { APPLICATION_SETS, restoredByParent } from '../../src/control/gitops/par
 import { noteFor, placeOf, suspendPatch } from '../../src/control/gitops/suspension.ts';
 import { readApplicationHolds } from '../../src/control/healing/suspension/holds.ts';
 import { resume } from '../../src/control/healing/suspension/resume.ts';
+import { seeToSuspensions } from '../../src/operator/uninstall/suspensions.ts';
 import { at } from '../../src/kubernetes/objects/raw-json.ts';
 import { refuse } from '../../src/offline/simulate/answers.ts';
 import { readConfig } from '../../src/operator/config.ts';
@@ -17,7 +18,12 @@ import { HubConnection } from '../../src/operator/hub-connection.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { applicationPath } from '../rig/gitops/argo-cd.ts';
-import { applyObjects, kubectlOrThrow, namespaceNamed } from '../rig/gitops/controller.ts';
+import {
+  applyObjects,
+  kubectlOrThrow,
+  namespaceNamed,
+  runCommandsOf,
+} from '../rig/gitops/controller.ts';
 import { silentLog } from '../rig/silent-log.ts';
 import { NAMESPACE, template } from './helm.ts';
 import { operatorPort } from './restart-requests.ts';
@@ -167,6 +173,21 @@ it('resumes after a parent has erased the annotation, and tells a parent from a 
     await suspend();
     expect(restoredByParent(suspension, await edit(ON, as)) !== null).toBe(as === AS_PARENT);
   }
+});
+
+it('lets an uninstall leave a note, whose command resumes and cleans up', async () => {
+  const application = await create('shop-3', ON.spec);
+  await patch('shop-3', suspendPatch(application, 'a', noteFor(application, 'shop', [])!), false);
+  const scope = { argocdSuspendable: ['argocd/shop-3'] };
+  const [note = ''] = (await seeToSuspensions({ cluster: port, clock }, scope)).unfinished;
+  const read = async () => (await cluster.request('GET', applicationPath('shop-3'))).body;
+  expect(at(await read(), 'metadata', 'annotations', 'homeostat.dev/still-suspended')).toBe(note);
+  expect(at(await read(), 'spec', 'syncPolicy', 'automated')).toBeUndefined();
+  await runCommandsOf(cluster, note);
+  expect([at(await read(), 'metadata', 'annotations'), at(await read(), 'spec')]).toEqual([
+    undefined,
+    ON.spec,
+  ]);
 });
 
 it('reads only Applications for this cluster from a hub, also after a forbidden one', async () => {

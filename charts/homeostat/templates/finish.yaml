@@ -2,7 +2,7 @@
 {{- /*
   Before anything is removed: a pod that the operator has taken out of its ReplicaSet is evicted when its
   replacement is Ready, else given back; so is every floor on an autoscaler. Fences are removed.
-  Argo CD and Flux are resumed.
+  Argo CD and Flux stay suspended, with a note, while Git may still have a bad release.
   The Job has the operator's own rights, and one more for as long as it
   runs: to remove the Deployment, so that nothing new begins. It succeeds whatever it finds.
 */ -}}

@@ -3,6 +3,7 @@
   Lets a rollback suspend the listed Argo CD Applications. RBAC can only allow patching them whole, which would let the
   operator deploy anything. The admission policy leaves it two changes: to remove `automated` while it adds its own
   annotation, and to restore `automated` while it removes the last of them, which a parent may have erased already.
+  An uninstall may also leave its note.
   RBAC has no patterns either, so the policy checks those.
 */ -}}
 {{- if .Values.gitops.argocd.suspendable }}
@@ -101,7 +102,7 @@ spec:
       expression: >-
         variables.topChanged.filter(k, !(k in ['metadata', 'spec']))
         + variables.metaChanged.filter(k, !(k in ['annotations', 'generation', 'managedFields'])).map(k, 'metadata.' + k)
-        + variables.notesChanged.filter(k, !k.startsWith('suspended.homeostat.dev/')).map(k, 'annotation ' + k)
+        + variables.notesChanged.filter(k, !k.startsWith('suspended.homeostat.dev/') && k != 'homeostat.dev/still-suspended').map(k, 'annotation ' + k)
         + variables.specChanged.filter(k, k != 'syncPolicy').map(k, 'spec.' + k)
         + variables.syncChanged.filter(k, k != 'automated' || !variables.isSwitched).map(k, 'spec.syncPolicy.' + k)
   validations:

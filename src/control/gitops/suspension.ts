@@ -12,7 +12,11 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { GitDeploy } from '../../api/incident-source.ts';
 import type { Suspension } from '../../api/suspension.ts';
-import { SUSPENDED_BY, SUSPENDED_PREFIX } from '../../base/domain/cluster/marks.ts';
+import {
+  STILL_SUSPENDED,
+  SUSPENDED_BY,
+  SUSPENDED_PREFIX,
+} from '../../base/domain/cluster/marks.ts';
 import { collectionOf, workloadKind } from '../../base/domain/cluster/workload-kinds.ts';
 import type { ObjectName } from '../../base/domain/diagnosis/change.ts';
 import { hashName } from '../../base/domain/runtime/hash-name.ts';
@@ -203,15 +207,19 @@ export const isShared = (hold: Hold, raw: unknown): boolean =>
   (hold.isJoined === true ||
     holdsOn(hold.object.kind, raw).some(({ action }) => action.name !== hold.action.name));
 
-const removal = (hold: Hold, restores: boolean): { metadata: object; spec?: object } => {
+const removal = (hold: Hold, raw: unknown): { metadata: object; spec?: object } => {
   const { object, action, label = '', previous } = hold;
+  const restores = isInEffect(hold, raw) && !isShared(hold, raw);
+  // An earlier installation may have left this note.
+  const dropsNote = !isShared(hold, raw) && at(raw, 'metadata', 'annotations', STILL_SUSPENDED);
+  const note = dropsNote ? { [STILL_SUSPENDED]: null } : undefined;
   if (object.kind !== 'Application') {
     const labels = { [SUSPENDED_BY]: null, ...(restores && { [label]: previous ?? null }) };
-    return { metadata: { labels } };
+    return { metadata: { labels, ...(note && { annotations: note }) } };
   }
   const automated = at(parseJson(previous), 'automated');
   return {
-    metadata: { annotations: { [SUSPENDED_PREFIX + action.name]: null } },
+    metadata: { annotations: { [SUSPENDED_PREFIX + action.name]: null, ...note } },
     ...(restores && automated !== undefined && { spec: { syncPolicy: { automated } } }),
   };
 };
@@ -219,7 +227,7 @@ const removal = (hold: Hold, restores: boolean): { metadata: object; spec?: obje
 /** The merge patch that ends a hold on exactly this version of the object; `null` if nothing of it is left. */
 export const resumePatch = (hold: Hold, raw: unknown): object | null => {
   if (!isMarked(hold, raw) && !isInEffect(hold, raw)) return null;
-  const patch = removal(hold, isInEffect(hold, raw) && !isShared(hold, raw));
+  const patch = removal(hold, raw);
   const resourceVersion = textAt(raw, 'metadata', 'resourceVersion');
   return { ...patch, metadata: { ...patch.metadata, resourceVersion } };
 };
@@ -258,4 +266,14 @@ export const resumeCommand = (hold: Hold): string => {
   const automated = at(parseJson(previous), 'automated') ?? {};
   const patch = JSON.stringify({ spec: { syncPolicy: { automated } } }).replaceAll("'", '');
   return `kubectl patch applications.argoproj.io/${name} -n ${namespace} --type=merge -p '${patch}'`;
+};
+
+/** The value of {@link STILL_SUSPENDED}. No operator cleans up after its command, so that removes our annotations too. */
+export const uninstallNote = (hold: Hold, raw: unknown): string => {
+  const objects = partsOf(hold).map(({ object: { kind, name } }) =>
+    kind === 'Application' ? `applications.argoproj.io/${name}` : `${kind.toLowerCase()}/${name}`,
+  );
+  const keys = [STILL_SUSPENDED, ...notesOf(raw).map(([name]) => SUSPENDED_PREFIX + name)];
+  const cleanUp = `kubectl annotate ${objects.join(' ')} -n ${hold.object.namespace} ${keys.join('- ')}-`;
+  return `Homeostat was uninstalled, and ${suspendedText(hold)} stays suspended, because Git may still have the bad release. Once Git is fixed, run: ${resumeCommand(hold)} && ${cleanUp}`;
 };

@@ -3,7 +3,7 @@
  * The end of an installation (`--finish`): no pod that is out of its ReplicaSet is forgotten. The operator's
  * Deployment goes first, so that nothing new begins. Then each such pod is evicted when its replacement is Ready,
  * else given back, and so is every floor on an autoscaler and every member that clients are kept off.
- * Fences are removed. Argo CD and Flux are resumed where a rollback suspended them.
+ * Fences are removed. A sync that an undo has suspended is resumed only if that brings no bad release back.
  * Whatever fails is tried again, and in the end left and told: an uninstall must come to its end.
  */
 
@@ -19,10 +19,7 @@ import { readList } from '../../control/gather/reads.ts';
 import { actions } from '../../control/healing/actions/index.ts';
 import { recoverPod } from '../../control/healing/execute/recover.ts';
 import { HASH } from '../../control/healing/execute/shared/replacement/surge.ts';
-import {
-  releaseSuspensions,
-  type SuspensionScope,
-} from '../../control/healing/suspension/holds.ts';
+import type { SuspensionScope } from '../../control/healing/suspension/holds.ts';
 import { createDatabases, type Databases } from '../../control/quorum/adapters/databases.ts';
 import { restoreServingLabels } from '../../control/quorum/serving-label.ts';
 import { removeFences } from '../../control/quorum/unfence.ts';
@@ -37,6 +34,7 @@ import { parseReplicaHold } from '../../kubernetes/objects/parse-kinds.ts';
 import { listAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Config } from '../config.ts';
 import { type Leftovers, reportLeftovers } from './report.ts';
+import { seeToSuspensions } from './suspensions.ts';
 
 /** The chart ends the Job after 100 s. */
 const PATIENCE_MS = 80_000;
@@ -128,9 +126,11 @@ const cleanUp = async (
       ...(await restoreServingLabels(ports)),
       ...(await removeFences(ports)),
       ...(await seeToHolds(ports)),
-      ...(await releaseSuspensions(ports, scope)),
     ];
-    if (left.length === 0 || signal.aborted) return [...leftovers.unfinished, ...left];
+    const suspensions = await seeToSuspensions(ports, scope);
+    left.push(...suspensions.unread);
+    if (left.length === 0 || signal.aborted)
+      return [...leftovers.unfinished, ...suspensions.unfinished, ...left];
     await ports.clock.sleep(PAUSE_MS, signal);
   }
 };

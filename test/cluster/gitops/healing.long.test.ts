@@ -4,12 +4,15 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { STILL_SUSPENDED } from '../../../src/base/domain/cluster/marks.ts';
+import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import { IS_LONG } from '../../length.ts';
 import { DEADLINE } from '../../patience.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';
 import { applicationPath, startArgoCd } from '../../rig/gitops/argo-cd.ts';
+import { runCommandsOf } from '../../rig/gitops/controller.ts';
 import { startFlux } from '../../rig/gitops/flux.ts';
 import { startGitea } from '../../rig/gitops/gitea.ts';
 import { bundleOperator } from '../../rig/operator/bundle-operator.ts';
@@ -275,7 +278,7 @@ describe('in the end', () => {
     expect(log.split('\n').filter((line) => line.includes('"level":"error"'))).toEqual([]);
   });
 
-  it('an uninstall resumes what is still suspended', async () => {
+  it('an uninstall leaves a sync suspended, with the command that resumes it', async () => {
     await operator.stop();
     // The chart grants this to the Job, which it has only with an operator inside the cluster.
     const rule = ['--verb=delete', '--resource=deployments', '-n', NAMESPACE];
@@ -298,7 +301,13 @@ describe('in the end', () => {
     ]);
     expect(code, stderr).toBe(0);
     for (const { shop, before, tool, templates } of left) {
-      expect(await shop.settings()).toEqual(before);
+      expect(await shop.settings()).not.toEqual(before);
+      expect(shop.templates(await cluster.audit.read())).toEqual(templates);
+      const path = shop.kind === 'Application' ? applicationPath(shop.name) : shop.path;
+      const { body } = await cluster.request('GET', path);
+      await runCommandsOf(cluster, textAt(body, 'metadata', 'annotations', STILL_SUSPENDED));
+      // The command makes kubectl the manager of the settings of an Application.
+      if (shop.kind !== 'Application') expect(await shop.settings()).toEqual(before);
       await vi.waitFor(
         async () =>
           expect(shop.templates(await cluster.audit.read())).toEqual([

@@ -2,13 +2,12 @@
 // Argo CD with an ApplicationSet, with an app of apps, and in another cluster. The oracle is what it has deployed.
 import { describe, expect, it } from 'vitest';
 import { tolerantParent } from '../../../src/control/gitops/parent.ts';
-import { releaseSuspensions } from '../../../src/control/healing/suspension/holds.ts';
+import { seeToSuspensions } from '../../../src/operator/uninstall/suspensions.ts';
 import { refuse } from '../../../src/offline/simulate/answers.ts';
 import { ofLength } from '../../length.ts';
 import { AUTOMATED, BAD, GitOpsWorld, GOOD } from '../../model/gitops-world.ts';
 import { say } from '../../model/people.ts';
 import { ACTIONS } from '../../model/shop.ts';
-import { silentLog } from '../../rig/silent-log.ts';
 import { addParent, CHILD, type ParentKind, RULE, TOLERANT } from './parent-model.ts';
 
 const ONCE = [`stock ${BAD}`];
@@ -150,15 +149,24 @@ describe('with erased annotations', () => {
     expect([automatedOf(world), world.deployed.length]).toEqual([AUTOMATED, 2]);
   });
 
-  it('an uninstall resumes, with `prune` and `selfHeal` (argo-cd#23303)', async () => {
-    const world = await suspended();
-    world.operator.kill();
-    await releaseSuspensions(
-      { cluster: world.server.portFor('finish'), clock: world.clock, log: silentLog },
-      {},
-    );
-    expect(automatedOf(world)).toEqual(AUTOMATED);
-  });
+  it.each([
+    [{ stock: GOOD }, undefined],
+    [{ stock: GOOD, cart: GOOD }, AUTOMATED],
+  ])(
+    'an uninstall resumes only after both fixes, with `prune` and `selfHeal` (argo-cd#23303): %j',
+    async (fixes, automated) => {
+      const world = await suspended();
+      world.commit({ cart: BAD });
+      world.sync('cart');
+      await approve(world, 'cart');
+      await world.until(() => statesOf(world) === 'Suspended,Suspended');
+      world.operator.kill();
+      world.commit(fixes);
+      await world.pass(12);
+      await seeToSuspensions({ cluster: world.server.portFor('finish'), clock: world.clock }, {});
+      expect(automatedOf(world)).toEqual(automated);
+    },
+  );
 
   it.each([{}, { enabled: false }])("a user's setting %j stays", async (automated) => {
     const world = await suspended();

@@ -2,9 +2,8 @@
 // `revert` beside a tool that heals drift. The oracle is what that tool has written: each bad value once.
 
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { releaseSuspensions } from '../../../src/control/healing/suspension/holds.ts';
+import { seeToSuspensions } from '../../../src/operator/uninstall/suspensions.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
-import { silentLog } from '../../rig/silent-log.ts';
 import { type Json, noteWrite } from '../../soak/cluster/objects.ts';
 import { BAD, GOOD, MAPS, ours, RevertStage, SERVICES } from '../loop/revert-stage.ts';
 import { type Change, GitTool } from './git-tool.ts';
@@ -162,15 +161,21 @@ it('closes the pull request for a bad commit once another reverts it together wi
   });
 });
 
-it('resumes every object at an uninstall', async () => {
+it('leaves a note on every object at an uninstall', async () => {
   const { stage, tool } = await broken('Kustomization', SUSPEND, DEPLOY);
   await stage.decide();
   expect(tool.suspended).toEqual(Object.keys(DEPLOY));
   expect(stage.incident.suspension.resumeCommand).toContain(
     `configmap,deployment -l homeostat.dev/suspended-by=${stage.records[0].metadata.name} `,
   );
-  const ports = { cluster: stage.server.portFor('homeostat'), clock: stage.clock, log: silentLog };
-  expect([await releaseSuspensions(ports, {}), tool.suspended]).toEqual([[], []]);
+  const ports = { cluster: stage.server.portFor('homeostat'), clock: stage.clock };
+  const { unfinished, unread } = await seeToSuspensions(ports, {});
+  expect([unread, tool.suspended]).toEqual([[], Object.keys(DEPLOY)]);
+  expect(unfinished).toEqual([expect.stringContaining('annotate configmap/web deployment/web ')]);
+  for (const kind of [MAPS, { group: 'apps', resource: 'deployments' }])
+    expect(stage.get(kind).metadata.annotations['homeostat.dev/still-suspended']).toBe(
+      unfinished[0],
+    );
 });
 
 it('resumes when the revert is taken back', async () => {

@@ -6,6 +6,8 @@ import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
 import { at } from '../../../src/kubernetes/objects/raw-json.ts';
 import { refuse } from '../../../src/offline/simulate/answers.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
+import { STILL_SUSPENDED } from '../../../src/base/domain/cluster/marks.ts';
+import type { Log } from '../../../src/base/instrumentation/log.ts';
 import { finish } from '../../../src/operator/uninstall/finish.ts';
 import { ofLength } from '../../length.ts';
 import { type Call, isWrite } from '../../model/fault-port.ts';
@@ -58,13 +60,22 @@ const suspendByHand = (world: GitOpsWorld): void =>
         metadata.annotations = { ...metadata.annotations, [SKIP]: 'disabled' };
       });
 
+/** Returns what the Job reports as left. */
 const uninstall = async (world: GitOpsWorld, namespaces: readonly string[] = []) => {
   world.operator.kill();
-  const ports = { cluster: world.server.portFor('finish'), clock: world.clock, log: silentLog };
+  let left = '';
+  const log: Log = { ...silentLog, error: (_, keys) => void (left += keys?.detail) };
+  const ports = { cluster: world.server.portFor('finish'), clock: world.clock, log };
   await finish(ports, { namespace: 'a', name: 'b' }, namespaces, {
     argocdSuspendable: ['argocd/shop'],
   });
+  return left;
 };
+
+const noteOf = (world: GitOpsWorld): string | undefined =>
+  (world.kind === 'Application' ? world.application() : world.workload()).metadata.annotations?.[
+    STILL_SUSPENDED
+  ];
 
 describe.each(KINDS)('with a %s', (kind) => {
   it('resumes only when Git is fixed, also while paused, and restores what was there', async () => {
@@ -133,18 +144,43 @@ describe.each(KINDS)('with a %s', (kind) => {
     expect(world.writes()).toEqual([]);
   });
 
-  it.each([true, false])('is released on uninstall (HealingAction exists: %s)', async (exists) => {
+  it.each([true, false])(
+    'stays suspended on uninstall (HealingAction exists: %s)',
+    async (exists) => {
+      const { world } = await mitigated(kind);
+      const { resumeCommand } = world.state.incidents()[0]!.status!.suspension!;
+      if (!exists) {
+        world.server.remove(ACTIONS, world.server.all(ACTIONS)[0]!.metadata);
+        await world.clock.advance(300_000);
+        await world.pass(6);
+      }
+      expect([await uninstall(world, ['elsewhere']), noteOf(world)]).toEqual(['', undefined]);
+      const left = await uninstall(world);
+      await world.pass(12);
+      expect([world.isSuspended(), world.deployed, noteOf(world)]).toEqual([true, ONCE, left]);
+      expect(left).toContain(resumeCommand);
+      expect(suspensionOf(world)).toEqual(
+        exists ? { state: 'Suspended', message: left } : undefined,
+      );
+    },
+  );
+
+  it('is resumed on uninstall if Git was fixed', async () => {
     const { world, before } = await mitigated(kind);
-    if (!exists) {
-      world.server.remove(ACTIONS, world.server.all(ACTIONS)[0]!.metadata);
-      await world.clock.advance(300_000);
-      await world.pass(6);
-    }
-    await uninstall(world, ['elsewhere']);
-    expect([world.isSuspended(), world.deployed]).toEqual([true, ONCE]);
+    world.operator.kill();
+    world.commit({ stock: GOOD });
+    await world.pass(12);
+    expect([world.isSuspended(), await uninstall(world)]).toEqual([true, '']);
+    expect([settingsOf(world), suspensionOf(world)?.reason]).toEqual([before, 'FixedInGit']);
+  });
+
+  it('is resumed by the next installation, which removes the note', async () => {
+    const { world, before } = await mitigated(kind);
     await uninstall(world);
-    expect(settingsOf(world)).toEqual(before);
-    expect(suspensionOf(world)?.reason).toBe(exists ? 'Uninstalled' : undefined);
+    world.restart();
+    world.commit({ stock: 'fixed1' });
+    await world.until(() => isResumed(world));
+    expect([settingsOf(world), noteOf(world)]).toEqual([before, undefined]);
   });
 
   it.each(['masked', 'as earlier releases wrote it', 'without its revision'])(

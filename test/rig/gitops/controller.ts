@@ -79,3 +79,9 @@ export const startController = async (
 /** Returns a readiness check that asks a port on loopback. */
 export const answersAt = (port: number, path: string) => async (): Promise<boolean> =>
   (await fetch(`http://127.0.0.1:${port}${path}`)).ok;
+
+/** Runs the `kubectl` commands with which a message ends. Their arguments have no spaces. */
+export const runCommandsOf = async (cluster: ControlPlane, message: string): Promise<void> => {
+  for (const command of message.slice(message.indexOf('kubectl ')).split(' && '))
+    await kubectlOrThrow(cluster, command.replaceAll("'", '').split(' ').slice(1));
+};

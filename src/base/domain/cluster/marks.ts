@@ -60,6 +60,8 @@ export const DOWNSCALER_SAVED = 'downscaler/original-replicas';
 export const SUSPENDED_BY = 'homeostat.dev/suspended-by';
 /** Prefix of an annotation that we set on an Argo CD Application whose automated sync we removed. The HealingAction's name follows. */
 export const SUSPENDED_PREFIX = 'suspended.homeostat.dev/';
+/** Annotation that an uninstall leaves on an object whose sync stays suspended. It has the command that resumes. */
+export const STILL_SUSPENDED = 'homeostat.dev/still-suspended';
 
 /** Label that users set to `"true"` in the pod template of a quorum group, and select in its Service for clients. */
 export const SERVING = 'homeostat.dev/serving';

@@ -71,7 +71,7 @@ export const RESUME_REASONS = {
     "Somebody resumed reconciliation, removed the operator's marker, or deleted the object. Their change stays.",
   RestoredByParent:
     'An ApplicationSet or a parent Application has switched automated sync on again. Revert the release in Git.',
-  Uninstalled: 'The operator was uninstalled.',
+  Uninstalled: 'The operator was uninstalled, and nothing was suspended any more.',
 } as const;
 
 /** `status.reason` of an Incident. */

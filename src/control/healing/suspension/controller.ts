@@ -16,8 +16,6 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident } from '../../../api/incident.ts';
 import type { Suspension, SuspensionStatus } from '../../../api/suspension.ts';
-import type { Fact } from '../../../base/domain/actions/fact.ts';
-import { collectionOf } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import type { Task } from '../../../base/domain/runtime/tasks.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
@@ -27,18 +25,16 @@ import {
   isSuspending,
   isTakenBack,
   RECORDS,
-  restoredAtMs,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
 import { readObject } from '../../gather/reads.ts';
-import { type BadTemplateAnswer, holdsBadTemplate } from '../../gitops/bad-template.ts';
-import { asSuspended } from '../../gitops/read-release.ts';
-import { holdOf, partsOf, placeOf, recordedHolds } from '../../gitops/suspension.ts';
+import { holdOf, partsOf, recordedHolds } from '../../gitops/suspension.ts';
 import { isHandedOver, isSuspensionReason } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
 import type { HealingPorts } from '../ports.ts';
 import { baselineTasks } from './baselines.ts';
-import { afterAnswer, isOverdue, lossOf, type SuspensionFacts, withoutPurpose } from './decide.ts';
+import { isOverdue, type SuspensionFacts } from './decide.ts';
+import { evaluateSuspension, objectIn } from './evaluate.ts';
 import type { SuspensionScope } from './holds.ts';
 import { reportOrphans } from './orphans.ts';
 import { recordSuspension, resume, resumeFailure } from './resume.ts';
@@ -55,9 +51,6 @@ const MAX_NOTE_LENGTH = 1024;
 const hasFinishedWriting = (action: HealingAction): boolean =>
   !isOpen(action) ||
   action.spec.intents.slice(action.status?.doneAt?.length).every(({ verb }) => verb === 'evict');
-
-/** Returns the object that was read: `null` if it does not exist, and `undefined` if the read failed. */
-const objectIn = (fact: Fact<unknown>): unknown => (fact.kind === 'known' ? fact.value : undefined);
 
 /**
  * What the Incident reports when a suspension is late, and when it has ended. A suspension that a parent has undone has
@@ -142,65 +135,16 @@ export class SuspensionController {
       await this.#incidents.report(incident, { ...ended, reason: 'Resumed', message });
   }
 
-  /**
-   * Finds out whether Git still has the bad release.
-   * @param isUndoneByParent a parent has switched the sync back on
-   */
-  async #askGit(action: HealingAction, isUndoneByParent: boolean): Promise<BadTemplateAnswer> {
-    const { source: release, gitBaseline: baseline } = this.#incidentOf(action)?.status ?? {};
-    if (release === undefined)
-      return { answer: 'Unknown', message: 'the Incident with the bad revision was deleted' };
-    const workload = { ...action.spec.workload, namespace: action.metadata.namespace };
-    // While the sync is off, the cluster has the good template since the restore, so an application that is in sync
-    // shows that Git is fixed. Once a parent has switched it on, being in sync may mean that the bad release is back.
-    const goodSinceMs = isUndoneByParent ? null : restoredAtMs(action);
-    return holdsBadTemplate(
-      this.#ports,
-      { ...asSuspended(release), baseline },
-      workload,
-      goodSinceMs,
-    );
-  }
-
-  /** Reads the suspended objects and Git, decides the next state, and stores it or resumes the sync. */
+  /** Decides the next state, and stores it or resumes the sync. */
   async #reconcile(action: HealingAction, suspension: Suspension): Promise<void> {
-    const ports = this.#ports;
-    const { kind, name } = action.spec.workload;
-    const { namespace } = action.metadata;
-    // The objects are read before Git, so that the resume conflicts if an Application fetches another revision meanwhile.
-    const hold = holdOf(action, suspension);
-    const objects = await Promise.all(
-      partsOf(hold).map(({ object }) => readObject(ports, placeOf(object))),
-    );
-    const workload = await readObject(ports, { ...collectionOf(kind), namespace, name });
-    const read = { objects: objects.map(objectIn), workload: objectIn(workload) };
-    const baseline = this.#incidentOf(action)?.status?.gitBaseline;
-    const facts = {
+    const { facts, next, mayResume } = await evaluateSuspension(this.#ports, {
       record: action,
       suspension,
-      baseline,
-      ...read,
-      isTakenBack: isTakenBack(action, ports.state.actions(namespace)),
+      incident: this.#incidentOf(action),
+      isTakenBack: isTakenBack(action, this.#ports.state.actions(action.metadata.namespace)),
       isJoined: recordedHolds(this.#sharing(action)).length > 0,
-      nowMs: ports.clock.wallMs(),
-    };
-    const before = action.status?.suspension;
-    // An object that could not be read must not be taken for one that is no longer suspended. So nothing is decided
-    // from the objects: a resume under way reports the error, and otherwise Git's answer counts as unknown.
-    const unread = objects.find((each) => each.kind === 'unknown');
-    if (unread !== undefined) {
-      const status =
-        before?.state === 'Resuming'
-          ? { ...before, error: resumeFailure(hold, unread.missing) }
-          : afterAnswer(facts, { answer: 'Unknown', message: unread.missing });
-      await this.#store(action, status);
-      return;
-    }
-    // Git is asked only if the suspension still has a purpose.
-    const next =
-      withoutPurpose(facts) ??
-      afterAnswer(facts, await this.#askGit(action, lossOf(facts) !== null));
-    if (next.state === 'Resuming') await this.#resume(facts, next);
+    });
+    if (mayResume) await this.#resume(facts, next);
     else await this.#store(action, next);
   }
 
