@@ -29,6 +29,7 @@ export class RevertStage {
     programOf: (spec) => ({
       startS: this.startS(spec),
       isGateShut: this.isGateShut,
+      isImageMissing: spec.containers[0].image.endsWith(':missing'),
       ...(this.crashes(spec) && { crashAfterS: 1 }),
     }),
   });
