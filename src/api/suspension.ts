@@ -119,7 +119,7 @@ export const gitBaselineSchema = z
       .max(1024)
       .optional()
       .describe(
-        'Why a fix could not be recognized. The rollback is refused if a revert could not be either, or with `requireRecognizableFix`.',
+        'Why a fix could not be recognized. The rollback is refused if a revert could not be either.',
       ),
   })
   .describe(

@@ -207,7 +207,6 @@ it('resumes an Application when the revert is given up after its suspension', as
 
 it.each([
   [{ pullRequest: true }, 'OwnedByGit', 'Pending'],
-  [{ git: 'Suspend', requireRecognizableFix: true }, 'OwnedByGit', undefined],
   [{ git: 'Override' }, 'AwaitingApproval', undefined],
 ])('names the commit and suspends nothing with %j', async (revert, ...expected) => {
   const { stage, revisions } = await broken('Kustomization', revert, SELECTOR, false);

@@ -7,8 +7,6 @@ import { BAD, GitOpsWorld, GOOD, manifestOf } from '../../model/gitops-world.ts'
 
 const VERIFY = { initialDelay: '1s', window: '2s', interval: '1s', minSamples: 1 };
 
-const STRICT = { requireRecognizableFix: true };
-
 const newest = ({ state }: GitOpsWorld) =>
   state
     .incidents()
@@ -126,15 +124,16 @@ describe.each(['Application', 'Kustomization'] as const)('with a %s', (kind) => 
     await world.until(() => world.tagOf() === 'fixed2');
   });
 
-  it.each([
-    ['RevertOnly', {}],
-    ['SuspensionRefused', STRICT],
-  ])('the policy warns with %s until the repository is listed', async (reason, rollback) => {
-    const world = new GitOpsWorld(kind, rollback);
+  it('the policy warns until the repository is listed', async () => {
+    const world = new GitOpsWorld(kind);
     world.isListed = false;
     await world.pass(2);
     expect([conditionOf(world), conditionOf(world, 'Ready')]).toMatchObject([
-      { status: 'False', reason, message: expect.stringContaining('git.example.com/shop') },
+      {
+        status: 'False',
+        reason: 'RevertOnly',
+        message: expect.stringContaining('git.example.com/shop'),
+      },
       { status: 'True' },
     ]);
     world.isListed = true;
@@ -153,13 +152,11 @@ describe.each(['Application', 'Kustomization'] as const)('with a %s', (kind) => 
     expect([conditionOf(world), conditionOf(world, 'Ready')?.status]).toEqual([undefined, 'True']);
   });
 
-  it('`requireRecognizableFix` suspends nothing while a fix could not be recognized', async () => {
-    const { world } = await begin(kind, VERIFY, STRICT);
+  it('`requireRecognizableFix` is accepted, and has no effect', async () => {
+    const { world } = await begin(kind, VERIFY, { requireRecognizableFix: true });
     world.isListed = false;
-    await world.until(() => newest(world)?.reason === 'OwnedByGit');
-    expect([world.writes(), newest(world)?.gitBaseline?.refusal]).toEqual([[], expect.any(String)]);
-    world.isListed = true;
     await suspended(world, 1);
+    expect(newest(world)?.gitBaseline?.refusal).toEqual(expect.any(String));
   });
 });
 
@@ -172,18 +169,18 @@ it('nothing is suspended if not even a revert could be recognized', async () => 
   expect(world.writes()).toEqual([]);
 });
 
-it('`requireRecognizableFix` refuses a release that the files of an Application do not show', async () => {
-  const world = new GitOpsWorld('Application', STRICT, { verify: VERIFY });
+it('records that the files of an Application do not show the release', async () => {
+  const world = new GitOpsWorld('Application', {}, { verify: VERIFY });
   // As if a library that the operator does not read set the tag.
   const files = { 'apps/stock.yaml': manifestOf('stock', GOOD) };
   await world.clock.advance(120_000);
   world.commit({ stock: BAD }, files);
-  await world.until(() => newest(world)?.reason === 'OwnedByGit');
-  expect(world.writes()).toEqual([]);
+  await world.until(() => newest(world)?.gitBaseline !== undefined);
+  expect(newest(world)?.gitBaseline?.refusal).toEqual(expect.any(String));
 });
 
 it('a receiver that knows of the problem is told once that deploys are held', async () => {
-  const { world } = await begin('Kustomization', VERIFY, STRICT);
+  const { world } = await begin('Kustomization');
   const sent: Notification[] = [];
   world.notifier = {
     receivers: async () =>
@@ -193,7 +190,9 @@ it('a receiver that knows of the problem is told once that deploys are held', as
       return { kind: 'taken', body: '' };
     },
   };
+  // Without the repository and the earlier revisions, the rollback is refused at first.
   world.isListed = false;
+  world.editApplication(({ status }) => status.history.splice(0, status.history.length - 1));
   world.restart();
   await world.until(() => sent.length === 1);
   world.isListed = true;

@@ -2766,7 +2766,7 @@ spec:
                     refusal:
                       type: string
                       maxLength: 1024
-                      description: Why a fix could not be recognized. The rollback is refused if a revert could not be either, or with `requireRecognizableFix`.
+                      description: Why a fix could not be recognized. The rollback is refused if a revert could not be either.
                   required:
                     - templateHash
                   description: "With `git: Suspend`: what the workload was made from before the rollback. A change of it ends the suspension."

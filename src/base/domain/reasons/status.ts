@@ -115,8 +115,6 @@ export const CONDITION_REASONS = {
       '`Suspendable` is False: `git: Suspend` will be refused, because [the parent of an Application](gitops.md#applications-with-a-parent) would undo it. The message has the lines to add.',
     RevertOnly:
       '`FixRecognizable` is False: `git: Suspend` cannot read a source, so [only a plain revert](gitops.md#without-a-listed-repository) ends a suspension.',
-    SuspensionRefused:
-      '`FixRecognizable` is False: `git: Suspend` cannot read a source, and `requireRecognizableFix` will refuse the rollback.',
     Fresh: '`DataFresh`: every watched container has recent telemetry.',
     Stale: '`DataFresh`: a watched container has no recent telemetry.',
     NoData: '`DataFresh`: no telemetry of a selected container was evaluated yet.',

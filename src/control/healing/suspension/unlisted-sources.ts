@@ -7,12 +7,10 @@
  * `status/policies.ts` calls this when it refreshes a policy's status. No Git host is queried.
  */
 import type { ConditionResult } from '../../../api/conditions.ts';
-import { actionOf } from '../../../api/healing-policy.ts';
 import type { WorkloadFacts } from '../../../base/domain/actions/healing.ts';
 import { isSuspendable } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
-import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { readIfPermitted } from '../../gather/reads.ts';
 import {
   type Application,
@@ -54,21 +52,15 @@ const objectOf = ({ ref, labels, annotations }: WorkloadFacts) => ({
 });
 
 /** Builds the condition `FixRecognizable`, which is absent unless it is False. */
-export const fixCondition = (
-  problems: readonly string[],
-  isRequired: boolean,
-): ConditionResult | undefined => {
-  if (problems.length === 0) return undefined;
-  const effect = isRequired
-    ? 'with `requireRecognizableFix`, a bad release will not be rolled back'
-    : 'with `git: Suspend`, only a plain revert will be recognized, and a bad release is not rolled back where not even that would be';
-  return {
-    type: 'FixRecognizable',
-    holds: false,
-    reason: isRequired ? 'SuspensionRefused' : 'RevertOnly',
-    message: `${effect}. List Git repositories for this namespace in the Secret of the chart value \`gitops.existingSecret\`; read access is enough. ${[...new Set(problems)].sort().join('; ')}`,
-  };
-};
+export const fixCondition = (problems: readonly string[]): ConditionResult | undefined =>
+  problems.length === 0
+    ? undefined
+    : {
+        type: 'FixRecognizable',
+        holds: false,
+        reason: 'RevertOnly',
+        message: `with \`git: Suspend\`, only a plain revert will be recognized, and a bad release is not rolled back where not even that would be. List Git repositories for this namespace in the Secret of the chart value \`gitops.existingSecret\`; read access is enough. ${[...new Set(problems)].sort().join('; ')}`,
+      };
 
 /** Builds the condition `Suspendable`, which is absent unless it is False. */
 export const parentCondition = (parents: readonly string[]): ConditionResult | undefined =>
@@ -129,12 +121,8 @@ export class UnlistedSources {
         checked.set(key, await this.#check(workload, { ...last, atMs }));
     }
     this.#checked.set(policy.metadata.uid, checked);
-    const gitFix = fixCondition(
-      [...checked.values()].flatMap(({ problems }) => problems),
-      policy.spec.actions.some((step) => at(actionOf(step).params, 'requireRecognizableFix')),
-    );
     return {
-      gitFix,
+      gitFix: fixCondition([...checked.values()].flatMap(({ problems }) => problems)),
       gitParent: parentCondition([...checked.values()].flatMap(({ parents }) => parents)),
     };
   }

@@ -50,9 +50,7 @@ export const revertParams = z
     requireRecognizableFix: z
       .boolean()
       .optional()
-      .describe(
-        'With `git: Suspend`: refuses the revert where only a plain revert in Git would end the suspension, as without a listed repository. Defaults to false.',
-      ),
+      .describe('No effect. The condition `FixRecognizable` warns of an unlisted repository.'),
     pullRequest: z
       .boolean()
       .optional()

@@ -26,9 +26,7 @@ export const rollbackParams = z
     requireRecognizableFix: z
       .boolean()
       .optional()
-      .describe(
-        'With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false.',
-      ),
+      .describe('No effect. The condition `FixRecognizable` warns of an unlisted repository.'),
     unreadConfigMaps: z
       .enum(['RequireApproval', 'Allow'])
       .optional()

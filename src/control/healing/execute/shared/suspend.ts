@@ -54,7 +54,6 @@ const PROPAGATION_MS = 5_000;
 export type SuspendFacts = ActionFacts<{
   readonly git?: string | undefined;
   readonly suspendFor?: string | undefined;
-  readonly requireRecognizableFix?: boolean | undefined;
 }>;
 
 /** What an action would suspend. The functions below call it `subject`. */
@@ -181,8 +180,8 @@ export const whyNotSuspended = (subject: Suspendable): string | null => {
 
 /**
  * A suspension ends when a fix is recognized in Git, and `baseline.refusal` says why that is not possible for this
- * release. The action is then refused if the step has `requireRecognizableFix`, or if not even a plain revert of the
- * release would be noticed. Returns a clause about the object; `null` if the action may go on.
+ * release. The action is then refused if not even a plain revert of the release would be noticed.
+ * Returns a clause about the object; `null` if the action may go on.
  */
 export const whyUnrecognizable = (
   subject: Suspendable,
@@ -190,16 +189,15 @@ export const whyUnrecognizable = (
 ): string | null => {
   const refusal = planSuspension(subject) === null ? undefined : subject.baseline?.refusal;
   if (refusal === undefined) return null;
-  const { params, read } = subject.facts;
-  const advice = 'is not rolled back, so revert the release in Git';
-  if (params.requireRecognizableFix === true)
-    return `${advice}. The step has \`requireRecognizableFix\`, and a suspension would not end with the fix: ${refusal}`;
   const why = whyRevertIsMissed({
     ...undone,
     application: at(applicationFor(subject), 'raw'),
-    workload: at(read, 'workload'),
+    workload: at(subject.facts.read, 'workload'),
   });
-  return why && `${advice}. Not even a revert would end a suspension: ${why}, and ${refusal}`;
+  return (
+    why &&
+    `is not rolled back, so revert the release in Git. Not even a revert would end a suspension: ${why}, and ${refusal}`
+  );
 };
 
 /**
