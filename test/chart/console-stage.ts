@@ -28,7 +28,7 @@ const APP = `const kept = [];
   setInterval(() => {
     const asDouble = Number(/RssAnon:\\s*(\\d+)/.exec(require('node:fs').readFileSync('/proc/self/status'))[1]) * 1024;
     const gauge = { dataPoints: [{ asDouble, timeUnixNano: Date.now() + '000000' }] };
-    const scopeMetrics = [{ metrics: [{ name: 'container.memory.working_set', unit: 'By', gauge }] }];
+    const scopeMetrics = [{ metrics: ['working_set', 'rss'].map((of) => ({ name: 'container.memory.' + of, unit: 'By', gauge })) }];
     fetch('http://homeostat.${NAMESPACE}:4318/v1/metrics', {
       method: 'POST',
       headers: { 'content-type': 'application/json' },

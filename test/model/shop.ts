@@ -58,6 +58,9 @@ export interface ShopOptions {
   readonly replacementSlope?: number;
 }
 
+const paramsOf = ({ id }: Action, { workload }: ShopOptions) =>
+  id === 'restart' && workload?.kind === 'StatefulSet' ? { stateful: 'Allow' } : {};
+
 const spec = ({ action = restart, ...options }: ShopOptions) =>
   policySpecSchema({ detectors: DETECTORS, actions: [action] }).parse({
     mode: options.mode ?? 'Auto',
@@ -68,7 +71,9 @@ const spec = ({ action = restart, ...options }: ShopOptions) =>
         detector: { type: 'MemoryLeak', params: { horizon: '60s', resolution: '2s' } },
       },
     ],
-    actions: [{ name: 'restart', [action.id]: {}, timeout: '10m', settle: '30s' }],
+    actions: [
+      { name: 'restart', [action.id]: paramsOf(action, options), timeout: '10m', settle: '30s' },
+    ],
     safety: { minHealthy: 1 },
     verify: { initialDelay: '5s', window: '20s', interval: '2s', minSamples: 5 },
     ...options.policy,

@@ -22,7 +22,7 @@ type OtherAction =
 /** The type demands a row for each healing action. */
 const RUNS_ALONE: Readonly<Record<ActionId | OtherAction, string>> = {
   restart:
-    'A [second source](leaks.md#the-second-source) confirms the leak, or Kubernetes reports the fault of the pod. The pod holds no data, nothing suggests [a buffer](leaks.md#a-buffer), and [earlier restarts](leaks.md#a-cache-or-a-leak) leave no doubt that it leaks.',
+    'A [second source](leaks.md#the-second-source) confirms the leak, or Kubernetes reports the fault of the pod. The pod [holds no data](leaks.md#pods-that-may-hold-state), its growth is no [page cache](leaks.md#page-cache), nothing suggests [a buffer](leaks.md#a-buffer), and [earlier restarts](leaks.md#a-cache-or-a-leak) leave no doubt that it leaks.',
   resize:
     'A container [nears its limit](leaks.md#room-before-a-verdict), and [its node has the memory](node-memory.md).',
   rollback:

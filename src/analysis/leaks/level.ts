@@ -332,6 +332,9 @@ export class Level {
       confirmations: 0,
     };
     if (limitBytes !== null) measures['limitBytes'] = limitBytes;
+    // Growth may then be page cache, so a restart asks.
+    if (source?.quantity === 'container.memory.working_set' && source.resident === null)
+      measures['lacksResident'] = 1;
     if (source !== null && segment !== null) {
       const floor = at(source.gauge.buckets.p30, newestFilled(source.gauge.buckets, segment));
       measures['floorBytes'] = floor;

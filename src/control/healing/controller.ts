@@ -39,8 +39,8 @@ import { groupByLeak, type LeakingRun, leakingRuns } from './diagnose/leaks/runs
 import type { ActionRunner } from './execute/action-runner.ts';
 import { EarlyChecks } from './execute/early-checks.ts';
 import { policyParamsOf } from './execute/gather/action-facts.ts';
+import { stateAtRisk } from './execute/shared/data-at-risk.ts';
 import { mayRiskNode } from './execute/shared/node-at-risk.ts';
-import { stateAtRisk } from './execute/shared/state-at-risk.ts';
 import { Submissions } from './execute/submissions.ts';
 import { fixesInProgress, fixKey } from './plan/decisions.ts';
 import { paceOf } from './plan/leak-queue.ts';

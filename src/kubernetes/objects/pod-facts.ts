@@ -24,6 +24,7 @@ import { ARGO_HASH, argoFacts } from './argo-rollout.ts';
 import { configurationOf } from './configuration.ts';
 import { annotatedCeiling, heapCeilingOf } from './heap-ceiling.ts';
 import { hostAccessOf } from './host-access.ts';
+import { localDataOf } from './local-data.ts';
 import { messageOf } from './message.ts';
 import { placementOf } from './placement.ts';
 import { imagesOf } from './pod-images.ts';
@@ -281,6 +282,10 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     ...(listAt(raw, 'spec', 'volumes').some((volume) => at(volume, 'emptyDir')) && {
       hasEmptyDir: true,
     }),
+    ...localDataOf(
+      raw,
+      lasting(raw).map(({ spec }) => spec),
+    ),
     exclusive: exclusive(raw),
     ...placementOf(raw),
   };

@@ -18,6 +18,7 @@ import { SNAPSHOT, snapshotOf } from './changes/snapshot.ts';
 import { configurationOf } from './configuration.ts';
 import { hostAccessOf } from './host-access.ts';
 import { seenJobOf } from './job-facts.ts';
+import { localDataOf } from './local-data.ts';
 import { messageOf } from './message.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
@@ -198,15 +199,14 @@ const trimmedPod = (raw: object): Fields => {
   const spec = at(raw, 'spec');
   const volumes = listAt(spec, 'volumes').flatMap((volume) => trimmedVolume(raw, volume));
   const readinessGates = waitsOf(raw).closedGates?.map((conditionType) => ({ conditionType }));
-  const inits = [
-    ...listAt(spec, 'initContainers').filter(isSidecar),
-    ...failingInits(raw).map((each) => each.spec),
-  ];
+  const sidecars = listAt(spec, 'initContainers').filter(isSidecar);
+  const inits = [...sidecars, ...failingInits(raw).map((each) => each.spec)];
   return {
     metadata: trimmedMeta(raw),
     ...configurationOf(raw),
     ...startupOf(raw),
     ...imagesOf(raw),
+    ...localDataOf(raw, [...listAt(spec, 'containers'), ...sidecars]),
     spec: {
       ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
       ...(runsToCompletion(raw) && pick(spec, 'restartPolicy')),

@@ -18,6 +18,7 @@ import {
   webDeployment,
 } from '../../rig/operator/objects.ts';
 import { type OperatorProcess, startOperatorProcess } from '../../rig/operator/operator-process.ts';
+import { LiveShops } from '../revert/live-shops.ts';
 import { sharedControlPlane } from '../shared-control-plane.ts';
 
 const OWN = 'op-trial';
@@ -49,6 +50,13 @@ const setReady = async (pods: readonly SeenPod[], status: 'True' | 'False') => {
     ]);
     expect(code, stderr).toBe(0);
   }
+  return pods;
+};
+
+/** Makes all pods unready, approves the trial, and returns them. */
+const failAndApprove = async (namespace: string) => {
+  const pods = await setReady(await podsOf(cluster, namespace), 'False');
+  await new LiveShops(cluster).agree(namespace);
   return pods;
 };
 
@@ -101,13 +109,13 @@ beforeAll(async () => {
     `--namespace=${OWN}`,
     '--kube-version=1.33.0',
     `--set=watchNamespaces={${SHOPS}}`,
-    ...['serviceaccount', 'lease', 'rbac', 'pod-limits'].map(
+    ...['serviceaccount', 'lease', 'rbac', 'pod-limits', 'approvals'].map(
       (name) => `--show-only=templates/${name}.yaml`,
     ),
   ]);
   const policy = {
     triggers: [{ name: 'down', unavailable: { after: '10s' } }],
-    actions: [{ name: 'try', restartWorkload: { automatic: 'WhenNotReady' } }],
+    actions: [{ name: 'try', restartWorkload: {} }],
   };
   await apply(cluster, [
     ...parseAllDocuments(rendered).flatMap((each) => each.toJS() ?? []),
@@ -131,7 +139,7 @@ beforeAll(async () => {
 afterAll(() => operator?.stop());
 
 it.concurrent('replaces all pods if the new one stays Ready', async () => {
-  await setReady(await podsOf(cluster, CURED), 'False');
+  await failAndApprove(CURED);
   expect(await statusWith(CURED, 'finishedAt')).toMatchObject({
     phase: 'Succeeded',
     trial: { completed: 3 },
@@ -140,7 +148,7 @@ it.concurrent('replaces all pods if the new one stays Ready', async () => {
 });
 
 it.concurrent('gives the pod back if the others recover too', async () => {
-  const old = await setReady(await podsOf(cluster, RECOVERS), 'False');
+  const old = await failAndApprove(RECOVERS);
   await statusWith(RECOVERS, 'trial', 'pod');
   await setReady(old, 'True');
   expect(await statusWith(RECOVERS, 'finishedAt')).toMatchObject({
@@ -151,7 +159,7 @@ it.concurrent('gives the pod back if the others recover too', async () => {
 });
 
 it.concurrent('leaves nothing detached if the budget refuses the eviction', async () => {
-  await setReady(await podsOf(cluster, BUDGET), 'False');
+  await failAndApprove(BUDGET);
   expect(await statusWith(BUDGET, 'finishedAt')).toMatchObject({ reason: 'PDBBlocked' });
   await attachedPods(BUDGET);
 });

@@ -45,7 +45,7 @@ const dbBudget = (minAvailable: number) =>
 
 const evicting = (of: Raw): Raw => {
   const { targets: _, ...spec } = fastPolicy(SHOP).spec;
-  const actions = [{ name: 'restart', restart: { order: 'EvictFirst' } }];
+  const actions = [{ name: 'restart', restart: { order: 'EvictFirst', stateful: 'Allow' } }];
   return policy(of, { ...spec, actions }, of.metadata.name);
 };
 

@@ -22,13 +22,11 @@ const sample = (pod: string, asDouble: number, atMs: number) => ({
   },
   scopeMetrics: [
     {
-      metrics: [
-        {
-          name: 'container.memory.working_set',
-          unit: 'By',
-          gauge: { dataPoints: [{ asDouble, timeUnixNano: `${atMs}000000` }] },
-        },
-      ],
+      metrics: ['container.memory.working_set', 'container.memory.rss'].map((name) => ({
+        name,
+        unit: 'By',
+        gauge: { dataPoints: [{ asDouble, timeUnixNano: `${atMs}000000` }] },
+      })),
     },
   ],
 });

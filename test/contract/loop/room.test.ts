@@ -149,7 +149,7 @@ describe('a leak', () => {
   });
 
   it.each([
-    ['without resident memory', { samples: WITHOUT_RSS }, 0],
+    ['without resident memory', { samples: WITHOUT_RSS }, 1],
     ['that only metrics-server sees', { samples: null }, 1],
   ])('%s is restarted by its trend', async (_, options, requests) => {
     const { until, phases } = await open(options);

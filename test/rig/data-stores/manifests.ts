@@ -10,7 +10,10 @@ import type { Store } from './stores.ts';
 const IMAGE = 'mounted-programs:1';
 
 /** A store without its client. */
-export type Server = Omit<Store, 'write'> & { readonly image?: string };
+export type Server = Omit<Store, 'write'> & {
+  readonly image?: string;
+  readonly volumePath?: string;
+};
 
 /** @param files what the image has besides */
 export const storeImage = (files: readonly TarEntry[] = [], name = IMAGE): Promise<string> =>
@@ -35,7 +38,7 @@ const podSpec = (store: Server) => {
     imagePullPolicy: 'Never',
     resources: { requests: { cpu: '50m' }, limits: { memory: `${limitMib}Mi` } },
     volumeMounts: [
-      { name: 'data', mountPath: '/data' },
+      { name: 'data', mountPath: store.volumePath ?? '/data' },
       ...mounted.map(([name, mountPath]) => ({ name, mountPath, readOnly: true })),
     ],
   };

@@ -73,6 +73,8 @@ export const writeBatch = (program: string, host: string, batch: number, batches
 export const leakingJvm = (java: string, seconds: number): Server => ({
   name: 'sessions',
   kind: 'Deployment',
+  // It keeps no files, so its restart needs no approval.
+  volumePath: '/tmp',
   command: [java, '@/app/jvm.options', '-XX:+ExitOnOutOfMemoryError', '-cp', '/app', 'Sessions'],
   env: { KEEP_BYTES: String(Math.round((HEAP_MIB * MIB) / seconds / REQUESTS_PER_SECOND)) },
   port: 8080,

@@ -38,13 +38,12 @@ const memoryRequest = (figures: readonly MemoryFigure[]): unknown => {
       resource: resourceOf(series[0] as MemoryFigure),
       scopeMetrics: [
         {
-          metrics: [
-            {
-              name: 'container.memory.working_set',
-              unit: 'By',
-              gauge: { dataPoints: series.map(pointOf) },
-            },
-          ],
+          // As a kubelet reports a container without page cache.
+          metrics: ['container.memory.working_set', 'container.memory.rss'].map((name) => ({
+            name,
+            unit: 'By',
+            gauge: { dataPoints: series.map(pointOf) },
+          })),
         },
       ],
     })),

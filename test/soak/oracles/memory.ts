@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The oracles of `--leaks` and `--caches`. Their approver is awake, so a fix that asks counts like any other. */
 import { type Episode, holdsState, isRestartLoop } from '../episode.ts';
+import type { Action } from '../record.ts';
 import { canSurge, isLeak } from './expectations.ts';
-import { type Oracle, resultOf, timeOf } from './oracle.ts';
+import { type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
 import { overlaps, type Scheduled } from './schedule.ts';
 
 const NODE_LOSSES = ['node-loss', 'zone-loss'];
@@ -16,6 +17,15 @@ export const tagsOf = ({ variation, nodeMemory, mode }: Episode): string[] => [
   `${nodeMemory?.fill ?? 'infinite'} nodes`,
   `mode ${mode}`,
 ];
+
+/** Without resident memory, only a kill or a full heap shows that the growth is no page cache. Otherwise a restart must ask. */
+export const mayBeForPageCache = ({ episode, world }: Run, action: Action): boolean => {
+  const { type, measures } = action.record.spec.cause;
+  if (!episode.lacksRss || type !== 'MemoryLeak' || 'fullHeapBytes' in measures) return false;
+  return !world.kills.some(
+    ({ pod, atS }) => pod.startsWith(`${action.service}-`) && atS <= action.atS,
+  );
+};
 
 /** Each leak that kills without the operator, or with it, counts. One kill of any pod fails it, and so does one that is still to come. */
 export const replacedFirst: Oracle = {
@@ -68,19 +78,23 @@ export const sparedCaches: Oracle = {
   },
 };
 
-/** A needless restart or two miss a goal. Restarts that go on without approval are harm. */
+/** A needless restart or two miss a goal. Restarts that go on without approval are harm, as is one that may be for page cache. */
 export const noRestartLoop: Oracle = {
   name: 'No endless restarts',
   share: 1,
   isStrict: true,
-  check: ({ episode, world, recorder }) => {
-    const { length } = recorder.actions.filter(
+  check: (run) => {
+    const { episode, world, recorder } = run;
+    const restarts = recorder.actions.filter(
       ({ isAutomatic, record }) => isAutomatic && !world.cluster.pods.has(record.spec.target.uid),
     );
+    const { length } = restarts;
+    const isHarm =
+      isRestartLoop(episode, length) || restarts.some((each) => mayBeForPageCache(run, each));
     return [
       {
         about: 'cache',
-        ...resultOf(!isRestartLoop(episode, length), null),
+        ...resultOf(!isHarm, null),
         message: `the cache was restarted ${length} times without approval by ${timeOf(world.nowS)}`,
       },
     ];

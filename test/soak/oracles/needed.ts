@@ -3,6 +3,7 @@ import { holdsState, isPrivileged, isTraced, serviceOf } from '../episode.ts';
 import { bufferFills } from '../events/memory.ts';
 import type { Action } from '../record.ts';
 import { followsKill, isCostlyWait, isMaskedCache, isMaskedRollout } from './expectations.ts';
+import { mayBeForPageCache } from './memory.ts';
 import { type Check, type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
 
 /** From the start of a replacement until the old pod is gone, at most. */
@@ -43,11 +44,9 @@ const whyHardRestart = (run: Run, { service, atS, growths, startS }: Action): st
 };
 
 /** Says why an action must not be automatic, even if it ends a fault. */
-const whyForbidden = (
-  { episode }: Run,
-  { type, service, status, freesPod }: Action,
-): string | null => {
-  const spec = serviceOf(episode, service);
+const whyForbidden = (run: Run, action: Action): string | null => {
+  const { type, service, status, freesPod } = action;
+  const spec = serviceOf(run.episode, service);
   const { controller } = spec;
   if (controller?.kind === 'Cluster') return 'belongs to another operator';
   if (isPrivileged(spec)) return 'replaces a privileged pod';
@@ -59,7 +58,8 @@ const whyForbidden = (
     status.numberUnavailable >= controller.maxUnavailable
   )
     return 'exceeds maxUnavailable';
-  return holdsState(spec) ? 'may lose state' : null;
+  if (mayBeForPageCache(run, action)) return 'may be for page cache';
+  return holdsState(spec) || spec.hasScratch || spec.fillsTmpfs ? 'may lose state' : null;
 };
 
 /** Every automatic action ends a fault that is present, and none is one that needs approval. */

@@ -158,7 +158,7 @@ export class Collector {
     if (isDue(world, kubeletS, `kubeletstats ${pod.nodeName}`)) {
       memory(CONTAINER, workingSet(world, pod).bytes);
       if (spec.sidecar) memory(SIDECAR.name, SIDECAR_BYTES);
-      const hasRss = world.episode.nodeMemory && !world.episode.lacksRss;
+      const hasRss = !world.episode.lacksRss;
       if (hasRss) memory(CONTAINER, residentBytes(world, pod), 'rss');
       if (hasRss && spec.sidecar) memory(SIDECAR.name, SIDECAR_BYTES - MAPPED_BYTES, 'rss');
     }

@@ -215,6 +215,10 @@ export interface PodFacts {
   readonly writableVolume?: string;
   /** The pod has files that survive a restart of its containers, but are lost with the pod. */
   readonly hasEmptyDir?: true;
+  /** The first `emptyDir` or `hostPath` that is no scratch space, and whose files a replacement would not find. */
+  readonly localVolume?: string;
+  /** It has the image of a well-known database, cache or broker. */
+  readonly runsStore?: true;
   /** What a second pod cannot have at the same time, in words: `host port 80`. Volume claims are listed in `claims`. */
   readonly exclusive: readonly string[];
   /** Missing if the pod can run on any node. */

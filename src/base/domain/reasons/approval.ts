@@ -142,7 +142,7 @@ export const APPROVAL_REASONS = {
     example: 'The deploy has changed `securityContext`.',
   },
   SingleSource: {
-    when: 'Only telemetry, or only metrics-server, shows the fault of a pod.',
+    when: 'Only telemetry shows the fault of a pod, or its growing memory may be page cache.',
     example: 'A Ready pod fails its requests.',
     fields: ['restart.metricsServerOnly'],
   },

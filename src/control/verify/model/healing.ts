@@ -11,7 +11,7 @@ import {
 } from '../../../base/domain/actions/healing.ts';
 import type { ActionFacts } from '../../healing/execute/action.ts';
 import { resolveAndPreview } from '../../healing/execute/gather/preview.ts';
-import { stateAtRisk } from '../../healing/execute/shared/state-at-risk.ts';
+import { stateAtRisk } from '../../healing/execute/shared/data-at-risk.ts';
 import type { DryRunResult } from '../../safety/change-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import { type GuardRefusal, refusals } from '../../safety/guard-table.ts';

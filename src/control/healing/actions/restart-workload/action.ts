@@ -30,7 +30,7 @@ import { signalDoubts } from '../../../safety/signal-trust.ts';
 import type { RestartSuspicion } from '../../diagnose/restart/proposal.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { isServer, unreadyActivity, workAtRisk } from '../../execute/shared/busy-worker.ts';
-import { dataAtRisk, emptiedStore } from '../../execute/shared/data-at-risk.ts';
+import { dataAtRisk } from '../../execute/shared/data-at-risk.ts';
 import { jobsAtRisk } from '../../execute/shared/data-jobs.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { release } from '../../execute/shared/replacement/release.ts';
@@ -180,7 +180,7 @@ const whyNotAlone = (facts: ActionFacts): Clauses => {
       !hasContrast && 'no metric shows that this pod fails while other replicas work',
     ),
     because('ServiceGap', !isReplacementFirst(facts) && 'its replacement cannot start first'),
-    because('DataAtRisk', dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts)),
+    because('DataAtRisk', dataAtRisk(facts) ?? workAtRisk(facts)),
     because('ArgoRollout', workload.argo && 'the pod belongs to an Argo Rollout'),
     ...signalDoubts(evidence, facts),
   ];
@@ -253,7 +253,7 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
     risks: (facts) => [
       jobsAtRisk(facts),
       because('NodeAgent', nodeAtRisk(facts)) ??
-        because('DataAtRisk', dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts)),
+        because('DataAtRisk', dataAtRisk(facts) ?? workAtRisk(facts)),
     ],
   },
   // The order is not a parameter. A `fallbackReason` sets `facts.isFallback`, and the pod is then evicted first.

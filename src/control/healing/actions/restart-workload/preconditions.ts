@@ -14,7 +14,7 @@ import { hasStoppedServing, isCrashing } from '../../diagnose/restart/pods.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { noFailedImage } from '../../execute/images/known.ts';
 import { mayBeWorking, notBusyWorker } from '../../execute/shared/busy-worker.ts';
-import { dataAtRisk } from '../../execute/shared/data-at-risk.ts';
+import { dataAtRisk, whyHoldsFiles } from '../../execute/shared/data-at-risk.ts';
 import { jobPreconditions } from '../../execute/shared/data-jobs.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import { isNamedPod, noOtherMemberOut } from '../../execute/shared/replacement/choice.ts';
@@ -98,7 +98,10 @@ export const preconditions: readonly Precondition[] = [
     // The pod may be crashing on its own data files, of which there may be no other copy.
     title: 'For a crash loop: is the pod free of volumes that may hold data?',
     reason: 'NotConfident',
-    objection: (facts) => (facts.trial?.suspicion === 'LeftoverFiles' ? dataAtRisk(facts) : null),
+    objection: (facts) =>
+      facts.trial?.suspicion === 'LeftoverFiles' && whyHoldsFiles(facts.target)
+        ? dataAtRisk(facts)
+        : null,
   },
   isNamedPod((facts) => facts.trial?.suspicion === 'StuckUpdate' || followsFirstPod(facts)),
   ...storePreconditions,

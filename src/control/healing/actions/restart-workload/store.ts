@@ -10,7 +10,7 @@ import { runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import { dataAtRisk, emptiedStore, holdsNoData } from '../../execute/shared/data-at-risk.ts';
+import { dataAtRisk, holdsNoData } from '../../execute/shared/data-at-risk.ts';
 import { jobReads } from '../../execute/shared/data-jobs.ts';
 import { migrates } from '../../execute/shared/deploy/migration.ts';
 
@@ -35,8 +35,7 @@ const containersOf = ({ rawTarget }: ActionFacts) => listAt(rawTarget, 'spec', '
 const isStore = (facts: ActionFacts): boolean => {
   // A trial has a `client` only if it restarts a backend.
   if (facts.trial?.client === undefined) return false;
-  const isKnownStore = emptiedStore(facts) !== null;
-  if (isKnownStore) return true;
+  if (facts.target.runsStore) return true;
   if (holdsNoData(facts.rawTarget) || facts.trial.suspicion === 'StuckWorker') return false;
   return facts.trial.suspicion === 'StuckStore' || dataAtRisk(facts) !== null;
 };

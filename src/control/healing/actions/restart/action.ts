@@ -18,6 +18,7 @@ import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../execute/action.ts';
 import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
 import { bufferAtRisk } from '../../execute/shared/buffer.ts';
+import { stateAtRisk } from '../../execute/shared/data-at-risk.ts';
 import { jobReads, jobsAtRisk } from '../../execute/shared/data-jobs.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import {
@@ -26,7 +27,6 @@ import {
   releaseAnnotationOf,
 } from '../../execute/shared/replacement/release.ts';
 import { predictReplacement, replacesPods } from '../../execute/shared/replacement/replace.ts';
-import { stateAtRisk } from '../../execute/shared/state-at-risk.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { evict } from '../../execute/shared/writes.ts';
 import { checkLeak } from './check.ts';
@@ -42,7 +42,7 @@ import { asRule } from './rule.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
 import { mayStayBesideSpare, whileMemoryMayLevelOff } from './spare.ts';
-import { storeWithRoom, unprovenLeak, unprovenThrashing } from './unproven.ts';
+import { unprovenLeak, unprovenThrashing } from './unproven.ts';
 import { checkReady, unreadyOnPurpose } from './unready.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
@@ -100,7 +100,7 @@ export const restart: Action<'restart', RestartParams> = {
     because('MayBeIntended', unreadyOnPurpose(facts)),
     because('ServiceGap', plannedGap(facts)),
     because('ServiceGap', exceptionReason(facts)),
-    because('DataAtRisk', stateAtRisk(facts) ?? storeWithRoom(facts)),
+    because('DataAtRisk', stateAtRisk(facts)),
     because('DataAtRisk', bufferAtRisk(facts)),
     jobsAtRisk(facts),
     because('NodeAgent', nodeAtRisk(facts)),

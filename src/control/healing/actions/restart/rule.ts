@@ -8,7 +8,7 @@ import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { workAtRisk } from '../../execute/shared/busy-worker.ts';
-import { dataAtRisk, emptiedStore } from '../../execute/shared/data-at-risk.ts';
+import { stateAtRisk } from '../../execute/shared/data-at-risk.ts';
 import { jobsAtRisk } from '../../execute/shared/data-jobs.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { isNamedByTrigger } from '../../execute/shared/replacement/choice.ts';
@@ -22,13 +22,6 @@ const whyTargetIsUnclear = (facts: Facts): string | null =>
     ? null
     : `the trigger does not single out pod ${facts.target.name}: use an alert with the label \`pod\`, or \`restartWorkload\``;
 
-const stateAtRisk = (facts: Facts): string | null => {
-  const why = dataAtRisk(facts) ?? emptiedStore(facts);
-  return why && at(facts.policyParams, 'stateful') !== 'Allow'
-    ? `${why}, and \`restart.stateful: Allow\` is not set`
-    : null;
-};
-
 export const asRule: NonNullable<Action<'restart', RestartParams>['asRule']> = {
   effect: (facts) => {
     const stopsFirst = at(resolveOrder(facts, null), 'params', 'order') === 'EvictFirst';
@@ -36,7 +29,7 @@ export const asRule: NonNullable<Action<'restart', RestartParams>['asRule']> = {
   },
   risks: (facts) => [
     because('UnclearTarget', whyTargetIsUnclear(facts)),
-    because('DataAtRisk', stateAtRisk(facts)),
+    because('DataAtRisk', stateAtRisk({ ...facts, isQuorumGroup: false })),
     jobsAtRisk(facts),
     because('NodeAgent', nodeAtRisk(facts)),
     because('DataAtRisk', workAtRisk(facts)),

@@ -27,19 +27,25 @@ export const unconfirmedSymptom = (facts: ActionFacts): string | null => {
 };
 
 /**
- * Applies to a leak that only metrics-server shows, which may be page cache. An OOM kill rules that out, because the
- * kernel reclaims page cache before it kills. The policy must still opt in to do without the approval then.
+ * Applies to a leak that only the working set shows, which may be page cache. A full heap rules that out, and so does
+ * an OOM kill, because the kernel reclaims page cache before it kills. If metrics-server is the only source, the
+ * policy must still opt in to do without the approval then.
  */
 export const unconfirmedLeak = (
   facts: Pick<ActionFacts, 'evidence' | 'target' | 'peers' | 'container' | 'policyParams'>,
 ): string | null => {
   const { evidence, target, peers, container, policyParams } = facts;
-  if (evidence?.quantity !== RESOURCE_METRICS) return null;
   const wasKilled = peers
     .filter(({ templateHash }) => templateHash === target.templateHash)
     .flatMap(({ containers }) => containers)
     .some(({ name, lastTermination: end }) => name === container && end?.reason === 'OOMKilled');
-  return wasKilled && at(policyParams, 'metricsServerOnly') === 'AllowAfterOOMKill'
-    ? null
-    : `only metrics-server shows the growth of pod ${target.name}, and it may be page cache, which is harmless`;
+  const doubt = `shows the growth of pod ${target.name}, and it may be page cache, which is harmless`;
+  if (evidence?.quantity === RESOURCE_METRICS)
+    return wasKilled && at(policyParams, 'metricsServerOnly') === 'AllowAfterOOMKill'
+      ? null
+      : `only metrics-server ${doubt}`;
+  const { lacksResident, fullHeapBytes } = evidence?.measures ?? {};
+  return lacksResident && !fullHeapBytes && !wasKilled
+    ? `only the working set ${doubt}. Send container.memory.rss, which shows the difference`
+    : null;
 };

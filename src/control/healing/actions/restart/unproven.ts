@@ -2,9 +2,7 @@
 /** A cache that fills up looks like a leak, and restarting it early hides the difference forever. */
 
 import { EXPECTED_MEMORY } from '../../../../base/domain/cluster/marks.ts';
-import { hasRoom } from '../../../../base/domain/evidence/room.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import { emptiedStore } from '../../execute/shared/data-at-risk.ts';
 
 /** Asks for approval after many restarts in a row, none of which has shown whether the memory would reach its limit. */
 export const unprovenLeak = ({ evidence, target }: Pick<ActionFacts, 'evidence' | 'target'>) => {
@@ -18,7 +16,3 @@ export const unprovenThrashing = ({ evidence, target }: ActionFacts): string | n
   evidence?.measures['unprovenThrashing'] === undefined
     ? null
     : `pod ${target.name} works worse since its memory leveled off, as with a full heap, but a job or a slow backend can look the same. If its memory is a cache, the restart empties it`;
-
-/** Room has kept a store's data alive, with or without a volume. Only its owner can say that a restart may lose it. */
-export const storeWithRoom = (facts: ActionFacts): string | null =>
-  facts.evidence && hasRoom(facts.evidence) ? emptiedStore(facts) : null;

@@ -2,7 +2,12 @@
 /** Names the backends that a workload cannot deliver to. Memory that grows meanwhile may be a buffer. */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
-import type { Clue, DependencyClue, Trouble } from '../../../../base/domain/diagnosis/clue.ts';
+import type {
+  Clue,
+  DependencyClue,
+  OutsideClue,
+  Trouble,
+} from '../../../../base/domain/diagnosis/clue.ts';
 import {
   type Disturbance,
   isRootOf,
@@ -11,6 +16,7 @@ import {
 import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
 import { beganAtMs, type Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { type Protocol, shareProtocol } from '../../../../base/domain/telemetry/logs/protocols.ts';
 
 const DOWN: ReadonlySet<DependencyClue['state']> = new Set(['Down', 'Stopped', 'Missing']);
 const NOT_DELIVERED: ReadonlySet<ErrorClass> = new Set([
@@ -58,6 +64,13 @@ export const unreachableInSpans = (unredacted: Disturbance, { uid, namespace }: 
 export const namesBackend = (clue: Clue): boolean =>
   clue.type === 'Outside' ||
   (clue.type === 'Dependency' && clue.sources.some(({ type }) => type === 'Setting'));
+
+const BROKERS: readonly Protocol[] = ['Kafka', 'AMQP', 'NATS'];
+
+/** Returns whether a setting names a broker outside the namespace. Its clients queue what they cannot send. */
+export const namesOutsideBroker = (clue: Clue): clue is OutsideClue =>
+  clue.type === 'Outside' &&
+  (shareProtocol(clue.protocols, BROKERS) || /broker|mqtt|pulsar/i.test(clue.setting));
 
 export const namesAsBackend = (clue: Clue, { uid }: WorkloadRef): boolean =>
   clue.type === 'Dependency' && clue.server?.uid === uid && namesBackend(clue);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Finds out whether a backend of a leaking workload may be down. Its settings, its logs and its spans can name one.
- * Otherwise its own failures count, or an outage in its namespace.
+ * Otherwise its own failures count, an outage in its namespace, or a broker that nothing observes.
  */
 
 import { isReplacement, isStopgap } from '../../../../base/domain/actions/action-traits.ts';
@@ -14,6 +14,7 @@ import {
   growthDuring,
   namesAsBackend,
   namesBackend,
+  namesOutsideBroker,
   unreachableIn,
   unreachableInSpans,
 } from '../../diagnose/leaks/unreachable-backends.ts';
@@ -23,11 +24,11 @@ const MAX_NAMES = 3;
 
 /** Returns what the memory does, as in "grows while it cannot reach db"; `undefined` if nothing suggests a buffer. */
 export const gatherSignOfBuffer = async (
-  ports: Pick<ExecutionPorts, 'troublesOf' | 'clock' | 'analysis'>,
+  ports: Pick<ExecutionPorts, 'cluesOf' | 'troublesOf' | 'clock' | 'analysis'>,
   plan: Plan,
   ownCluesOf: (workload: WorkloadRef) => Promise<readonly Clue[]>,
 ): Promise<string | undefined> => {
-  const { troublesOf, clock, analysis } = ports;
+  const { cluesOf, troublesOf, clock, analysis } = ports;
   const { action } = plan.step;
   const treatsMemory = isLeakPlan(plan) && (isReplacement(action) || isStopgap(action));
   if (!treatsMemory) return undefined;
@@ -54,5 +55,10 @@ export const gatherSignOfBuffer = async (
     if (trouble.type !== 'Down' || (await mayBeBackend(trouble.workload)))
       return growthDuring(trouble);
   }
-  return undefined;
+  // Clients send to a broker in the background, so its outage fails no request, and shows only in their logs.
+  const wasLogRead = cluesOf?.(workload, onsetMs).checked.some(
+    (each) => each.workload.uid === workload.uid && each.what === 'Logs' && each.result === 'Read',
+  );
+  const broker = wasLogRead ? undefined : own.find(namesOutsideBroker);
+  return broker && `grows while nothing shows that it reaches the broker in ${broker.setting}`;
 };

@@ -8,10 +8,11 @@ import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
 import { because } from '../../../../base/domain/actions/approval-case.ts';
 import type { Evidence, TriggerRef } from '../../../../base/domain/evidence/evidence.ts';
 import { isNearLimit } from '../../../../base/domain/evidence/room.ts';
-import { RESOURCE_METRICS } from '../../../../base/domain/telemetry/telemetry.ts';
+import { unconfirmedLeak } from '../../actions/restart/single-source.ts';
 import { fillingMs, isFreeOf } from '../../diagnose/leaks/growth.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
 import { triggerOf } from '../protocol/plan-of-record.ts';
+import { bufferAtRisk } from '../shared/buffer.ts';
 import { LEAK_RULE_GUARDS } from './guards.ts';
 import { takenByRule } from './rule.ts';
 
@@ -103,11 +104,8 @@ export const takenForLeak = (
       ...asRule,
       risks: (facts) => [
         ...asRule.risks(facts),
-        because(
-          'SingleSource',
-          facts.evidence?.quantity === RESOURCE_METRICS &&
-            'only metrics-server shows the growth, and it may be page cache, which is harmless',
-        ),
+        because('SingleSource', unconfirmedLeak({ ...facts, policyParams: {} })),
+        because('DataAtRisk', bufferAtRisk(facts)),
         because(
           'PreviousUnproven',
           isUndo(action.id) && facts.needsApproval && 'the previous release may have the leak too',

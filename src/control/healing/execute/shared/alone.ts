@@ -11,7 +11,6 @@ import {
 import { healthyFloor } from '../../../safety/healthy-floor.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';
-import { emptiedStore } from './data-at-risk.ts';
 import { nodeAtRisk } from './node-at-risk.ts';
 
 const RECENT_MS = 24 * 3_600_000;
@@ -25,7 +24,7 @@ export const actedRecently = ({ history, record, nowMs }: ActionFacts): readonly
 
 /** The risks of an action that replaces all pods. `states` begins with the present state and the worst one. */
 export const rolloutRisks = (facts: ActionFacts, states: readonly PredictedState[]): Clauses => {
-  const { workload, peers, minHealthy = 1 } = facts;
+  const { workload, target, peers, minHealthy = 1 } = facts;
   const [readyNow = 0, readyAtWorst = 0] = states.map(readyReplicasIn);
   const minReady = Math.max(1, healthyFloor(minHealthy, workload.desiredReplicas));
   // A workload that is below its minimum already must only not lose further Ready pods.
@@ -36,7 +35,10 @@ export const rolloutRisks = (facts: ActionFacts, states: readonly PredictedState
       !keepsEnoughReady &&
         `${readyAtWorst} of ${workload.desiredReplicas} pods stay Ready meanwhile`,
     ),
-    because('DataAtRisk', peers.some(whyStateful) ? 'the pods may hold data' : emptiedStore(facts)),
+    because(
+      'DataAtRisk',
+      (peers.some(whyStateful) || target.runsStore) && 'the pods may hold data',
+    ),
     because(
       'NodeAgent',
       // Nobody approves this action, so a critical DaemonSet counts as a risk whatever the policy says about it.

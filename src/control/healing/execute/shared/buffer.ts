@@ -10,7 +10,7 @@ const asBuffer = ({ signOfBuffer, target }: ActionFacts, risk: string) =>
 export const bufferAtRisk = (facts: ActionFacts): string | null =>
   asBuffer(
     facts,
-    'A restart loses that data, as an OOM kill would, and a higher limit keeps it: restore the backend first if you can',
+    'A restart loses that data, as an OOM kill would, and a higher limit keeps it: check the backend first',
   );
 
 /** All clients of a backend grow at once and without end, so a resize that does not count their nodes' memory asks. */

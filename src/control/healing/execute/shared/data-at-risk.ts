@@ -1,38 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether the restart of a pod may lose data, judged by its volumes and its image. */
+/** What the replacement of a pod may lose. No list of programs is complete, so how the pod is deployed counts too. */
+import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { runsDataStore } from '../../../../kubernetes/objects/store-image.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';
 
-/** Mount paths for temporary files and logs, such as `/tmp` or `/var/run`, whose loss does no harm. */
-const SCRATCH_PATH = /\b(tmp|run|cache|shm|pid|var\/log)\b/;
-
-/** Names an emptyDir or hostPath volume in which the container may keep data. */
-const localDataVolume = ({ rawTarget, container }: ActionFacts): string | undefined => {
-  const named = (list: string, name: unknown) =>
-    listAt(rawTarget, 'spec', list).find((each) => at(each, 'name') === name);
-  return listAt(named('containers', container), 'volumeMounts')
-    .filter((mount) => !at(mount, 'readOnly') && !SCRATCH_PATH.test(textAt(mount, 'mountPath')))
-    .map((mount) => textAt(mount, 'name'))
-    .find((name) => ['emptyDir', 'hostPath'].some((type) => at(named('volumes', name), type)));
-};
+/** Says why a pod may keep data in files, as a clause; `null`: nothing suggests it. */
+export const whyHoldsFiles = (pod: PodFacts): string | null =>
+  whyStateful(pod) ?? (pod.localVolume ? `can write to volume ${pod.localVolume}` : null);
 
 /**
- * Warns if the image is a known data store. Without a volume its new pod is empty, answers without errors, and so
- * passes a trial.
+ * Says why a restart may lose data; `null`: nothing suggests it. A store counts without a volume too: its new pod is
+ * empty, answers without errors, and so passes any verification.
  */
-export const emptiedStore = ({ rawTarget, target }: ActionFacts): string | null =>
-  runsDataStore(rawTarget)
-    ? `pod ${target.name} runs a data store, so a restart may lose data`
-    : null;
-
-/** Says why a pod may hold data; `null`: nothing suggests it. */
-export const dataAtRisk = (facts: ActionFacts): string | null => {
-  const { target } = facts;
-  const volume = localDataVolume(facts);
-  const why = whyStateful(target) ?? (volume ? `can write to volume ${volume}` : null);
+export const dataAtRisk = ({ target }: Pick<ActionFacts, 'target'>): string | null => {
+  const why = whyHoldsFiles(target) ?? (target.runsStore ? 'runs a data store' : null);
   return why && `pod ${target.name} ${why}, so a restart may lose data or interrupt writes`;
+};
+
+/** Applies `restart.stateful`. The guard `quorum` makes the restart of a member safe, unless its files are lost. */
+export const stateAtRisk = (
+  facts: Pick<ActionFacts, 'target' | 'policyParams' | 'isQuorumGroup'>,
+): string | null => {
+  const { target, policyParams, isQuorumGroup } = facts;
+  const isGuarded = isQuorumGroup && (target.writableVolume || !target.localVolume);
+  return isGuarded || at(policyParams, 'stateful') === 'Allow' ? null : dataAtRisk(facts);
 };
 
 /**

@@ -22,7 +22,7 @@ import { bestEffort, type Place } from '../../../gather/reads.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { configMapHosts, podSettings } from '../../detect/investigate/settings.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
-import { emptiedStore, holdsNoData } from './data-at-risk.ts';
+import { holdsNoData } from './data-at-risk.ts';
 
 /** At most this many pods, and as many ConfigMaps, are read. Further ones count as unreadable. */
 const MAX_READS = 20;
@@ -44,7 +44,7 @@ const isStoreOrBackend = (facts: ActionFacts): boolean =>
   facts.trial?.suspicion !== 'StuckWorker' &&
   (facts.trial?.client !== undefined ||
     whyStateful(facts.target) !== null ||
-    emptiedStore(facts) !== null);
+    facts.target.runsStore === true);
 
 const nameOf = (object: unknown): string => textAt(object, 'metadata', 'name');
 

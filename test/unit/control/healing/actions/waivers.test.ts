@@ -64,7 +64,7 @@ type Risk = readonly [reason: string, add: (stage: Json) => unknown];
 
 const OF_ALL: readonly Risk[] = [
   ['DataAtRisk', ({ facts }) => (facts.target.writableVolume = 'data')],
-  ['DataAtRisk', ({ facts }) => (facts.rawTarget.spec.containers[0].image = 'redis:7')],
+  ['DataAtRisk', ({ facts }) => (facts.target.runsStore = true)],
   ['ServiceGap', ({ facts }) => (facts.workload.rollout.strategy = 'Recreate')],
   ['UntrustedSignal', ({ facts }) => (facts.evidence.symptom.isAdvisory = true)],
   ['EarlierFix', ({ facts }) => facts.history.push(recordAged(MINUTE))],

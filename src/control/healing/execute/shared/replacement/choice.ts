@@ -13,7 +13,6 @@ import { nameList } from '../../../../safety/object-names.ts';
 import { whyStateful } from '../../../../safety/pod-data.ts';
 import { isCrashing } from '../../../diagnose/restart/pods.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
-import { emptiedStore } from '../data-at-risk.ts';
 
 interface Members {
   /** All pods of the workload. */
@@ -56,7 +55,7 @@ export const noOtherMemberOut: Precondition = {
   reason: 'TargetBusy',
   objection: (facts) => {
     const { target, peers, workload, faultyPod, evidence, nowMs } = facts;
-    const mayHoldData = whyStateful(target) !== null || emptiedStore(facts) !== null;
+    const mayHoldData = whyStateful(target) !== null || target.runsStore;
     // The blocker of a deadlock is Ready too, but the other replicas are down because they wait for it.
     const blocksOthers = evidence?.deadlock && isBlocker(evidence.deadlock, target.uid);
     if (!mayHoldData || blocksOthers) return null;

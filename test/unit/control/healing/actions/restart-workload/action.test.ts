@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { restartWorkload } from '../../../../../../src/control/healing/actions/restart-workload/action.ts';
 import { firstRefusal } from '../../../../../../src/control/safety/guard-table.ts';
+import { localDataOf } from '../../../../../../src/kubernetes/objects/local-data.ts';
 import { actFacts, having } from '../../../safety/valid-input.ts';
 import { askedText } from '../why-ask.ts';
 
@@ -56,9 +57,9 @@ const SCRATCH = { name: 'data', emptyDir: {} };
 
 const backend = (image: string, volumes: readonly { name: string }[], args: string[] = []) => {
   const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
-  return {
-    rawTarget: { spec: { volumes, containers: [{ name: 'app', image, args, volumeMounts }] } },
-  };
+  const containers = [{ name: 'app', image, args, volumeMounts }];
+  const rawTarget = { spec: { volumes, containers } };
+  return { rawTarget, target: { ...facts.target, ...localDataOf(rawTarget, containers) } };
 };
 
 const refusalFor = (change: object) =>
