@@ -5,7 +5,7 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { CHART, mustHelm } from '../test/chart/helm.ts';
+import { CHART, NO_POLICY, mustHelm } from '../test/chart/helm.ts';
 import type { ControlPlane } from '../test/rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../test/rig/control-plane/start-control-plane.ts';
 import { bundledProgram } from '../test/rig/images/bundled-program.ts';
@@ -90,7 +90,17 @@ const helmInstall = async (
     (value) => `--set=${value}`,
   );
   await mustHelm(
-    ['install', RELEASE, CHART, '-n', OPERATOR_NAMESPACE, '--wait', '--timeout=5m', ...settings],
+    [
+      'install',
+      RELEASE,
+      CHART,
+      NO_POLICY,
+      '-n',
+      OPERATOR_NAMESPACE,
+      '--wait',
+      '--timeout=5m',
+      ...settings,
+    ],
     cluster.kubeconfigPath,
   );
 };
@@ -144,9 +154,8 @@ export const setRealStage = async (options: StageOptions): Promise<RealStage> =>
       `image.tag=${tag}`,
       'image.pullPolicy=Never',
       'logLevel=info',
-      'queries.restricted=true',
       // Room is given only where the node has memory to spare.
-      ...(options.isDemo ? ['rbac.nodeMetrics=true'] : []),
+      `rbac.nodeMetrics=${options.isDemo ?? false}`,
       ...values,
     ]);
     onProgress('both replicas of the operator are Ready');

@@ -298,6 +298,11 @@ rules:
     resources: [apiservices]
     verbs: [list]
   # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
+  # Whether a node has the memory that a resize or the raiseLimit action would let a pod use.
+  - apiGroups: [metrics.k8s.io]
+    resources: [nodes]
+    verbs: [get]
+  # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
   # Watched by the control loop. Read live before each decision.
   - apiGroups: [homeostat.dev]
     resources: [clusterhealingpolicies]

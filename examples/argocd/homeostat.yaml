@@ -5,6 +5,8 @@ kind: Application
 metadata:
   name: homeostat
   namespace: argocd
+  # The API server fills in the defaults of the policy.
+  annotations: { argocd.argoproj.io/compare-options: ServerSideDiff=true }
   # Deleting the Application uninstalls the operator. The CRDs and your policies stay.
   finalizers: [resources-finalizer.argocd.argoproj.io]
 spec:
@@ -16,7 +18,6 @@ spec:
     helm:
       valuesObject:
         image: { repository: homeostat }
-        queries: { restricted: true }
   destination:
     server: https://kubernetes.default.svc
     namespace: homeostat-system

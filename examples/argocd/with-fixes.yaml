@@ -1,4 +1,4 @@
-# homeostat.yaml with metrics, notifications, the recommended policy, pull requests and suspension.
+# homeostat.yaml with metrics, notifications, fixes, pull requests and suspension.
 # Create both Secrets first. Setup: docs/howto/gitops.md
 apiVersion: argoproj.io/v1alpha1
 kind: Application
@@ -18,13 +18,12 @@ spec:
     helm:
       valuesObject:
         image: { repository: homeostat }
-        queries: { restricted: true }
         actOnAllRequestSources: true
         prometheus: { url: "http://prometheus-operated.monitoring:9090" }
         notices: { existingSecret: homeostat-notices }
         # Every fix waits for approval.
         offerFixes: true
-        recommendedPolicy: { version: 4, git: Both }
+        recommendedPolicy: { git: Both }
         gitops:
           existingSecret: homeostat-git
           argocd: { suspendable: [argocd/shop] }

@@ -29,6 +29,8 @@ spec:
       sourceRef: { kind: GitRepository, name: homeostat }
   # The CRDs are templates of the chart, so they are upgraded without `upgrade.crds`.
   driftDetection: { mode: enabled }
+  # The policy is installed together with its CRD, which a persistent client would not see.
+  persistentClient: false
+  # If you set watchNamespaces, Flux 2.9 and later also need `postRenderStrategy: nohooks`.
   values:
     image: { repository: homeostat }
-    queries: { restricted: true }

@@ -1,4 +1,4 @@
-# homeostat.yaml with metrics, notifications, the recommended policy, pull requests and suspension.
+# homeostat.yaml with metrics, notifications, fixes, pull requests and suspension.
 # Create both Secrets first. Setup: docs/howto/gitops.md
 apiVersion: v1
 kind: Namespace
@@ -34,12 +34,11 @@ spec:
   # If you set watchNamespaces, Flux 2.9 and later also need `postRenderStrategy: nohooks`.
   values:
     image: { repository: homeostat }
-    queries: { restricted: true }
     actOnAllRequestSources: true
     prometheus: { url: "http://prometheus-operated.monitoring:9090" }
     notices: { existingSecret: homeostat-notices }
     # Every fix waits for approval.
     offerFixes: true
-    recommendedPolicy: { version: 4, git: Both }
+    recommendedPolicy: { git: Both }
     gitops:
       existingSecret: homeostat-git

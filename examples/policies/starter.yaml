@@ -11,5 +11,5 @@ spec:
     - { name: crashes, crashLoop: {} }
     - { name: release, rolloutRegression: {} }
   actions:
-    - { name: restart, restart: { stateful: RequireApproval } } # asks if the pod may hold data
+    - { name: restart, restart: {} } # asks if the pod may hold data
     - { name: back, rollback: {} } # in Approve and Auto, needs the chart value rbac.rollback

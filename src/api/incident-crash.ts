@@ -14,6 +14,6 @@ export const crashLogSchema = z
         'The last error of its log, or else the last line, without its data. Only its class with `homeostat.dev/no-log-quotes`.',
       ),
   })
-  .describe('What a container logged before it crashed. Needs the chart value `quoteCrashLogs`.');
+  .describe('What a container logged before it crashed. Needs the chart value `readPodLogs`.');
 
 export type CrashLog = z.output<typeof crashLogSchema>;

@@ -182,12 +182,12 @@ export const SETTINGS = {
   quoteCrashLogs: {
     schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
     default: 'false',
-    help: 'whether an Incident quotes one masked line from the log of a crashed container; needs `get` on `pods/log`',
+    help: 'No effect. `--read-pod-logs` includes it',
   },
   readPodLogs: {
     schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
     default: 'false',
-    help: 'whether the logs of failing workloads and their backends are read to find the cause; needs `get` on `pods/log`',
+    help: 'whether the logs of failing workloads and their backends are read to find the cause, and an Incident quotes why a container crashed; needs `get` on `pods/log`',
   },
   ...POLLING_SETTINGS,
   declaredMetrics: {
@@ -258,12 +258,12 @@ export const SETTINGS = {
   httpAddress: {
     schema: address,
     default: '0.0.0.0:8080',
-    help: 'listen address for /healthz, /readyz and /metrics, and for the query routes unless they have their own address',
+    help: 'listen address for /healthz, /readyz and /metrics, and for the query routes, which answer only on loopback, unless they have their own address',
   },
   queryAddress: {
     schema: optionalAddress,
     default: '',
-    help: 'separate listen address for /decisions, /history and /telemetry; with 127.0.0.1:8081 they need a port-forward. Empty: the HTTP address',
+    help: 'separate listen address for /decisions, /history and /telemetry, which answer only on loopback. Empty: the HTTP address',
   },
   namespaceQueryAddress: {
     schema: optionalAddress,

@@ -16,7 +16,7 @@ import {
   VALID,
   workload,
 } from './gitops-stage.ts';
-import { CHART, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
 
 interface HookPod {
   readonly metadata: { readonly name: string };
@@ -32,7 +32,15 @@ describe('Argo CD', () => {
 
   beforeAll(async () => {
     stage = await startSimulatedStage();
-    const install = ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace'];
+    const install = [
+      'install',
+      'homeostat',
+      CHART,
+      NO_POLICY,
+      '-n',
+      NAMESPACE,
+      '--create-namespace',
+    ];
     const installed = Promise.all([mustHelm(install, stage.cluster.kubeconfigPath), stage.main()]);
     [argo] = await Promise.all([addArgoCd(stage), installed.then(stage.startOperator)]);
   }, 60 * 60_000);

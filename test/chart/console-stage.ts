@@ -14,7 +14,7 @@ import { CLIENT, startProvider } from '../rig/openid/provider.ts';
 import { apply, fastPolicy, podsOf, podsReady, webDeployment } from '../rig/operator/objects.ts';
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { startTutorialCluster } from '../rig/tutorial/cluster.ts';
-import { CHART, NAMESPACE } from './helm.ts';
+import { CHART, NO_POLICY, NAMESPACE } from './helm.ts';
 
 /** Reports its own memory. After a request, it keeps a mebibyte more every second. */
 const APP = `const kept = [];
@@ -117,7 +117,7 @@ export const startConsoleStage = async (stops: (() => unknown)[]) => {
   stops.push(provider.close, () => browser.close());
   const shell = (script: string) => tutorial.shell(script, folder);
   await shell(`kubectl label namespace ${NAMESPACE} pod-security.kubernetes.io/enforce=restricted
-    helm install homeostat ${CHART} -n ${NAMESPACE} --set notices.existingSecret=homeostat-notices`);
+    helm install homeostat ${CHART} -n ${NAMESPACE} ${NO_POLICY} --set notices.existingSecret=homeostat-notices`);
   const ca = await readFile(provider.caFile, 'utf8');
   const blocks = codeBlocks(textOf('docs/howto/share-the-console.md'));
   return {

@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Incident } from '../../src/api/incident.ts';
+import { connect } from '../../src/cli/cluster.ts';
+import { askOperator } from '../../src/cli/operator-pages.ts';
 import { packImageArchive } from '../../tools/image/build-image.ts';
 import { bodyOf, type Item, span } from '../bench/rca/stage.ts';
 import {
@@ -21,10 +23,15 @@ import {
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startRealNode } from '../rig/real-node/start-real-node.ts';
-import { CHART, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
 
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
+
+interface DecisionPage {
+  readonly leader: boolean;
+  readonly decisions: readonly { evidence: { classification: string; firing: boolean } }[];
+}
 
 const CHAIN = ['web', 'cart', 'stock'];
 /** No kubelet would restart a leader in time that a busy machine has cost its Lease. */
@@ -91,17 +98,15 @@ describe.skipIf(skip !== undefined)('a fault in progress', () => {
   const replicas = () => ofOperator<Pod>('pods');
   const helm = (command: string, values = VALUES) =>
     mustHelm(
-      [command, 'homeostat', CHART, '-n', NAMESPACE, '--set', values],
+      [command, 'homeostat', CHART, NO_POLICY, '-n', NAMESPACE, '--set', values],
       cluster.kubeconfigPath,
     );
 
-  const page = ({ status }: Pod, path: string): Promise<string> =>
-    fetch(`http://${status.podIP}:8080${path}`, {
-      headers: { connection: 'close' },
-      signal: AbortSignal.timeout(10_000),
-    })
-      .then((reply) => reply.text())
-      .catch(() => '');
+  const decisionPages = async (): Promise<readonly DecisionPage[]> => {
+    const connected = await connect({ kubeconfig: cluster.kubeconfigPath }, {});
+    const reply = askOperator(connected, NAMESPACE, '/decisions');
+    return (await reply.finally(() => connected.transport.close())).pages as DecisionPage[];
+  };
 
   /** Waits until two other pods than these are Ready, and no more are left. */
   const replaced = (old: readonly Pod[]): Promise<readonly Pod[]> =>
@@ -114,11 +119,9 @@ describe.skipIf(skip !== undefined)('a fault in progress', () => {
   /** Waits until the leader says the same of all three workloads. */
   const leaderFinds = (classification: string, firing: boolean) =>
     cluster.waitFor(`the leader finds all three ${classification}`, async () => {
-      const pages = await Promise.all((await replicas()).map((each) => page(each, '/decisions')));
-      return pages.some((text) => {
-        const { leader, decisions = [] } = JSON.parse(text || '{}');
+      return (await decisionPages()).some(({ leader, decisions }) => {
         const agreeing = decisions.filter(
-          ({ evidence }: { evidence: { classification: string; firing: boolean } }) =>
+          ({ evidence }) =>
             evidence.classification === classification && evidence.firing === firing,
         );
         return leader && agreeing.length === CHAIN.length;

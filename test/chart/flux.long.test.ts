@@ -62,6 +62,8 @@ describe('Flux', () => {
   it('installs and upgrades Homeostat with its CRDs, and finds no drift', async () => {
     const { cluster, kubectl } = stage;
     const [, source, release] = installation;
+    // The next cases have policies of their own, and the last one has the recommended policy.
+    release.spec.values.recommendedPolicy = { enabled: false };
     await applyObjects(cluster, ...installation);
     await released('0.1.0');
     expect(await crds()).not.toContain(NEW_CRD);

@@ -16,7 +16,7 @@ import {
   WATCHING,
   workload,
 } from './gitops-stage.ts';
-import { CHART, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
 
 const skip = await reasonToSkipRealNode();
 const ARGO = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };
@@ -86,6 +86,7 @@ describe.skipIf(skip !== undefined)('gate', () => {
       'install',
       'homeostat',
       CHART,
+      NO_POLICY,
       '-n',
       NAMESPACE,
       '--create-namespace',

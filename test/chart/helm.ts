@@ -8,9 +8,14 @@ import { type CommandResult, runCommand } from '../rig/toolchain/run-command.ts'
 /** Is the folder of the chart. */
 export const CHART = join(import.meta.dirname, '../../charts/homeostat');
 
-/** The chart as it was released at a commit. */
-export const releasedChart = (commit: string): string =>
-  join(import.meta.dirname, 'released', `${commit}.tgz`);
+/** The commit of the last release. */
+export const RELEASE = 'cbc590ced';
+
+/** `helm package` of the chart at that commit. */
+export const RELEASED_CHART = join(import.meta.dirname, 'released', `${RELEASE}.tgz`);
+
+/** For a test with policies of its own, beside which the recommended one would open Incidents too. */
+export const NO_POLICY = '--set=recommendedPolicy.enabled=false';
 
 /** Is where the operator is installed. */
 export const NAMESPACE = 'homeostat-system';

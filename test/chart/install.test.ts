@@ -14,7 +14,7 @@ import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { inventory } from './cluster-inventory.ts';
 import { linesOf, rightsOf } from './granted-rules.ts';
-import { CHART, helm, mustHelm, NAMESPACE, releasedChart } from './helm.ts';
+import { CHART, helm, mustHelm, NAMESPACE } from './helm.ts';
 import { restoreLease } from './lost-lease.ts';
 
 let cluster: ControlPlane;
@@ -34,6 +34,7 @@ const WATCHED = [
     return { apiGroups: [group.join('.')], resources: [resource], verbs: ['list'], why: '' };
   }),
 ];
+const CLUSTER = [...rbac.cluster, ...rbac.nodeMetrics];
 const kubectl = async (args: readonly string[], input = ''): Promise<string> => {
   const { code, stdout, stderr } = await cluster.kubectl(args, { input });
   if (code !== 0) throw new Error(`kubectl ${args.join(' ')} failed: ${stderr}`);
@@ -99,15 +100,16 @@ describe('helm', () => {
   });
 
   it('installs, and tells what comes next', async () => {
-    const notes = await installed('install');
+    const notes = await installed('install', '--wait=legacy');
     expect(notes).toContain('homeostat.homeostat-system:4317');
     expect(notes).toContain('It watches every namespace');
-    expect(notes).toMatch(/WARNING.*\n.*queries\.restricted=true/);
+    expect(notes).not.toContain('WARNING');
+    expect(await kubectl(['get', 'chpol', '-o', 'jsonpath={.items[*].spec.mode}'])).toBe('DryRun');
   });
 
   it('grants the account the calls that the operator makes, and no other', async () => {
     const account = { namespace: NAMESPACE, name: 'homeostat' };
-    const everywhere = [...WATCHED, ...rbac.cluster, ...rbac.everywhere];
+    const everywhere = [...WATCHED, ...CLUSTER, ...rbac.everywhere];
     expect(await rightsOf(cluster, account, 'shop')).toEqual(linesOf(everywhere, 'homeostat'));
     expect(await rightsOf(cluster, account, NAMESPACE)).toEqual(
       linesOf([...everywhere, ...rbac.own, ...rbac.checkpoint], 'homeostat'),
@@ -225,16 +227,16 @@ describe('helm', () => {
   it('grants rights on workloads only in the watched namespaces when they are named', async () => {
     await installed('upgrade', '--set', 'watchNamespaces={shop}');
     const account = { namespace: NAMESPACE, name: 'homeostat' };
-    const named = linesOf([...WATCHED, ...rbac.cluster], 'homeostat');
+    const named = linesOf([...WATCHED, ...CLUSTER], 'homeostat');
     await cluster.waitFor(
       'the rights are in force',
       async () =>
         (await rightsOf(cluster, account, 'billing')).join() ===
-        linesOf(rbac.cluster, 'homeostat').join(),
+        linesOf(CLUSTER, 'homeostat').join(),
     );
     expect(await rightsOf(cluster, account, 'shop')).toEqual(named);
     expect(await rightsOf(cluster, account, NAMESPACE)).toEqual(
-      linesOf([...rbac.cluster, ...rbac.own, ...rbac.checkpoint], 'homeostat'),
+      linesOf([...CLUSTER, ...rbac.own, ...rbac.checkpoint], 'homeostat'),
     );
   });
 
@@ -303,60 +305,15 @@ const removeDefinitions = async (): Promise<void> => {
   });
 };
 
-describe('helm upgrade --reuse-values', () => {
-  interface Release {
-    readonly manifest: string;
-    readonly hooks: readonly { readonly manifest: string }[];
-    readonly info: { readonly notes: string };
-  }
-
-  const upgraded = async (...args: readonly string[]) => {
-    const added = [
-      'notices.existingSecret=receivers',
-      'metrics.dashboard.enabled=true',
-      'queries.restricted=true',
-      'networkPolicy.enabled=true',
-    ];
-    const json = await installed('upgrade', '--set', added.join(','), '-o', 'json', ...args);
-    const { manifest, hooks, info } = JSON.parse(json) as Release;
-    return { manifest, hooks: hooks.map((hook) => hook.manifest), notes: info.notes };
-  };
-
-  it.each([
-    ['4ff5a61', 'tolerations=null'],
-    ['cabea28', 'podSecurityContext=null,finishOnUninstall=false'],
-    ['3cc8642', 'rbac.rollback=true,gitops.existingSecret=git'],
-    ['d81a48d', 'rbac.rollback=true,prometheus.matchLabels.cluster=one'],
-    ['81d9290', 'rbac.rollback=true,revert.enabled=true'],
-    ['ec66517', 'rbac.nodeMetrics=true,revert.enabled=true'],
-    ['e83616e', 'quoteCrashLogs=true,actOnAllRequestSources=true'],
-    ['71509df', 'offerFixes=true,prometheus.trusted=true'],
-  ])('from %s keeps the values, and gives new ones their defaults', async (commit, values) => {
-    await removeDefinitions();
-    const own = `${values},podDisruptionBudget.enabled=false,resources.limits.memory=2Gi,resources.requests.cpu=null`;
-    const install = ['install', 'homeostat', releasedChart(commit), '-n', NAMESPACE, '--set', own];
-    // Without --wait, Helm may run the hook of the recommended policy before the API server serves its CRD.
-    const wait = values.includes('offerFixes') ? ['--wait=legacy'] : [];
-    await mustHelm([...install, ...wait], cluster.kubeconfigPath);
-    // The oracle: Helm's own merge of the user's values with this chart's defaults.
-    const expected = await upgraded('--reset-then-reuse-values', '--dry-run=server');
-    const release = await upgraded('--reuse-values');
-    expect(release).toEqual(expected);
-    expect(release.notes).not.toContain('WARNING');
-    const live = await kubectl([
-      'get',
-      'deploy,netpol',
-      'homeostat',
-      '-n',
-      NAMESPACE,
-      '-o',
-      'yaml',
-    ]);
-    expect(live).toContain('--query-address=127.0.0.1:8081');
-    expect(live.includes('runAsUser')).toBe(!values.includes('podSecurityContext=null'));
-    const uninstall = ['uninstall', 'homeostat', '-n', NAMESPACE, '--no-hooks'];
-    await mustHelm(uninstall, cluster.kubeconfigPath);
+it('installs before the CRDs of `crds.enabled=false`, and adds the policy once they are there', async () => {
+  await removeDefinitions();
+  expect(await installed('install', '--set', 'crds.enabled=false')).toContain('WARNING');
+  await kubectl(['create', '-f', join(CHART, '../../crds')]);
+  await cluster.waitFor('an upgrade has created the policy', async () => {
+    await installed('upgrade', '--reuse-values');
+    return (await kubectl(['get', 'chpol', '-o', 'name'])) !== '';
   });
+  await mustHelm(['uninstall', 'homeostat', '-n', NAMESPACE], cluster.kubeconfigPath);
 });
 
 describe('kubectl apply -k manifests/', () => {
@@ -387,7 +344,7 @@ describe('kubectl apply -k manifests/', () => {
 
   it('grants the same rights as the chart', async () => {
     const account = { namespace: NAMESPACE, name: 'homeostat' };
-    const all = [...WATCHED, ...rbac.cluster, ...rbac.everywhere, ...rbac.own, ...rbac.checkpoint];
+    const all = [...WATCHED, ...CLUSTER, ...rbac.everywhere, ...rbac.own, ...rbac.checkpoint];
     expect(await rightsOf(cluster, account, NAMESPACE)).toEqual(linesOf(all, 'homeostat'));
   });
 

@@ -64,7 +64,7 @@ describe.skipIf(skip !== undefined)('IPv6 only, with OwnerReferencesPermissionEn
       controlPlane: { extraArgs: { 'kube-apiserver': [plugin] } },
     }));
     await cluster.importImage(await collectorImage());
-    await shell(`helm install ${RELEASE} --create-namespace --set queries.restricted=true,quoteCrashLogs=true
+    await shell(`helm install ${RELEASE} --create-namespace --set recommendedPolicy.enabled=false,readPodLogs=true
       kubectl apply -f examples/tutorial/leaky-app.yaml
       kubectl create pdb leaky -n tutorial --selector app=leaky --min-available 1
       ${deploy('silent', 'setInterval(() => 0, 1e6)')}

@@ -20,7 +20,7 @@ it.each(['DryRun', 'Approve', 'Auto'])(
   "gives the README's command, unless that would make more automatic: %s",
   async (mode) => {
     const [command] = /^helm upgrade .*/m.exec(textOf('README.md')) ?? [];
-    const notes = await notesWith(`recommendedPolicy.enabled=true,recommendedPolicy.mode=${mode}`);
+    const notes = await notesWith(`recommendedPolicy.mode=${mode}`);
     expect(notes.includes(`${command}\n`)).toBe(mode !== 'Auto');
   },
 );

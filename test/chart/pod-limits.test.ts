@@ -21,7 +21,7 @@ import {
   podsReady,
   webDeployment,
 } from '../rig/operator/objects.ts';
-import { CHART, mustHelm, NAMESPACE, template } from './helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE, template } from './helm.ts';
 import { operatorPort, readPod, release } from './restart-requests.ts';
 
 const SHOP = 'shop';
@@ -36,7 +36,7 @@ beforeAll(async () => {
       'kube-apiserver': ['--enable-admission-plugins=OwnerReferencesPermissionEnforcement'],
     },
   });
-  const install = ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace'];
+  const install = ['install', 'homeostat', CHART, NO_POLICY, '-n', NAMESPACE, '--create-namespace'];
   await Promise.all([
     cluster.addKwokNodes(1),
     mustHelm([...install, '--set', 'replicas=0,rbac.podOwners=true'], cluster.kubeconfigPath),

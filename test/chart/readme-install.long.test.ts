@@ -53,7 +53,7 @@ describe.skipIf(skip !== undefined)('the install of README.md', () => {
     );
     expect(printed).toContain(commandOf('helm install'));
     // The broken pod is Ready before it exits. Otherwise a rollback would wait five minutes for `startupGrace`.
-    await tutorial.shell(`${commandOf('helm test')}
+    await tutorial.shell(`helm test homeostat -n homeostat-system
       kubectl create namespace tutorial
       kubectl create deployment web -n tutorial --replicas=2 --image=node:26-slim -- \\
         /usr/local/bin/node -e 'process.env.BROKEN ? setTimeout(process.exit, 4000, 1) : setInterval(() => 0, 1e6)'

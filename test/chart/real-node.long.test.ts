@@ -15,7 +15,7 @@ import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startRealNode } from '../rig/real-node/start-real-node.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
-import { CHART, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
 import { askFromPod, createQueryUsers, QUERY_ROUTES, TENANT } from './query-clients.ts';
 import { operatorPort, release } from './restart-requests.ts';
 
@@ -189,8 +189,8 @@ describe.skipIf(skip !== undefined)('the chart on a real node', () => {
   };
 
   it('becomes Ready twice in a namespace that enforces restricted', async () => {
-    const args = ['install', 'homeostat', CHART, '-n', NAMESPACE];
-    await mustHelm([...args, '--set', 'queries.restricted=true'], cluster.kubeconfigPath);
+    const args = ['install', 'homeostat', CHART, NO_POLICY, '-n', NAMESPACE];
+    await mustHelm(args, cluster.kubeconfigPath);
     const all = await bothReady();
     expect(all.map(({ spec }) => spec.containers[0]?.image)).toEqual([IMAGE, IMAGE]);
   });
@@ -304,28 +304,22 @@ describe.skipIf(skip !== undefined)('the chart on a real node', () => {
   it('hands over in an upgrade, and keeps the Lease', async () => {
     const old = await leader(() => true);
     const before = await get<{ metadata: { uid: string } }>(LEASE);
-    const args = ['upgrade', 'homeostat', CHART, '-n', NAMESPACE, '--set', 'logLevel=debug'];
+    const args = [
+      'upgrade',
+      'homeostat',
+      CHART,
+      NO_POLICY,
+      '-n',
+      NAMESPACE,
+      '--set',
+      'logLevel=debug',
+    ];
     await mustHelm(args, cluster.kubeconfigPath);
     await leader((name) => name !== old);
     await bothReady();
     const after = await get<{ metadata: { uid: string } }>(LEASE);
     expect(after.metadata.uid).toBe(before.metadata.uid);
     await accepts();
-  });
-
-  it('answers everyone with the default values, which the upgrade restored, and `doctor` warns', async () => {
-    const rollout = ['rollout', 'status', 'deployment/homeostat', '-n', NAMESPACE];
-    expect(await cluster.kubectl(rollout)).toMatchObject({ code: 0 });
-    const [pod] = await bothReady();
-    const headers = { connection: 'close' };
-    const reply = await fetch(`http://${pod?.status.podIP}:8080/decisions`, { headers });
-    expect(await reply.json()).toMatchObject({ decisions: [] });
-    const [granted, findings] = await Promise.all([
-      notReadBy('alice'),
-      runPlugin(cluster.kubeconfigPath, 'doctor'),
-    ]);
-    expect(granted).toEqual([]);
-    expect(findings).toContainEqual(expect.objectContaining({ state: 'warning' }));
   });
 
   /** Takes the one pod of a Deployment out of its ReplicaSet, and waits for the replacement. */

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The policy of `recommendedPolicy.enabled` through the life of a release. Each case begins on a cluster without the CRDs.
-import { readFileSync } from 'node:fs';
+// The recommended policy through the life of a release. Each case begins on a cluster without the CRDs.
 import { beforeEach, expect, it } from 'vitest';
-import { parse } from 'yaml';
-import { connect } from '../../src/cli/cluster.ts';
-import { kinds } from '../../src/cli/doctor/kinds.ts';
-import { RECOMMENDED_POLICY } from '../../tools/generate/recommended-policy.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
-import { CHART, mustHelm, NAMESPACE, releasedChart } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE } from './helm.ts';
 
 const ENABLED = 'recommendedPolicy.enabled=true';
 
@@ -23,8 +18,8 @@ const helm = (command: string, ...args: readonly string[]) =>
   mustHelm([command, 'homeostat', ...args, '-n', NAMESPACE], cluster.kubeconfigPath);
 // Without --wait, Helm may run the policy's hook before the API server serves its CRD.
 // The legacy strategy does not wait for the policy's status, which no operator writes here.
-const install = (values: string, chart = CHART) =>
-  helm('install', chart, '--create-namespace', '--wait=legacy', '--set', `replicas=0,${values}`);
+const install = (values: string) =>
+  helm('install', CHART, '--create-namespace', '--wait=legacy', '--set', `replicas=0,${values}`);
 const upgrade = (values: string) =>
   helm('upgrade', CHART, '--reuse-values', '--wait=legacy', '--set', values);
 
@@ -65,28 +60,4 @@ it('is removed when the first upgrade turns it off', async () => {
   await install(`${ENABLED},recommendedPolicy.mode=Auto`);
   await upgrade('recommendedPolicy.enabled=false');
   expect(await policies()).toEqual([]);
-});
-
-it('comes with an upgrade from a release that lacked its kind', async () => {
-  await install('logLevel=info', releasedChart('4ff5a61'));
-  await upgrade(ENABLED);
-  expect(await policies()).toHaveLength(1);
-});
-
-const crdFindings = async () => {
-  const connected = await connect({ kubeconfig: cluster.kubeconfigPath }, {});
-  const patient = { cluster: connected, operator: NAMESPACE, program: 'homeostat' };
-  return kinds(patient).finally(() => connected.transport.close());
-};
-
-it('gets all fields of version 4 in the upgrade that also brings their CRDs', async () => {
-  const released = releasedChart('81d9290');
-  await install('offerFixes=true', released);
-  await helm('upgrade', released, '--reuse-values');
-  // That release lacks the kind TrackRecord, and fields of the others.
-  expect(await crdFindings()).toMatchObject([{ state: 'problem' }, { state: 'problem' }]);
-  await upgrade('recommendedPolicy.version=4');
-  expect(await crdFindings()).toMatchObject([{ state: 'fine' }]);
-  const { actions } = parse(readFileSync(RECOMMENDED_POLICY.path, 'utf8')).spec;
-  expect(await policies()).toMatchObject([{ spec: { mode: 'Approve', actions } }]);
 });

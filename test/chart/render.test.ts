@@ -15,7 +15,8 @@ import {
 import { at } from '../../src/kubernetes/objects/raw-json.ts';
 import { flagOf, readConfig, SETTINGS } from '../../src/operator/config.ts';
 import { chartValues } from '../../tools/generate/chart-readme.ts';
-import { CHART, helm, mustHelm, releasedChart, template } from './helm.ts';
+import { RECOMMENDED_POLICY } from '../../tools/generate/recommended-policy.ts';
+import { CHART, helm, template } from './helm.ts';
 
 interface Rendered {
   readonly kind: string;
@@ -71,28 +72,38 @@ describe('the chart', () => {
     );
   });
 
-  it.each([
-    [2, []],
-    [3, ['--set-string=recommendedPolicy.version=3']],
-    [4, ['--set-string=recommendedPolicy.version=4']],
-  ])('renders `offerFixes` as version %i and its permissions', async (version, more) => {
-    expect(await objects(['--set=offerFixes=true', ...more])).toEqual(
+  it('renders `offerFixes` as mode Approve and its permissions', async () => {
+    expect(await objects(['--set=offerFixes=true'])).toEqual(
       await objects([
-        `--set=recommendedPolicy.enabled=true,recommendedPolicy.version=${version},recommendedPolicy.mode=Approve`,
-        '--set=rbac.rollback=true,rbac.configMaps=true,revert.enabled=true',
-        `--set=rbac.nodeMetrics=${version >= 3}`,
+        '--set=recommendedPolicy.mode=Approve,rbac.rollback=true,revert.enabled=true',
       ]),
     );
   });
 
+  it('accepts the values that have no effect', async () => {
+    const values = 'recommendedPolicy.version=1,queries.restricted=false,quoteCrashLogs=true';
+    expect(await objects(['--set', values])).toEqual(await objects([]));
+  });
+
+  it('by default restricts queries, watches stores, and reads no logs', async () => {
+    const all = await objects([]);
+    const pod = all.find(({ kind }) => kind === 'Deployment')?.spec.template.spec;
+    expect(readConfig(pod?.containers[0]?.args ?? [], {})).toMatchObject({
+      queryAddress: { host: '127.0.0.1' },
+      watchStores: true,
+      readPodLogs: false,
+    });
+    expect(JSON.stringify(all.filter(({ kind }) => kind === 'ClusterRole'))).not.toContain(
+      'pods/log',
+    );
+  });
+
   it.each([
-    ['readPodLogs=null', [false, false, false]],
-    ['offerFixes=true,readPodLogs=null', [true, false, false]],
-    ['quoteCrashLogs=true', [true, true, false]],
-    ['readPodLogs=true', [true, false, true]],
-  ])('with %s reads logs: %s', async (value, expected) => {
+    ['offerFixes=true', [true, false]],
+    ['readPodLogs=true', [true, true]],
+  ])('with %s may read logs, and quotes them: %s', async (value, expected) => {
     const text = JSON.stringify(await objects(['--set', value]));
-    const parts = ['pods/log', `${flagOf('quoteCrashLogs')}=true`, `${flagOf('readPodLogs')}=true`];
+    const parts = ['pods/log', `${flagOf('readPodLogs')}=true`];
     expect(parts.map((each) => text.includes(each))).toEqual(expected);
   });
 
@@ -143,68 +154,29 @@ describe('the chart', () => {
   it.each([
     ['rbac.rollback=false', false],
     ['rbac.configMaps=true', true],
-    ['rbac.rollback=true,recommendedPolicy.version=2', false],
-    ['rbac.rollback=true,recommendedPolicy.version=3', true],
-    ['recommendedPolicy.version=3', false],
+    ['rbac.rollback=true', true],
   ])('with %s lets ConfigMaps be read: %s', async (values, isGranted) => {
     const rule = '"resources":["configmaps"],"verbs":["get"]';
     expect(JSON.stringify(await objects(['--set', values])).includes(rule)).toBe(isGranted);
   });
 
-  it.each([
-    ['81d9290', 'offerFixes=true'],
-    ['81d9290', 'offerFixes=true,recommendedPolicy.version=1,recommendedPolicy.mode=Auto'],
-    ['81d9290', 'recommendedPolicy.enabled=true,recommendedPolicy.version=2'],
-    ['ec66517', 'offerFixes=true,recommendedPolicy.version=3'],
-    ['e83616e', 'offerFixes=true,recommendedPolicy.version=3,recommendedPolicy.mode=Auto'],
-    ['71509df', 'offerFixes=true,recommendedPolicy.version=3,recommendedPolicy.mode=Approve'],
-  ])('renders the policy of %s for %s', async (commit, values) => {
-    const args = ['-s', 'templates/recommended-policy.yaml', '--set', values];
-    const released = await helm(['template', 'homeostat', releasedChart(commit), ...args]);
-    expect((await objects(args))[0]?.spec).toEqual(parse(released.stdout).spec);
-  });
-
-  it.each([
-    [2, 'recommended.yaml'],
-    [3, 'recommended-v3.yaml'],
-    [4, 'recommended.yaml'],
-  ])('has version %i of the policy, as a plain object, only when asked', async (version, file) => {
-    const example = join(CHART, '../../examples/policies', file);
-    const { spec } = parse(await readFile(example, 'utf8'));
-    const policies = async (values: string) =>
-      (await objects(['--set', `crds.enabled=false,${values}`]))
+  it('has the recommended policy in DryRun, as a plain object, unless it is turned off', async () => {
+    const { spec } = parse(await readFile(RECOMMENDED_POLICY.path, 'utf8'));
+    const policies = async (...values: readonly string[]) =>
+      (await objects(['--set', ['crds.enabled=false', ...values].join()]))
         .filter(({ kind }) => kind.endsWith('HealingPolicy'))
         .map(({ kind, metadata, spec: own }) => [kind, metadata.annotations, own]);
-    const enabled = `recommendedPolicy.enabled=true,recommendedPolicy.version=${version}`;
-    const scope = { namespaceSelector: {}, ...(version > 2 && { watchKubeSystem: true }) };
-    expect(await policies('recommendedPolicy.mode=Auto')).toEqual([]);
-    expect(await policies(enabled)).toEqual([
+    const scope = { namespaceSelector: {}, watchKubeSystem: true };
+    expect(await policies()).toEqual([
       ['ClusterHealingPolicy', undefined, { ...spec, mode: 'DryRun', ...scope }],
     ]);
+    expect(await policies('recommendedPolicy.enabled=false')).toEqual([]);
     const values =
       'recommendedPolicy.mode=Approve,recommendedPolicy.excludeNamespaces={b},watchNamespaces={a,b}';
-    expect(await policies(`${enabled},${values}`)).toEqual([
+    expect(await policies(values)).toEqual([
       ['HealingPolicy', undefined, { ...spec, mode: 'Approve', priority: -1000 }],
     ]);
   });
-
-  it.each(['', ',recommendedPolicy.version=null'])(
-    'renders the released recommended policy for released values%s',
-    async (unset) => {
-      const values = 'recommendedPolicy.enabled=true,recommendedPolicy.mode=Auto';
-      const only = ['-s', 'templates/recommended-policy.yaml', '--set'];
-      const released = await helm([
-        'template',
-        'homeostat',
-        releasedChart('d81a48d'),
-        ...only,
-        values,
-      ]);
-      expect((await objects([...only, values + unset]))[0]?.spec).toEqual(
-        parse(released.stdout).spec,
-      );
-    },
-  );
 
   it('has nothing that helm lint complains of', async () => {
     const { code, stdout, stderr } = await helm(['lint', CHART, '--strict']);
@@ -359,12 +331,9 @@ describe('the chart', () => {
 describe('values', () => {
   interface Schema {
     readonly properties?: Readonly<Record<string, Schema>>;
+    readonly description?: string;
     readonly additionalProperties?: unknown;
     readonly enum?: readonly string[];
-    readonly required?: readonly string[];
-    readonly type?: string | readonly string[];
-    readonly $ref?: string;
-    readonly definitions?: Readonly<Record<string, Schema>>;
   }
 
   const readSchema = async (): Promise<Schema> =>
@@ -376,7 +345,9 @@ describe('values', () => {
       schema.properties === undefined || documented.includes(path)
         ? [path]
         : Object.entries(schema.properties).flatMap(([name, inner]) =>
-            leaves(inner, path === '' ? name : `${path}.${name}`),
+            inner.description === 'No effect.'
+              ? []
+              : leaves(inner, path === '' ? name : `${path}.${name}`),
           );
     // Helm's own, and what a chart that depends on this one switches it by.
     const others = ['global', 'enabled'];
@@ -392,24 +363,24 @@ describe('values', () => {
     expect(open(await readSchema(), '')).toEqual([]);
   });
 
-  it('may be missing or null, as `--reuse-values` leaves them, unless the oldest chart had them', async () => {
-    const oldest = await mustHelm(['show', 'values', releasedChart('4ff5a61')]);
-    const root = await readSchema();
-    const refused = (schema: Schema, path: readonly string[], old: unknown): readonly string[] =>
-      Object.entries(schema.properties ?? {}).flatMap(([name, inner]) => {
-        const here = [...path, name].join('.');
-        const { type } = root.definitions?.[inner.$ref?.split('/').at(-1) ?? ''] ?? inner;
-        const isFine = schema.required?.includes(name)
-          ? at(old, name) !== undefined
-          : type?.includes('null') || here === 'enabled';
-        const isGroup = !VALUES.some((value) => value.path === here);
-        const below = isGroup ? refused(inner, [...path, name], at(old, name)) : [];
-        return isFine ? below : [here, ...below];
-      });
-    expect(refused(root, [], parse(oldest))).toEqual([]);
+  it('render the same when `null` removes those whose default is empty', async () => {
+    const on = 'offerFixes=true,shards.names={a,b},console.enabled=true';
+    const own = ['url=https://a.example', 'oidc.issuer=https://b.example', 'oidc.clientID=c']
+      .concat('cookie.existingSecret=d', 'queryTLS.existingSecret=e')
+      .map((each) => `console.${each}`);
+    for (const values of ['replicas=2', [on, ...own].join()]) {
+      const nulls = VALUES.filter((each) => ['""', '[]', '{}', 'false'].includes(each.default))
+        .filter(({ path }) => !values.includes(`${path}=`))
+        .map(({ path }) => `${path}=null`)
+        // The schema requires this one.
+        .filter((each) => each !== 'metrics.serviceMonitor.enabled=null');
+      expect(await objects(['--set', [values, ...nulls].join()])).toEqual(
+        await objects(['--set', values]),
+      );
+    }
   });
 
-  it('are completed with their defaults before any template reads them', async () => {
+  it('are prepared before any template reads them', async () => {
     const folder = join(CHART, 'templates');
     const names = await readdir(folder, { recursive: true });
     for (const name of names.filter((each) => /\.(yaml|txt)$/.test(each))) {
@@ -427,6 +398,7 @@ describe('values', () => {
   });
 
   it.each([
+    ['checkpoint.enabled=null', "missing property 'enabled'"],
     ['replica=1', "additional properties 'replica' not allowed"],
     ['declaredMetrics.api_seconds.type=histogram', "at '/declaredMetrics/api_seconds': missing"],
     ['replicas=3', "at '/replicas': maximum: got 3, want 2"],

@@ -7,7 +7,7 @@ import { MONTH, recordOf } from '../fixtures/console/track-record.ts';
 import { template } from './helm.ts';
 
 const policyWith = async (values: object) => {
-  const recommendedPolicy = JSON.stringify({ enabled: true, version: 4, ...values });
+  const recommendedPolicy = JSON.stringify(values);
   const flags = [
     '--set',
     'crds.enabled=false,offerFixes=true',

@@ -16,7 +16,7 @@ import {
 } from '../rig/operator/objects.ts';
 import { ensureBinaries } from '../rig/toolchain/ensure-binaries.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
-import { CHART, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
 import { operatorPort, readPod, release } from './restart-requests.ts';
 
 const OPERATOR = `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/homeostat`;
@@ -43,7 +43,7 @@ beforeAll(async () => {
   );
   await podsReady(cluster, ['early', 'late'], 3);
   // No node is for the pods of the chart: kwok would say of the hook's pod that it has succeeded.
-  const install = ['install', 'homeostat', CHART, '-n', NAMESPACE];
+  const install = ['install', 'homeostat', CHART, NO_POLICY, '-n', NAMESPACE];
   await mustHelm([...install, '--set', 'nodeSelector.for=nobody'], cluster.kubeconfigPath);
 });
 afterAll(() => cluster?.stop());

@@ -14,9 +14,7 @@ import { ROOT } from '../docs/markdown.ts';
 import { build, Shop, startShopStage } from '../rig/outages/shop.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
-import { CHART, mustHelm, NAMESPACE } from './helm.ts';
-
-const RELEASE = '71509df';
+import { CHART, mustHelm, NAMESPACE, RELEASE } from './helm.ts';
 
 const { code } = await runCommand('git', ['cat-file', '-e', RELEASE], { cwd: ROOT });
 const skip = code === 0 ? await reasonToSkipRealNode() : `this clone lacks the commit ${RELEASE}`;
@@ -90,7 +88,7 @@ describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE} during outages`,
 
   it('keeps the Incidents, their causes and the requests, and adds none', async () => {
     const previous = await leader();
-    const flags = ['--reuse-values', '--set=image.tag=next', '--wait'];
+    const flags = ['--reset-then-reuse-values', '--set=image.tag=next', '--wait'];
     await mustHelm(
       ['upgrade', 'homeostat', CHART, '-n', NAMESPACE, ...flags],
       stage.cluster.kubeconfigPath,

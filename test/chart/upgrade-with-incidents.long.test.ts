@@ -14,32 +14,21 @@ import {
   startTutorialCluster,
   type TutorialCluster,
 } from '../rig/tutorial/cluster.ts';
+import { NO_POLICY, RELEASE } from './helm.ts';
 
-/** With the workloads of their Incidents: 3cc8642 opened one for each leaking pod. */
-const RELEASES = [
-  ['3cc8642', ['crashing', 'leaky', 'pair', 'pair']],
-  ['d81a48d', ['crashing', 'leaky', 'pair']],
-  ['81d9290', ['crashing', 'leaky', 'pair']],
-  ['ec66517', ['crashing', 'leaky', 'pair']],
-  ['e83616e', ['crashing', 'leaky', 'pair']],
-  ['71509df', ['crashing', 'leaky', 'pair']],
-] as const;
-const [[OLDEST]] = RELEASES;
+const WORKLOADS = ['crashing', 'leaky', 'pair'];
 /** A busy machine must not cost the leader its Lease. */
 const VALUES =
   'notices.existingSecret=homeostat-notices,lease.duration=45s,lease.renewDeadline=35s';
 
-const { code } = await runCommand('git', ['cat-file', '-e', OLDEST], { cwd: ROOT });
-const skip = code === 0 ? await reasonToSkipRealNode() : `this clone lacks the commit ${OLDEST}`;
+const { code } = await runCommand('git', ['cat-file', '-e', RELEASE], { cwd: ROOT });
+const skip = code === 0 ? await reasonToSkipRealNode() : `this clone lacks the commit ${RELEASE}`;
 if (skip !== undefined) console.warn(skip);
 
-/** It leaves out shared pages, for which 3cc8642 makes no allowance when it compares with metrics.k8s.io. */
-const LEAKY_APP = textOf('examples/tutorial/leaky-app.yaml')
-  .replace(
-    'process.memoryUsage.rss()',
-    "1024 * parseInt(/RssAnon:(.*)/.exec(fs.readFileSync('/proc/self/status', 'utf8'))[1])",
-  )
-  .replace('memory: 512Mi', 'memory: 1Gi');
+const LEAKY_APP = textOf('examples/tutorial/leaky-app.yaml').replace(
+  'memory: 512Mi',
+  'memory: 1Gi',
+);
 const LEAK = { memoryLeak: { resolution: '1s', horizon: '20m' } };
 
 const policyFor = (name: string, mode: string, trigger: object) => ({
@@ -59,7 +48,7 @@ const uidOf = ({ metadata }: Incident | HealingAction) => metadata.uid;
 const workloadOf = ({ spec }: Incident) => spec.subject.workload.name;
 const isOpen = ({ status }: Incident) => status !== undefined && status.state !== 'Resolved';
 
-describe.skipIf(skip !== undefined).each(RELEASES)('an upgrade from %s', (release, workloads) => {
+describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE}`, () => {
   let tutorial: TutorialCluster;
   let slack: NoticeReceiver;
   let before: readonly Incident[];
@@ -80,7 +69,7 @@ describe.skipIf(skip !== undefined).each(RELEASES)('an upgrade from %s', (releas
     const { cluster, shell } = tutorial;
     const old = `${cluster.dir}/released`;
     await shell(`mkdir ${old}
-      git -c safe.directory='*' archive ${release} -- ':!test/fixtures' ':!docs' | tar -x -C ${old}
+      git -c safe.directory='*' archive ${RELEASE} -- ':!test/fixtures' ':!docs' | tar -x -C ${old}
       ln -s "$PWD/node_modules" ${old}/node_modules
       node -e 'await (await import("${old}/tools/image/build-image.ts")).packImageArchive()'`);
     await cluster.importImage(`${old}/dist/image.oci.tar`);
@@ -112,9 +101,9 @@ describe.skipIf(skip !== undefined).each(RELEASES)('an upgrade from %s', (releas
     sentCommand = await waitFor('an approval is asked for', () => commandsSent()[0], 9 * 60_000);
     before = await waitFor('all Incidents are open', async () => {
       const open = (await incidents()).filter(isOpen);
-      return open.length === workloads.length && open;
+      return open.length === WORKLOADS.length && open;
     });
-    expect(before.map(workloadOf).toSorted()).toEqual(workloads);
+    expect(before.map(workloadOf).toSorted()).toEqual(WORKLOADS);
     const all = await actions();
     expect(all).toMatchObject([{ status: { phase: 'AwaitingApproval' } }]);
     request = all[0]!;
@@ -122,18 +111,15 @@ describe.skipIf(skip !== undefined).each(RELEASES)('an upgrade from %s', (releas
 
   it('carries the Incidents on, one for each problem', async () => {
     await tutorial.shell(
-      'helm upgrade homeostat charts/homeostat -n homeostat-system --reuse-values --set image.tag=next --wait',
+      `helm upgrade homeostat charts/homeostat -n homeostat-system --reset-then-reuse-values ${NO_POLICY} --set image.tag=next --wait`,
     );
-    // 3cc8642 counted nothing, so a count shows that this one has taken an Incident over.
     const open = await tutorial.cluster.waitFor('three Incidents are counted', async () => {
       const all = (await incidents()).filter(isOpen);
       return all.length === 3 && all.every(({ status }) => status?.occurrences) && all;
     });
-    expect(open.map(workloadOf).toSorted()).toEqual(['crashing', 'leaky', 'pair']);
+    expect(open.map(workloadOf).toSorted()).toEqual(WORKLOADS);
     const all = await incidents();
     expect(all.map(uidOf).toSorted()).toEqual(before.map(uidOf).toSorted());
-    // Without an outcome, the release before has resolved it: on a busy machine it does so while it is being replaced.
-    expect(['Merged', undefined]).toContain(all.find((each) => !isOpen(each))?.status?.outcome);
   });
 
   it('accepts the command that the release before has sent, and replaces the pod', async () => {

@@ -4,12 +4,12 @@ import { parse } from 'yaml';
 import { WAIVABLE_REASONS } from '../../src/base/domain/reasons/approval.ts';
 import { template } from './helm.ts';
 
-const render = (reasons: readonly string[], version = 3) =>
+const render = (reasons: readonly string[]) =>
   template([
     '-s',
     'templates/recommended-policy.yaml',
     '--set',
-    `crds.enabled=false,recommendedPolicy.enabled=true,recommendedPolicy.version=${version},recommendedPolicy.waive={${reasons}}`,
+    `crds.enabled=false,recommendedPolicy.waive={${reasons}}`,
   ]);
 
 it('gives each waiver to the step that has its reason', async () => {
@@ -21,7 +21,6 @@ it('gives each waiver to the step that has its reason', async () => {
   ]);
 });
 
-it('refuses a reason that cannot be waived, and one that no step has', async () => {
+it('refuses a reason that cannot be waived', async () => {
   expect(await render(['DataAtRisk'])).toMatchObject({ code: 1 });
-  expect(await render(['TrialRestart'], 1)).toMatchObject({ code: 1 });
 });

@@ -14,10 +14,9 @@ import {
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { apply } from '../rig/operator/objects.ts';
-import { CHART, mustHelm, NAMESPACE, releasedChart } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, RELEASED_CHART } from './helm.ts';
 
-const POLICY = 'recommendedPolicy.enabled=true,recommendedPolicy.version=3';
-const WAIVING = `${POLICY},recommendedPolicy.mode=Auto,recommendedPolicy.waive={${RECOMMENDED_WAIVERS}}`;
+const WAIVING = `recommendedPolicy.mode=Auto,recommendedPolicy.waive={${RECOMMENDED_WAIVERS}}`;
 const RECOMMENDED = ['clusterhealingpolicy', 'homeostat-recommended'];
 
 let cluster: ControlPlane;
@@ -73,7 +72,7 @@ it('counts the waivers of a first installation', async () => {
   expect(await whyUnchecked(RECOMMENDED)).toBeNull();
 });
 
-it("after an upgrade from 71509df, counts the chart's waivers, and an older one once it is confirmed", async () => {
+it("after an upgrade, counts the chart's waivers, and an older one once it is confirmed", async () => {
   await uninstall();
   await apply(cluster, [
     {
@@ -89,8 +88,13 @@ it("after an upgrade from 71509df, counts the chart's waivers, and an older one 
     },
   ]);
   // The hook's policy has stayed, so it is older than the next admission policy, and Helm adopts it.
-  await release('install', releasedChart('71509df'), '--set', WAIVING);
-  await release('upgrade', CHART, '--reuse-values');
+  await release(
+    'install',
+    RELEASED_CHART,
+    '--set',
+    `${WAIVING},offerFixes=true,recommendedPolicy.version=3`,
+  );
+  await release('upgrade', CHART, '--reset-then-reuse-values');
   expect(await whyUnchecked(RECOMMENDED)).toBeNull();
 
   const own = ['healingpolicy', 'own'];

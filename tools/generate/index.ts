@@ -3,7 +3,6 @@
 import { argoCdHealth, argoCdSettings } from './argocd-health.ts';
 import { chartApprovals } from './chart-approvals.ts';
 import { chartCrds } from './chart-crds.ts';
-import { chartDefaults } from './chart-defaults.ts';
 import { chartRbac } from './chart-rbac.ts';
 import { chartReadme } from './chart-readme.ts';
 import { chartRecommendedPolicy } from './chart-recommended-policy.ts';
@@ -31,7 +30,6 @@ export const generators = [
   argoCdSettings,
   chartApprovals,
   chartCrds,
-  chartDefaults,
   chartRbac,
   chartReadme,
   chartRecommendedPolicy,

@@ -57,7 +57,8 @@ const renderChart = async (chart: string): Promise<string> => {
     ...args,
     '--no-hooks',
     '--set',
-    'crds.enabled=false',
+    // One `kubectl apply` cannot create a CRD and an object of its kind.
+    'crds.enabled=false,recommendedPolicy.enabled=false',
   ]);
   if (code !== 0) throw new Error(`helm template failed: ${stderr}`);
   return stdout;

@@ -15,12 +15,10 @@ export const releaseChart = async ({ version, image, out, scratch }: Workspace):
   const chart = join(scratch, 'chart');
   await cp(join(root, 'charts/homeostat'), chart, { recursive: true });
   await cp(join(root, 'LICENSE'), join(chart, 'LICENSE'));
-  // The second file fills in what `helm upgrade --reuse-values` leaves out.
-  for (const file of ['values.yaml', 'files/defaults.yaml'].map((name) => join(chart, name))) {
-    const values = parseDocument(await readFile(file, 'utf8'));
-    values.setIn(['image', 'repository'], image);
-    await writeFile(file, values.toString({ lineWidth: 0 }));
-  }
+  const file = join(chart, 'values.yaml');
+  const values = parseDocument(await readFile(file, 'utf8'));
+  values.setIn(['image', 'repository'], image);
+  await writeFile(file, values.toString({ lineWidth: 0 }));
   const { helm } = await ensureBinaries(['helm']);
   await run(helm, ['package', chart, '--version', version, '--app-version', version, '-d', out]);
 

@@ -36,10 +36,7 @@ triggers:
   - name: crashes
     crashLoop: {}
   - name: outage
-    unavailable:
-      afterChange: 10s
-      platform: true
-      shifts: true
+    unavailable: {}
   - name: release
     rolloutRegression: {}
   - name: stuck
@@ -61,31 +58,20 @@ triggers:
 actions:
   - name: back
     rollback:
-      startupGrace: 5m
       argoRollouts: Allow
-      afterMigration: Refuse
-      afterHook: RequireApproval
-      unreadConfigMaps: RequireApproval
-      criticalDaemonSets: RequireApproval
   - name: restart
     restart:
-      stateful: RequireApproval
       argoRollouts: Allow
-      criticalDaemonSets: RequireApproval
   - name: room
     resize:
       when: NearLimit
       byPercent: 100
       maxMemory: 16Gi
   - name: undo
-    revert:
-      afterHook: RequireApproval
-      fewReplicas: RequireApproval
-      workers: RequireApproval
+    revert: {}
   - name: try-more
     raiseLimit:
       maxMemory: 4Gi
       maxCpu: 4000m
   - name: try-restart
-    restartWorkload:
-      onlyPod: RequireApproval
+    restartWorkload: {}

@@ -85,7 +85,7 @@ labels: {{- include "homeostat.consoleLabels" (first .) | nindent 2 }}
 {{- if and .enabled (not .users) -}}
 {{- fail "console.impersonation.users must list the users who may log in: in RBAC, an empty list would mean all users" -}}
 {{- end -}}
-{{- range concat .users .groups -}}
+{{- range concat (.users | default list) (.groups | default list) -}}
 {{- if or (not .) (regexMatch "^system:|\\*" (toString .)) -}}
 {{- fail (printf "console.impersonation lists %q: a name must not be empty, contain * or begin with system:" (toString .)) -}}
 {{- end -}}

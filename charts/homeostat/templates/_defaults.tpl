@@ -1,51 +1,30 @@
-{{- /*
-  Completes .Values in place. Every template includes it first, since the order of templates is not ours to choose.
-
-  `helm upgrade --reuse-values` replaces this chart's defaults with those of the installed chart. So values that were
-  added since are missing, and a `null` that removed a default arrives as it is. For the same reason
-  values.schema.json requires only values that the oldest chart had, and lets all others be null.
-*/ -}}
+{{- /* Prepares .Values in place. Every template includes it first, since the order of templates is not ours to choose. */ -}}
 {{- define "homeostat.defaults" -}}
 {{- $values := .Values -}}
-{{- /* Users remove resources, user ids and dashboard labels with `null`: these must stay absent. */ -}}
-{{- $defaults := omit (.Files.Get "files/defaults.yaml" | fromYaml) "resources" -}}
-{{- /* Unless the values come from the oldest chart, which never had the last two. It also lacked all of these. */ -}}
-{{- $isLaterChart := and $values.notices $values.quorum ($values.metrics.prometheusRule).runbookUrl (hasKey $values.rbac "configMaps") -}}
-{{- if not $isLaterChart -}}
-{{- include "homeostat.fill" (list $values $defaults) -}}
+{{- /* `--reuse-values` replaces this chart's defaults with those of the installed chart, which then look like choices. */ -}}
+{{- if ne (int $values.defaultsRevision) 1 -}}
+{{- fail "--reuse-values would keep the defaults of the installed chart, and this chart has other ones. Upgrade with --reset-then-reuse-values, which keeps only the values that you have set" -}}
 {{- end -}}
-{{- $_ := unset $defaults "podSecurityContext" -}}
-{{- $_ = unset $defaults.metrics.dashboard "labels" -}}
 {{- include "homeostat.dropNulls" $values -}}
-{{- include "homeostat.fill" (list $values $defaults) -}}
 {{- if $values.offerFixes -}}
 {{- $policy := $values.recommendedPolicy -}}
-{{- $_ = mergeOverwrite $policy (dict "enabled" true "mode" (ternary "Approve" $policy.mode (eq $policy.mode "DryRun"))) -}}
-{{- $_ = mergeOverwrite $values.rbac (dict "rollback" true "configMaps" true) -}}
-{{- $_ = set $values.revert "enabled" true -}}
-{{- $_ = set $values.rbac "nodeMetrics" true -}}
+{{- $_ := mergeOverwrite $policy (dict "enabled" true "mode" (ternary "Approve" $policy.mode (eq $policy.mode "DryRun"))) -}}
+{{- $_ := mergeOverwrite $values.rbac (dict "rollback" true "nodeMetrics" true) -}}
+{{- $_ := set $values.revert "enabled" true -}}
 {{- end -}}
 {{- /* Whoever may write pod templates can already mount any ConfigMap, so this read gives away nothing more. */ -}}
 {{- if $values.rbac.rollback -}}
-{{- $_ = set $values.rbac "configMaps" true -}}
+{{- $_ := set $values.rbac "configMaps" true -}}
 {{- end -}}
-{{- /* `--set` makes numbers of `{0,1}`, and one empty name of `{}`. */ -}}
-{{- $_ = set $values.shards "names" ($values.shards.names | toStrings | compact) -}}
-{{- end -}}
-
-{{- /* Adds to the first map the keys that only the second has. Sprig's `merge` would also replace `false` and 0. */ -}}
-{{- define "homeostat.fill" -}}
-{{- $values := first . -}}
-{{- range $key, $default := last . -}}
-{{- if not (hasKey $values $key) -}}
-{{- $_ := set $values $key (deepCopy $default) -}}
-{{- else if and (kindIs "map" $default) (kindIs "map" (get $values $key)) -}}
-{{- include "homeostat.fill" (list (get $values $key) $default) -}}
-{{- end -}}
+{{- /* `--set` makes numbers of `{0,1}`, and one empty name of `{}`. A `null` removes the list. */ -}}
+{{- range $path := list "shards.names" "runbooks.namespaces" "revert.namespaces" "recommendedPolicy.excludeNamespaces" "recommendedPolicy.waive" -}}
+{{- $names := split "." $path -}}
+{{- $group := get $values $names._0 -}}
+{{- $_ := set $group $names._1 (get $group $names._1 | default list | toStrings | compact) -}}
 {{- end -}}
 {{- end -}}
 
-{{- /* `global` is shared with other charts, and is left as it is. */ -}}
+{{- /* With `--reuse-values`, a `null` that removed a default arrives as it is. `global` is shared with other charts. */ -}}
 {{- define "homeostat.dropNulls" -}}
 {{- $values := . -}}
 {{- range $key, $value := $values -}}

@@ -1,7 +1,7 @@
 {{/* The spec of the recommended policy, as JSON. */}}
 {{- define "homeostat.recommendedSpec" -}}
 {{- $values := .Values.recommendedPolicy -}}
-{{- $excluded := compact $values.excludeNamespaces -}}
+{{- $excluded := $values.excludeNamespaces -}}
 {{- $spec := set (.Files.Get "files/recommended-policy.yaml" | fromYaml) "mode" $values.mode -}}
 {{- $git := dict -}}
 {{- if has $values.git (list "Suspend" "Both") -}}
@@ -29,7 +29,7 @@
 {{- $_ := set (get $steps $step) "mode" $mode -}}
 {{- end -}}
 {{- $actions := dict "UndoesDeploy" "revert" "NotSideBySide" "revert" "TrialRestart" "restartWorkload" "RaisesMemory" "raiseLimit" -}}
-{{- range $reason := compact $values.waive -}}
+{{- range $reason := $values.waive -}}
 {{- range $spec.actions -}}
 {{- if hasKey . (get $actions $reason) -}}
 {{- $_ := set . "waive" (append (.waive | default list) $reason) -}}
@@ -50,9 +50,15 @@
 {{/* What the operator needs to recognize the recommended policy, as JSON. A ClusterHealingPolicy has the namespace "". */}}
 {{- define "homeostat.chartPolicy" -}}
 {{- $namespaces := .Values.watchNamespaces | default (list "") -}}
-{{- range compact .Values.recommendedPolicy.excludeNamespaces -}}
+{{- range .Values.recommendedPolicy.excludeNamespaces -}}
 {{- $namespaces = without $namespaces . -}}
 {{- end -}}
 {{- $name := printf "%s-recommended" (include "homeostat.name" .) -}}
 {{- toJson (dict "name" $name "namespaces" $namespaces "spec" (include "homeostat.recommendedSpec" . | fromJson)) -}}
+{{- end -}}
+
+{{/* Not empty if the cluster lacks the policy's CRD, and this release does not bring it. */}}
+{{- define "homeostat.lacksPolicyKind" -}}
+{{- $isServed := .Capabilities.APIVersions.Has "homeostat.dev/v1alpha1/ClusterHealingPolicy" -}}
+{{- if and (not .Values.crds.enabled) (not $isServed) (lookup "v1" "Namespace" "" "kube-system") -}}true{{- end -}}
 {{- end -}}

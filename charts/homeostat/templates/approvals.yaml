@@ -31,7 +31,7 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ $name }}-waivers
   labels: {{- include "homeostat.labels" . | nindent 4 }}
-  {{- if and .Values.recommendedPolicy.enabled (compact .Values.recommendedPolicy.waive) }}
+  {{- if and .Values.recommendedPolicy.enabled .Values.recommendedPolicy.waive }}
   {{- /* Helm may write the policy before this check is in force. Its waivers count as long as it has this spec. */}}
   annotations:
     homeostat.dev/chart-policy: {{ include "homeostat.chartPolicy" . | quote }}

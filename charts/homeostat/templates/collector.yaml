@@ -10,7 +10,7 @@
 {{- $collector := .Values.shards.collector }}
 {{- $selector := include "homeostat.collectorSelector" . }}
 {{- $labels := mergeOverwrite (include "homeostat.labels" . | fromYaml) (fromYaml $selector) | toYaml }}
-{{- $config := mergeOverwrite (include "homeostat.collectorConfig" . | fromYaml) $collector.config | toYaml }}
+{{- $config := mergeOverwrite (include "homeostat.collectorConfig" . | fromYaml) ($collector.config | default dict) | toYaml }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -20,7 +20,7 @@ spec:
     matchLabels: {{- nindent 6 $selector }}
   template:
     metadata:
-      labels: {{- mergeOverwrite (include "homeostat.consoleLabels" . | fromYaml) $console.podLabels (fromYaml $selector) | toYaml | nindent 8 }}
+      labels: {{- mergeOverwrite (include "homeostat.consoleLabels" . | fromYaml) ($console.podLabels | default dict) (fromYaml $selector) | toYaml | nindent 8 }}
       {{- with $console.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}

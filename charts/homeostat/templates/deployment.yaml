@@ -50,9 +50,8 @@ spec:
             {{- with .Values.watchNamespaces }}
             - --watch-namespaces={{ join "," . }}
             {{- end }}
-            {{- if .Values.queries.restricted }}
+            {{- /* A port of its own: a mesh may forward the connections to port 8080 from loopback. */}}
             - --query-address=127.0.0.1:8081
-            {{- end }}
             {{- if .Values.console.enabled }}
             - {{ printf "--console-url=%s" .Values.console.url | quote }}
             - --namespace-query-address=:8443
@@ -95,9 +94,6 @@ spec:
             {{- end }}
             {{- if .Values.readPodLogs }}
             - --read-pod-logs=true
-            {{- end }}
-            {{- if .Values.quoteCrashLogs }}
-            - --quote-crash-logs=true
             {{- end }}
             {{- if .Values.actOnAllRequestSources }}
             - --act-on-all-request-sources=true

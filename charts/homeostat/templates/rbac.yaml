@@ -20,7 +20,7 @@ rules:
   {{- if .Values.rbac.configMaps }}
   {{- .Files.Get "files/config-map-rules.yaml" | trim | nindent 2 }}
   {{- end }}
-  {{- if or .Values.quoteCrashLogs .Values.readPodLogs }}
+  {{- if .Values.readPodLogs }}
   # An Incident quotes the errors of crashed or failing containers.
   - apiGroups: [""]
     resources: [pods/log]
@@ -43,7 +43,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/cluster-rules.yaml") "root" .) | nindent 2 }}
-  {{- if or .Values.revert.enabled (compact .Values.runbooks.namespaces) }}
+  {{- if or .Values.revert.enabled .Values.runbooks.namespaces }}
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-cluster-rules.yaml") "root" .) | nindent 2 }}
   {{- end }}
   {{- if .Values.rbac.nodeMetrics }}

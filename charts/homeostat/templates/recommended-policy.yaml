@@ -8,7 +8,7 @@
 */ -}}
 {{- $values := .Values.recommendedPolicy -}}
 {{- $name := printf "%s-recommended" (include "homeostat.name" .) -}}
-{{- $excluded := compact $values.excludeNamespaces -}}
+{{- $excluded := $values.excludeNamespaces -}}
 {{- $spec := include "homeostat.recommendedSpec" . | fromJson -}}
 {{- $kind := ternary "ClusterHealingPolicy" "HealingPolicy" (empty .Values.watchNamespaces) -}}
 {{- $api := "homeostat.dev/v1alpha1" -}}
@@ -26,6 +26,8 @@
 {{- if and (hasKey $left "helm.sh/hook") (deepEqual $owner (pick $left "meta.helm.sh/release-name" "meta.helm.sh/release-namespace")) -}}
 {{- $objects = append $objects (merge (dict "annotations" (merge (dict "helm.sh/hook" "post-upgrade") $removal)) $idle (pick $object "namespace")) -}}
 {{- end -}}
+{{- else if include "homeostat.lacksPolicyKind" $ -}}
+{{- /* NOTES.txt says what to do. */ -}}
 {{- else if $isHook -}}
 {{- $objects = append $objects (merge (dict "annotations" (merge (dict "helm.sh/hook" "post-install,post-upgrade,post-rollback") $owner)) $object) -}}
 {{- /* Flux passes hooks through Kustomize, which refuses two with one ID. Helm drops the namespace of a cluster-scoped object. */ -}}

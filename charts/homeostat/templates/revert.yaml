@@ -1,6 +1,6 @@
 {{- include "homeostat.defaults" . -}}
 {{- /* Runbooks need only the admission policies, which check the permissions of an approver. */ -}}
-{{- if or .Values.revert.enabled (compact .Values.runbooks.namespaces) -}}
+{{- if or .Values.revert.enabled .Values.runbooks.namespaces -}}
 {{- $name := include "homeostat.name" . -}}
 {{- $cluster := printf "%s-%s" .Release.Namespace $name -}}
 {{- $labels := include "homeostat.labels" . -}}
@@ -47,7 +47,7 @@ metadata:
   name: {{ $cluster }}-revert
   labels: {{- $labels | nindent 4 }}
 rules: {{- toYaml $rules | nindent 2 }}
-{{- range compact .Values.revert.namespaces | default .Values.watchNamespaces | default (list "") }}
+{{- range .Values.revert.namespaces | default .Values.watchNamespaces | default (list "") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ if not . }}Cluster{{ end }}RoleBinding

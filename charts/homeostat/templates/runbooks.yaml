@@ -1,8 +1,8 @@
 {{- include "homeostat.defaults" . -}}
-{{- if compact .Values.runbooks.namespaces -}}
+{{- if .Values.runbooks.namespaces -}}
 {{- $cluster := printf "%s-%s" .Release.Namespace (include "homeostat.name" .) -}}
 {{- $labels := include "homeostat.labels" . -}}
-{{- range compact .Values.runbooks.namespaces | uniq }}
+{{- range .Values.runbooks.namespaces | uniq }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

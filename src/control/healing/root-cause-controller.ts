@@ -62,8 +62,7 @@ export class RootCauseController {
     this.#parts = parts;
     this.#writer = new IncidentWriter(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
-    const crashLogs = new CrashLogs(ports);
-    this.#investigator = new Investigator(ports, (uid) => crashLogs.lineWithData(uid));
+    this.#investigator = new Investigator(ports);
     this.#troubles = new Troubles(ports);
     const { cluesOf } = this.#investigator;
     this.#diagnosis = new DiagnosisPass(ports, options, { ...parts, cluesOf });
@@ -72,7 +71,7 @@ export class RootCauseController {
       writer: this.#writer,
       refusals: parts.refusals,
       cluesOf,
-      crashLogs,
+      crashLogs: new CrashLogs(ports),
       mayAct: (offer) => this.#proposals.mayAct(offer),
       isStarting: (action) =>
         arePodsComing(action, state.podsOf(action.spec.workload.uid), clock.wallMs()),

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * The query routes describe all namespaces and have no authentication of their own, so they answer only on loopback.
+ * Only a port-forward reaches that: the API server authenticates and authorizes each caller, whatever kind of
+ * credentials they have.
+ */
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { listenHost } from '../../base/domain/runtime/listen-host.ts';
@@ -18,22 +23,16 @@ export interface Probes {
   decisions?(url: URL): Page;
   /** Answers `/history`. */
   history?(url: URL): Page;
-  /** Answers `/series`, for loopback connections only. */
+  /** Answers `/series`. */
   series?(url: URL): Promise<Page>;
-  /** Answers `/requests`, for loopback connections only. */
+  /** Answers `/requests`. */
   requests?(url: URL): Promise<Page>;
-  /** Answers a POST to `/notifications/test`, for loopback connections only. */
+  /** Answers a POST to `/notifications/test`. */
   testNotifications?(url: URL): Promise<Page>;
 }
 
-/** The addresses that a port-forward connects to. No other pod can reach them, so the API server has authorized the caller. */
+/** The addresses that a port-forward connects to. */
 const LOOPBACK: ReadonlySet<string | undefined> = new Set(['127.0.0.1', '::1', '::ffff:127.0.0.1']);
-
-const notForwarded = ({ pathname }: URL): Page =>
-  text(
-    403,
-    `${pathname} requires permission: it is served only through \`kubectl port-forward\`\n`,
-  );
 
 const answer = (
   response: ServerResponse,
@@ -48,14 +47,9 @@ const answer = (
   response.end(body);
 };
 
-const pageOf = (
-  probes: Probes,
-  url: URL,
-  { socket }: IncomingMessage,
-): Page | null | undefined | Promise<Page | null> => {
-  const isForwarded = LOOPBACK.has(socket.localAddress);
-  if (url.pathname === '/series') return isForwarded ? probes.series?.(url) : notForwarded(url);
-  if (url.pathname === '/requests') return isForwarded ? probes.requests?.(url) : notForwarded(url);
+const pageOf = (probes: Probes, url: URL): Page | undefined | Promise<Page | null> => {
+  if (url.pathname === '/series') return probes.series?.(url);
+  if (url.pathname === '/requests') return probes.requests?.(url);
   if (url.pathname === '/decisions') return probes.decisions?.(url);
   if (url.pathname === '/history') return probes.history?.(url);
   return probes.telemetry?.(url);
@@ -65,17 +59,31 @@ const pageOf = (
 const testNotifications = (
   probes: Probes,
   url: URL,
-  { method, headers, socket }: IncomingMessage,
+  { method, headers }: IncomingMessage,
 ): Page | Promise<Page> => {
-  if (!LOOPBACK.has(socket.localAddress) || probes.testNotifications === undefined)
-    return notForwarded(url);
+  if (probes.testNotifications === undefined) return text(404, 'not served here\n');
   if (method !== 'POST') return text(405, 'only POST is served here\n');
   return headers.origin === undefined
     ? probes.testNotifications(url)
     : text(403, 'a request from a web page is refused\n');
 };
 
-const handle = async (probes: Probes, request: IncomingMessage, response: ServerResponse) => {
+const OPEN_PATHS: ReadonlySet<string | undefined> = new Set(['/healthz', '/readyz', '/metrics']);
+
+const handle = async (
+  probes: Probes,
+  queryPort: number | undefined,
+  request: IncomingMessage,
+  response: ServerResponse,
+) => {
+  const { localAddress, localPort } = request.socket;
+  const mayQuery = queryPort === undefined && LOOPBACK.has(localAddress);
+  const where = `port ${queryPort ?? localPort} of this pod, through \`kubectl port-forward\``;
+  const path = (request.url ?? '/').split('?', 1)[0];
+  if (!mayQuery && !OPEN_PATHS.has(path)) {
+    answer(response, 403, `queries are restricted: they are served on ${where}\n`);
+    return;
+  }
   const url = URL.parse(request.url ?? '/', 'http://localhost');
   if (url?.pathname === '/notifications/test') {
     const { status, body, contentType } = await testNotifications(probes, url, request);
@@ -86,7 +94,6 @@ const handle = async (probes: Probes, request: IncomingMessage, response: Server
     answer(response, 405, 'only GET is served here\n');
     return;
   }
-  const path = (request.url ?? '/').split('?', 1)[0];
   if (path === '/metrics') {
     const { contentType, body } = await probes.metrics();
     answer(response, 200, body, contentType);
@@ -94,10 +101,12 @@ const handle = async (probes: Probes, request: IncomingMessage, response: Server
   }
   if (path === '/healthz' || path === '/readyz') {
     const { ok, message } = path === '/healthz' ? probes.healthy() : probes.ready();
-    answer(response, ok ? 200 : 503, `${message}\n`);
+    // The reason names the namespaces in which a permission is missing.
+    const short = ok ? 'ok' : `not ready: the reason is at /readyz on ${where}`;
+    answer(response, ok ? 200 : 503, `${mayQuery || path === '/healthz' ? message : short}\n`);
     return;
   }
-  const reply = url && (await pageOf(probes, url, request));
+  const reply = url && (await pageOf(probes, url));
   if (reply) {
     answer(response, reply.status, reply.body, reply.contentType);
     return;
@@ -111,17 +120,19 @@ const handle = async (probes: Probes, request: IncomingMessage, response: Server
 
 /**
  * Serves /healthz, /readyz, /metrics, /decisions, /history, /series, /requests, /telemetry/ and /notifications/test.
+ * @param queryPort where the query routes are served instead; this server then refuses them on loopback too
  * @returns the listening server and its port, which differs from the asked one when that was 0
  * @throws the listen error, for example EADDRINUSE
  */
 export const startHttp = async (
   address: { readonly host: string; readonly port: number },
   probes: Probes,
+  queryPort?: number,
 ): Promise<{ readonly server: Server; readonly port: number; close(): Promise<void> }> => {
   const server = createServer(
     { requestTimeout: 10_000, headersTimeout: 5_000 },
     (request, response) => {
-      handle(probes, request, response).catch(() => {
+      handle(probes, queryPort, request, response).catch(() => {
         if (!response.headersSent) answer(response, 500, 'internal error, see the log\n');
       });
     },

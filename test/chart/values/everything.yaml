@@ -10,7 +10,6 @@ maxMode: Observe
 watchNamespaces: [shop]
 logLevel: debug
 traceEndpoint: http://collector.telemetry:4317
-queries: { restricted: true }
 networkPolicy:
   enabled: true
   otlpFrom: [{ ipBlock: { cidr: 10.0.0.0/8 } }]
@@ -39,7 +38,7 @@ alertmanager:
   tenant: platform
   matchLabels: { cluster: prod }
 notices: { existingSecret: who-is-told }
-quorum: { watchStores: true }
+quorum: { watchStores: false }
 lease: { duration: 1m, renewDeadline: 40s, retryPeriod: 5s }
 resources:
   requests: { cpu: 1, memory: 1Gi }

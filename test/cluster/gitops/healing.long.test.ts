@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { STILL_SUSPENDED } from '../../../src/base/domain/cluster/marks.ts';
 import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import { IS_LONG } from '../../length.ts';
 import { DEADLINE } from '../../patience.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
@@ -91,7 +91,16 @@ beforeAll(async () => {
   ]);
   neighbours = { cluster, gitea, flux, argo };
   const values = ['replicas=0', 'rbac.rollback=true', `gitops.argocd.suspendable={${SUSPENDABLE}}`];
-  const install = ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace', '--wait'];
+  const install = [
+    'install',
+    'homeostat',
+    CHART,
+    NO_POLICY,
+    '-n',
+    NAMESPACE,
+    '--create-namespace',
+    '--wait',
+  ];
   await mustHelm(
     [...install, ...values.flatMap((each) => ['--set', each])],
     cluster.kubeconfigPath,

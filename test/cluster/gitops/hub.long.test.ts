@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The real Argo CD deploys from one control plane to another, where Homeostat runs, as in the manual.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { readConnection } from '../../rig/control-plane/kubeconfig.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';
@@ -31,7 +31,16 @@ const accountIn = async (where: ControlPlane, name: string, rule: string): Promi
 beforeAll(async () => {
   cluster = await startControlPlane({ name: 'git-spoke', kwok: true });
   hub = await startControlPlane({ name: 'git-hub', components: ['etcd', 'kube-apiserver'] });
-  const install = ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace', '--wait'];
+  const install = [
+    'install',
+    'homeostat',
+    CHART,
+    NO_POLICY,
+    '-n',
+    NAMESPACE,
+    '--create-namespace',
+    '--wait',
+  ];
   const [main, gitea, argo] = await Promise.all([
     bundleOperator(cluster),
     startGitea(hub),

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
 import { FLOOR } from '../../../src/base/domain/cluster/marks.ts';
 import { at, listAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import {
   DEPLOYERS,
   type Deployer,
@@ -143,7 +143,7 @@ const record = async (deployer: Deployer): Promise<void> => {
 
 beforeAll(async () => {
   cluster = await startControlPlane({ name: 'gitops', kwok: true });
-  const install = ['install', OPERATOR, CHART, '-n', NAMESPACE, '--create-namespace'];
+  const install = ['install', OPERATOR, CHART, NO_POLICY, '-n', NAMESPACE, '--create-namespace'];
   [flux, argo, repository] = await Promise.all([
     startFlux(cluster, { helm: true }),
     startArgoCd(cluster),

@@ -64,7 +64,7 @@ beforeAll(async () => {
     ['good', 'bad'].map((pool) => cluster.addKwokNodes(1, { namePrefix: pool, labels: { pool } })),
   );
   const values =
-    'replicas=0,shards.names={a,b},lease.duration=30s,lease.renewDeadline=25s,recommendedPolicy.enabled=true,recommendedPolicy.version=4,recommendedPolicy.mode=Auto,rbac.rollback=true';
+    'replicas=0,shards.names={a,b},lease.duration=30s,lease.renewDeadline=25s,recommendedPolicy.mode=Auto,rbac.rollback=true';
   await mustHelm(
     ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace', '--set', values],
     cluster.kubeconfigPath,

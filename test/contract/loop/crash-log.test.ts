@@ -76,20 +76,15 @@ it.each([
 ])('quotes %s', async (line, after) => {
   const { stage } = await crashed(async () => `INFO starting\n${line}${after}`);
   expect(stage.incident.crashLog.line).toBe(line);
-  const [error] = stage.incident.investigation.errors;
-  expect([error.errorClass, error.line]).toEqual(['PermissionDenied', undefined]);
 });
 
 it.each([
   [{}, 'ERROR cannot save "*": Permission denied'],
   [{ [NO_LOG_QUOTES]: 'ture' }, 'PermissionDenied'],
-])('stores no data of a crash with %j, and still uses its class', async (annotations, line) => {
+])('stores no data of a crash with %j', async (annotations, line) => {
   const log = async () => 'ERROR cannot save "Chidi Okafor": Permission denied';
   const { stage, output } = await crashed(log, annotations);
-  expect(stage.incident).toMatchObject({
-    crashLog: { line },
-    investigation: { errors: [{ errorClass: 'PermissionDenied' }] },
-  });
+  expect(stage.incident).toMatchObject({ crashLog: { line } });
   expect(JSON.stringify([stage.incident, stage.messages, output])).not.toContain('Okafor');
 });
 

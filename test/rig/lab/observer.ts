@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { QuorumGroupStatus } from '../../../src/api/quorum-group.ts';
 import { packImageArchive } from '../../../tools/image/build-image.ts';
-import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import { COLLECTOR_IMAGE, collectorImage } from '../collector/collector-image.ts';
 import { waitFor } from '../control-plane/wait-for.ts';
 import { startWatchdog } from '../control-plane/watchdog.ts';
@@ -77,9 +77,19 @@ const collectorObjects = async (namespace: string, nodeName?: string) => {
 const installObserver = async ({ cluster, workers }: Lab, worker: number): Promise<void> => {
   const { nodeName } = workers[worker]!;
   await apply(cluster, [namespaceObject(DB), ...(await collectorObjects(DB, nodeName))]);
-  const values = `replicas=1,nodeSelector.kubernetes\\.io/hostname=${nodeName}`;
+  const values = `replicas=1,quorum.watchStores=false,nodeSelector.kubernetes\\.io/hostname=${nodeName}`;
   await mustHelm(
-    ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace', '--set', values],
+    [
+      'install',
+      'homeostat',
+      CHART,
+      NO_POLICY,
+      '-n',
+      NAMESPACE,
+      '--create-namespace',
+      '--set',
+      values,
+    ],
     cluster.kubeconfigPath,
   );
 };

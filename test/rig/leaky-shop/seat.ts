@@ -133,6 +133,7 @@ const installChart = async (
     `watchNamespaces={${seat.namespace}}`,
     'crds.enabled=false',
     'rbac.aggregate=false',
+    'recommendedPolicy.enabled=false',
   ];
   const { code, stderr } = await runCommand(
     helm,

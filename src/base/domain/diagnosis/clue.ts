@@ -35,10 +35,7 @@ export interface ErrorClue {
   readonly container: string;
   /** The most specific first; may be empty. */
   readonly classes: readonly ErrorClass[];
-  /**
-   * Short, and without credentials or user data. Empty if only `quoteCrashLogs` is set: the line is then shown only in
-   * `status.crashLog`.
-   */
+  /** Short, and without credentials or user data. */
   readonly quote: string;
   /** The quote before its data was dropped. It is for decisions, and is never stored or shown. */
   readonly textWithData?: string | undefined;

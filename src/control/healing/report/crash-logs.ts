@@ -70,11 +70,6 @@ export class CrashLogs {
     this.#ports = ports;
   }
 
-  /** Returns the line as it was logged, which may contain user data. */
-  lineWithData(incidentUid: string): CrashLog | undefined {
-    return this.#entries.get(incidentUid)?.raw;
-  }
-
   /**
    * Returns the newest line that is known: as a quote or, if the workload forbids quotes, only as its error class. It
    * also starts to read the log of a newer crash, and remembers that quotes are forbidden.

@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packImageArchive } from '../../../../tools/image/build-image.ts';
-import { CHART, mustHelm, NAMESPACE } from '../../../chart/helm.ts';
+import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../../chart/helm.ts';
 import { requestJson } from '../../control-plane/json-client.ts';
 import { readConnection } from '../../control-plane/kubeconfig.ts';
 import { createPki } from '../../control-plane/pki.ts';
@@ -76,13 +76,14 @@ export const installOperator = async (
   { address }: DatabaseLab,
   more: readonly string[] = [],
 ): Promise<void> => {
-  const values = `replicas=1,quorum.existingSecret=quorum-access,podAnnotations.installed=at-${Date.now()}`;
+  const values = `replicas=1,quorum.watchStores=false,quorum.existingSecret=quorum-access,podAnnotations.installed=at-${Date.now()}`;
   await mustHelm(
     [
       'upgrade',
       '--install',
       'homeostat',
       CHART,
+      NO_POLICY,
       '-n',
       NAMESPACE,
       '--set',

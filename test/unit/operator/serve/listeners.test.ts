@@ -41,23 +41,20 @@ const get = async (port: number, path: string, host = '127.0.0.1') => {
 };
 
 describe('startListeners', () => {
-  it('serves queries on the HTTP address by default', async () => {
+  it('serves queries to a port-forward by default', async () => {
     const { port } = await start();
     for (const path of QUERIES) expect(await get(port, path), path).toEqual([200, true]);
     expect(await get(port, '/readyz')).toEqual([503, true]);
   });
 
   // The second address stands in for the pod's: a port-forward never connects to it.
-  it.each(['http', 'query'])(
-    'refuses /series and /requests on an open %s address, except through a port-forward',
-    async (name) => {
-      const { queryPort } = await start(`--${name}-address=127.0.0.2:0`);
-      expect(await get(queryPort, '/decisions', '127.0.0.2')).toEqual([200, true]);
-      expect(await get(queryPort, '/series', '127.0.0.2')).toEqual([403, false]);
-      expect(await get(queryPort, '/requests', '127.0.0.2')).toEqual([403, false]);
-      expect(await get(queryPort, '/x/../series', '127.0.0.2')).toEqual([403, false]);
-    },
-  );
+  it.each(['http', 'query'])('refuses queries to the pod on the %s port', async (name) => {
+    const { queryPort } = await start(`--${name}-address=127.0.0.2:0`);
+    for (const path of [...QUERIES, '/x/../series'])
+      expect(await get(queryPort, path, '127.0.0.2'), path).toEqual([403, false]);
+    expect(await get(queryPort, '/readyz', '127.0.0.2')).toEqual([503, false]);
+    expect(await get(queryPort, '/metrics', '127.0.0.2')).toEqual([200, false]);
+  });
 
   it('serves queries only on the query address when there is one', async () => {
     const { port, queryPort } = await start('--query-address=127.0.0.1:0');
@@ -73,7 +70,7 @@ describe('startListeners', () => {
     expect(await get(port, '/healthz')).toEqual([200, false]);
     expect(await get(port, '/readyz')).toEqual([503, false]);
     expect(await get(port, '/metrics')).toEqual([200, false]);
-    expect(await get(port, '/other')).toEqual([404, false]);
+    expect(await get(port, '/other')).toEqual([403, false]);
   });
 
   it.each(['http', 'query'])('does not start when the %s port is taken', async (name) => {

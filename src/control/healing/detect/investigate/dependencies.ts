@@ -4,7 +4,6 @@
  * the workload's settings or in its logged errors, or else guessed by `Peers`.
  */
 
-import type { CrashLog } from '../../../../api/incident-crash.ts';
 import {
   type DependencyClue,
   type ErrorClue,
@@ -27,16 +26,12 @@ const MAX = { backends: 8, configMaps: 4 } as const;
 /** How long before the onset a change or a restart of a backend counts. */
 const BEFORE_MS = { change: 1_800_000, restart: 120_000 } as const;
 
-/** Returns the line of an Incident's crash log before its data was dropped; `undefined`: it has not been read. */
-export type CrashLineOf = (incidentUid: string) => CrashLog | undefined;
-
 /** What one investigation works with. */
 export interface Inquiry {
   readonly state: ClusterState;
   readonly peers: Peers;
   readonly reader: Reader;
   readonly onsetMs: UnixMs;
-  readonly crashLineOf?: CrashLineOf | undefined;
 }
 
 /** Reads the settings of a workload's newest pod. While those are not known, the pod before it stands in. */

@@ -17,7 +17,6 @@ import type {
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { cpuClues } from './cpu-use.ts';
-import { crashLineClues } from './crash-line.ts';
 import {
   dependenciesOf,
   type Inquiry,
@@ -88,10 +87,7 @@ const examine = (
   const baselines = baselinesIn([...logs, ...knownBaselines], sinceMs);
   baselinesByWorkload.set(workload.uid, baselines);
   const compared = { workload, logs, baselines, sinceMs, onsetMs };
-  // If logs may not be read, the crash line that an Incident quotes is all there is.
-  const logged = logReads.includes('Disabled')
-    ? crashLineClues(inquiry, subject, sinceMs)
-    : newErrors(compared);
+  const logged = newErrors(compared);
   const errors = logged.map((each) => withProtocols(withCalledName(each, peers), peers, subject));
   // Read CPU use and the Events of probes, and find the backends.
   const measured = podsToRead(subject.pods, MEASURED_PODS);

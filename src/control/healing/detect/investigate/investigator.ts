@@ -21,7 +21,6 @@ import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type Place, readIfPermitted } from '../../../gather/reads.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { eventOf } from '../availability/lookups.ts';
-import type { CrashLineOf } from './dependencies.ts';
 import { type Baselines, investigate } from './investigate.ts';
 import { type LogSample, sampleOf } from './log-sample.ts';
 import { Peers } from './peers.ts';
@@ -74,7 +73,6 @@ interface Tenant {
 
 export class Investigator {
   readonly #ports: Ports;
-  readonly #crashLineOf: CrashLineOf | undefined;
   readonly #logs: ReadQueue;
   readonly #objects: ReadQueue;
   readonly #metrics: ReadQueue;
@@ -82,9 +80,8 @@ export class Investigator {
   /** Resolves when the next log may be parsed. */
   #parsing: Promise<unknown> = Promise.resolve();
 
-  constructor(ports: Ports, crashLineOf?: CrashLineOf) {
+  constructor(ports: Ports) {
     this.#ports = ports;
-    this.#crashLineOf = crashLineOf;
     const queue = () =>
       new ReadQueue(ports.clock, LIMITS, (namespace) => this.#resumePending(namespace));
     this.#logs = queue();
@@ -174,7 +171,7 @@ export class Investigator {
       if (read === 'Pending' && nowMs - entry.firstMs < PENDING_MS) entry.pendingOnsetMs = onsetMs;
       return read;
     });
-    const inquiry = { state, peers, reader, onsetMs, crashLineOf: this.#crashLineOf };
+    const inquiry = { state, peers, reader, onsetMs };
     const result = investigate(inquiry, workload, entry.baselines);
     entry.clues = result.clues;
     this.#startReads();
