@@ -5,7 +5,7 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { CHART, NO_POLICY, mustHelm } from '../test/chart/helm.ts';
+import { CHART, mustHelm, NO_POLICY } from '../test/chart/helm.ts';
 import type { ControlPlane } from '../test/rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../test/rig/control-plane/start-control-plane.ts';
 import { bundledProgram } from '../test/rig/images/bundled-program.ts';

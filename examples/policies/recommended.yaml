@@ -35,7 +35,7 @@ spec:
     # In Approve and Auto, rollback needs the chart value rbac.rollback=true.
     - { name: back, rollback: { argoRollouts: Allow } } # also rolls back a promoted Argo Rollout without approval
     - { name: restart, restart: { argoRollouts: Allow } } # also restarts pods of an Argo Rollout without approval
-    - { name: room, resize: { when: NearLimit, byPercent: 100, maxMemory: 16Gi } } # raises the memory limit of one pod in place, on Kubernetes 1.33 or later
+    - { name: room, resize: { byPercent: 100, maxMemory: 16Gi } } # raises the memory limit of one pod in place, on Kubernetes 1.33 or later
     - { name: undo, revert: {} } # asks to undo the change behind a failure, with the chart value revert.enabled=true
     - { name: try-more, raiseLimit: { maxMemory: 4Gi, maxCpu: 4000m } } # asks to try a higher limit after repeated OOM kills, or when CPU is throttled
     - { name: try-restart, restartWorkload: {} } # asks to try a new pod when all pods fail, and replaces the others if that helps

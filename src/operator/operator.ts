@@ -120,9 +120,9 @@ const logReaders = ({ transport }: ClusterAccess, config: Parts['config']) => {
   return {
     // The search for a migration quotes nothing, so only RBAC decides whether it may read.
     migrationLogs: new MigrationLogReader(clock, readPodLog),
-    logs: {
-      ...(config.quoteCrashLogs && { readLog: (from: LogPlace) => readLogEnd(cluster, from) }),
-      ...(config.readPodLogs && { readPodLog }),
+    logs: config.readPodLogs && {
+      readLog: (from: LogPlace) => readLogEnd(cluster, from),
+      readPodLog,
     },
   };
 };

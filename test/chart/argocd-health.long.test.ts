@@ -16,7 +16,7 @@ import {
   VALID,
   workload,
 } from './gitops-stage.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from './helm.ts';
 
 interface HookPod {
   readonly metadata: { readonly name: string };

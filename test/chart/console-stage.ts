@@ -14,7 +14,7 @@ import { CLIENT, startProvider } from '../rig/openid/provider.ts';
 import { apply, fastPolicy, podsOf, podsReady, webDeployment } from '../rig/operator/objects.ts';
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { startTutorialCluster } from '../rig/tutorial/cluster.ts';
-import { CHART, NO_POLICY, NAMESPACE } from './helm.ts';
+import { CHART, NAMESPACE, NO_POLICY } from './helm.ts';
 
 /** Reports its own memory. After a request, it keeps a mebibyte more every second. */
 const APP = `const kept = [];

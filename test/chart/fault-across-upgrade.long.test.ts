@@ -23,7 +23,7 @@ import {
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startRealNode } from '../rig/real-node/start-real-node.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from './helm.ts';
 
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);

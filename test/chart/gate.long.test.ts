@@ -16,7 +16,7 @@ import {
   WATCHING,
   workload,
 } from './gitops-stage.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from './helm.ts';
 
 const skip = await reasonToSkipRealNode();
 const ARGO = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };

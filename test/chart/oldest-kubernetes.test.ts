@@ -13,7 +13,7 @@ import { shopPolicy } from '../rig/leaky-shop/manifests.ts';
 import { openShop, type Shop } from '../rig/leaky-shop/shop.ts';
 import { apply, namespaceObject, OPERATOR, ourObjects } from '../rig/operator/objects.ts';
 import { type OperatorProcess, startOperatorProcess } from '../rig/operator/operator-process.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from './helm.ts';
 
 const RESIZE = { name: 'resize', resize: {} };
 /** A namespace with a leak for each: a policy that can also restart, and one that can only resize. */

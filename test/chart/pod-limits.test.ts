@@ -21,7 +21,7 @@ import {
   podsReady,
   webDeployment,
 } from '../rig/operator/objects.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE, template } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY, template } from './helm.ts';
 import { operatorPort, readPod, release } from './restart-requests.ts';
 
 const SHOP = 'shop';

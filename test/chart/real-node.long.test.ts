@@ -15,7 +15,7 @@ import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startRealNode } from '../rig/real-node/start-real-node.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from './helm.ts';
 import { askFromPod, createQueryUsers, QUERY_ROUTES, TENANT } from './query-clients.ts';
 import { operatorPort, release } from './restart-requests.ts';
 

@@ -16,7 +16,7 @@ import {
 } from '../rig/operator/objects.ts';
 import { ensureBinaries } from '../rig/toolchain/ensure-binaries.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from './helm.ts';
 import { operatorPort, readPod, release } from './restart-requests.ts';
 
 const OPERATOR = `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/homeostat`;

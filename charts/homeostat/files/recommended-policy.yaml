@@ -64,7 +64,6 @@ actions:
       argoRollouts: Allow
   - name: room
     resize:
-      when: NearLimit
       byPercent: 100
       maxMemory: 16Gi
   - name: undo

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';
 import { store } from '../../rig/control-plane/stored-objects.ts';

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
 import { DOWNSCALER_SAVED, FLOOR, HELD } from '../../../src/base/domain/cluster/marks.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE, template } from '../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY, template } from '../../chart/helm.ts';
 import { ROOT, textOf } from '../../docs/markdown.ts';
 import { PATIENCE_MS } from '../../patience.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';

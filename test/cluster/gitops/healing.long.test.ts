@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { STILL_SUSPENDED } from '../../../src/base/domain/cluster/marks.ts';
 import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from '../../chart/helm.ts';
 import { IS_LONG } from '../../length.ts';
 import { DEADLINE } from '../../patience.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The real Argo CD deploys from one control plane to another, where Homeostat runs, as in the manual.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { readConnection } from '../../rig/control-plane/kubeconfig.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
 import { FLOOR } from '../../../src/base/domain/cluster/marks.ts';
 import { at, listAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from '../../chart/helm.ts';
 import {
   DEPLOYERS,
   type Deployer,

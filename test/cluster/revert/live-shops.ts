@@ -7,7 +7,7 @@ import type { HealingAction } from '../../../src/api/healing-action.ts';
 import type { Incident } from '../../../src/api/incident.ts';
 import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
 import { at, listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import {
   apply,

@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from '../../chart/helm.ts';
 import { type Collector, startCollector } from '../../rig/collector/collector.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { bundleOperator } from '../../rig/operator/bundle-operator.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { QuorumGroupStatus } from '../../../src/api/quorum-group.ts';
 import { packImageArchive } from '../../../tools/image/build-image.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from '../../chart/helm.ts';
 import { COLLECTOR_IMAGE, collectorImage } from '../collector/collector-image.ts';
 import { waitFor } from '../control-plane/wait-for.ts';
 import { startWatchdog } from '../control-plane/watchdog.ts';

@@ -1487,7 +1487,7 @@ spec:
                           description: "With `git: Suspend`: the Incident is escalated if Git still has the bad values after this long. Reconciliation stays suspended. Defaults to 4h."
                         requireRecognizableFix:
                           type: boolean
-                          description: "With `git: Suspend`: refuses the revert where only a plain revert in Git would end the suspension, as without a listed repository. Defaults to false."
+                          description: No effect. The condition `FixRecognizable` warns of an unlisted repository.
                         pullRequest:
                           type: boolean
                           description: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false.
@@ -1528,7 +1528,7 @@ spec:
                           description: "With `git: Suspend`: the Incident is escalated if Git still holds the bad template after this long. Reconciliation stays suspended. Defaults to 4h."
                         requireRecognizableFix:
                           type: boolean
-                          description: "With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false."
+                          description: No effect. The condition `FixRecognizable` warns of an unlisted repository.
                         unreadConfigMaps:
                           type: string
                           enum:

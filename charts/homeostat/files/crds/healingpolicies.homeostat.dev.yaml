@@ -732,13 +732,13 @@ spec:
                             enum:
                               - RequireApproval
                               - Allow
-                            description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like any other pod."
+                            description: "Advanced: What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like any other pod."
                           criticalDaemonSets:
                             type: string
                             enum:
                               - RequireApproval
                               - Allow
-                            description: "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval (the default): it asks first. Allow: it does not. One that is privileged or uses the host's network always needs approval."
+                            description: "Advanced: What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval (the default): it asks first. Allow: it does not. One that is privileged or uses the host's network always needs approval."
                           argoRollouts:
                             type: string
                             enum:
@@ -778,19 +778,19 @@ spec:
                             enum:
                               - RequireApproval
                               - Refuse
-                            description: No effect. A revert asks if a failing workload has to stop a pod first.
+                            description: "Advanced: No effect. A revert asks if a failing workload has to stop a pod first."
                           afterHook:
                             type: string
                             enum:
                               - RequireApproval
                               - Refuse
-                            description: No effect. An undo always asks after a hook that shows no migration.
+                            description: "Advanced: No effect. An undo always asks after a hook that shows no migration."
                           workers:
                             type: string
                             enum:
                               - RequireApproval
                               - Refuse
-                            description: No effect. A revert asks if a worker has to stop its pods first.
+                            description: "Advanced: No effect. A revert asks if a worker has to stop its pods first."
                           restartPods:
                             type: boolean
                             description: "Advanced: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true."
@@ -814,7 +814,7 @@ spec:
                             description: "Advanced: With `git: Suspend`: the Incident is escalated if Git still has the bad values after this long. Reconciliation stays suspended. Defaults to 4h."
                           requireRecognizableFix:
                             type: boolean
-                            description: "Advanced: With `git: Suspend`: refuses the revert where only a plain revert in Git would end the suspension, as without a listed repository. Defaults to false."
+                            description: "Advanced: No effect. The condition `FixRecognizable` warns of an unlisted repository."
                           pullRequest:
                             type: boolean
                             description: "Advanced: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false."
@@ -837,7 +837,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                                 message: must be a duration from 1s to 1h, such as 90s or 1h30m
-                            description: For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Defaults to 5m.
+                            description: "Advanced: For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Defaults to 5m."
                           git:
                             type: string
                             enum:
@@ -855,31 +855,31 @@ spec:
                             description: "Advanced: With `git: Suspend`: the Incident is escalated if Git still holds the bad template after this long. Reconciliation stays suspended. Defaults to 4h."
                           requireRecognizableFix:
                             type: boolean
-                            description: "Advanced: With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false."
+                            description: "Advanced: No effect. The condition `FixRecognizable` warns of an unlisted repository."
                           unreadConfigMaps:
                             type: string
                             enum:
                               - RequireApproval
                               - Allow
-                            description: "What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval (the default): it asks first."
+                            description: "Advanced: What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval (the default): it asks first."
                           afterMigration:
                             type: string
                             enum:
                               - Refuse
                               - Allow
-                            description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. Refuse (the default): there is no rollback; after a mere hook, or a migration in the log of a new pod, it asks. Allow: none of these counts."
+                            description: "Advanced: What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. Refuse (the default): there is no rollback; after a mere hook, or a migration in the log of a new pod, it asks. Allow: none of these counts."
                           afterHook:
                             type: string
                             enum:
                               - RequireApproval
                               - Refuse
-                            description: No effect. An undo always asks after a hook that shows no migration.
+                            description: "Advanced: No effect. An undo always asks after a hook that shows no migration."
                           criticalDaemonSets:
                             type: string
                             enum:
                               - RequireApproval
                               - Allow
-                            description: "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval (the default): it asks first. Allow: it does not. One that is privileged or uses the host's network always needs approval."
+                            description: "Advanced: What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval (the default): it asks first. Allow: it does not. One that is privileged or uses the host's network always needs approval."
                           argoRollouts:
                             type: string
                             enum:

@@ -437,7 +437,7 @@ spec:
                     - container
                     - time
                     - line
-                  description: What a container logged before it crashed. Needs the chart value `quoteCrashLogs`.
+                  description: What a container logged before it crashed. Needs the chart value `readPodLogs`.
                 investigation:
                   type: object
                   properties:

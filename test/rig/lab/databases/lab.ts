@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packImageArchive } from '../../../../tools/image/build-image.ts';
-import { CHART, NO_POLICY, mustHelm, NAMESPACE } from '../../../chart/helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY } from '../../../chart/helm.ts';
 import { requestJson } from '../../control-plane/json-client.ts';
 import { readConnection } from '../../control-plane/kubeconfig.ts';
 import { createPki } from '../../control-plane/pki.ts';
