@@ -36,7 +36,7 @@ const suspect = z.object({
     .describe('Kubernetes reports this fault, so texts show no probability.'),
 });
 
-/** Beside a sentence of evidence. Earlier releases stored only the sentence. */
+/** Beside a sentence of evidence. */
 export const observationFields = {
   type: z
     .string()

@@ -82,7 +82,6 @@ const COMPARISONS: Allowance = {
 const STORED_AS_TEXT: Allowance = {
   'console/page/screens/incident/screen.tsx': 1,
   'control/incidents/text/fix-now.ts': 1,
-  'kubernetes/objects/released-text.ts': 1,
 };
 
 const ALLOWED = Object.entries({

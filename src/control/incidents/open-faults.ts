@@ -2,7 +2,6 @@
 import type { Incident } from '../../api/incident.ts';
 import type { OpenFault } from '../../base/domain/diagnosis/open-fault.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
-import { workloadOfEvidence } from '../../kubernetes/objects/released-text.ts';
 import { measuresOf } from './evidence.ts';
 import { symptomUidOf } from './new-incident.ts';
 
@@ -13,12 +12,9 @@ const faultsOf = oncePer((incident: Incident): readonly OpenFault[] => {
   const { count = 1, lastOccurredAt = since } = status?.occurrences ?? {};
   const rows = status?.evidence ?? [];
   const workloadUid = symptomUidOf(incident);
-  const name =
-    workloadUid === subject.workload.uid
-      ? subject.workload.name
-      : rows[0] && workloadOfEvidence(rows[0]);
+  const name = workloadUid === subject.workload.uid ? subject.workload.name : rows[0]?.workload;
   return rows
-    .filter((row) => workloadOfEvidence(row) === name)
+    .filter((row) => row.workload === name)
     .map(({ quantity, classification, summary, fact, key, measures }, row) => ({
       id: `${metadata.uid}/${count}/${row}`,
       namespace: metadata.namespace,

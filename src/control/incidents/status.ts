@@ -8,7 +8,7 @@ import { JOB_LIMITS } from '../../api/remediation-rule.ts';
 import { isRefusalReason } from '../../base/domain/actions/verdict.ts';
 import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isLeftToUser } from './left-to-user.ts';
-import { outcomeOf } from './outcome.ts';
+import { outcomeOf } from '../../api/incident-outcome.ts';
 
 /** The longest message that an Incident can store. */
 export const MAX_MESSAGE = 2048;

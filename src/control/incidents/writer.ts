@@ -16,7 +16,6 @@ import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { eventFor } from './events.ts';
 import { impactLevelsOf } from './impact-level.ts';
 import { type Detection, newIncident } from './new-incident.ts';
-import type { Outcome } from './outcome.ts';
 import type { IncidentPorts } from './ports.ts';
 import { type IncidentReport, nextStatus } from './status.ts';
 import { factsOf } from './text/facts.ts';
@@ -151,7 +150,6 @@ const mergeStatus = (
   cluster: ClusterPort,
   { name, namespace, uid }: Incident['metadata'],
   status: object,
-  precondition: { readonly resourceVersion?: string } = {},
 ): Promise<ApiReply> =>
   cluster.send({
     ...INCIDENTS,
@@ -160,7 +158,7 @@ const mergeStatus = (
     subresource: 'status',
     namespace,
     name,
-    body: { metadata: { uid, ...precondition }, status },
+    body: { metadata: { uid }, status },
   });
 
 /** Stores what one receiver was sent. */
@@ -171,14 +169,6 @@ export const recordNotification = (
   sent: Told,
 ): Promise<ApiReply> =>
   mergeStatus(cluster, metadata, { notices: { [receiver]: { ...EMPTY_ENTRY, ...sent } } });
-
-/** Stores the outcome, unless the Incident has changed: it may have been reopened. */
-export const recordOutcome = (
-  cluster: ClusterPort,
-  metadata: Incident['metadata'],
-  outcome: Outcome,
-): Promise<ApiReply> =>
-  mergeStatus(cluster, metadata, outcome, { resourceVersion: metadata.resourceVersion });
 
 /** Stores the plot. */
 export const recordPlot = (

@@ -11,6 +11,7 @@ import {
 } from '../../api/incident.ts';
 import { platformIncidentSpecSchema } from '../../api/platform-incident.ts';
 import { groupIncidentSpecSchema } from '../../api/quorum-incident.ts';
+import { completeIncident } from './complete.ts';
 import { parseMeta } from './parse-kinds.ts';
 import { at } from './raw-json.ts';
 
@@ -21,7 +22,9 @@ const parseAs = <S extends z.ZodType>(raw: unknown, specSchema: S) => {
   const rawStatus = at(raw, 'status');
   if (rawStatus === undefined) return { metadata, spec: spec.data };
   const status = incidentStatusSchema.safeParse(rawStatus);
-  return status.success ? { metadata, spec: spec.data, status: status.data } : null;
+  return status.success
+    ? { metadata, spec: spec.data, status: completeIncident(status.data) }
+    : null;
 };
 
 /** Reads an Incident about a container; `null` when it is none, or of a version with states unknown to us. */

@@ -44,6 +44,7 @@ import {
 import type { ObjectMeta } from '../../api/scalars.ts';
 import { type TrackRecord, trackRecordStatusSchema } from '../../api/track-record.ts';
 import type { ConditionReason } from '../../base/domain/reasons/status.ts';
+import { completeHealingAction } from './complete.ts';
 import { at, countAt, textAt, textsAt } from './raw-json.ts';
 
 /** Reads `metadata` of an object that may have no namespace; `null` when name, uid or resourceVersion is missing. */
@@ -80,11 +81,13 @@ export const parseMeta = (raw: unknown): ObjectMeta | null => {
 export const parseHealingAction = (raw: unknown): HealingAction | null => {
   const metadata = parseMeta(raw);
   const spec = healingActionSpecSchema.safeParse(at(raw, 'spec'));
-  if (metadata === null || !spec.success) return null;
-  const rawStatus = at(raw, 'status');
-  if (rawStatus === undefined) return { metadata, spec: spec.data };
-  const status = healingActionStatusSchema.safeParse(rawStatus);
-  return status.success ? { metadata, spec: spec.data, status: status.data } : null;
+  const status = healingActionStatusSchema.optional().safeParse(at(raw, 'status'));
+  if (metadata === null || !spec.success || !status.success) return null;
+  return completeHealingAction({
+    metadata,
+    spec: spec.data,
+    ...(status.data && { status: status.data }),
+  });
 };
 
 /** Reads a HealingApproval; `null` when it is none. */

@@ -42,7 +42,6 @@ import { RootCauseController } from '../../control/healing/root-cause-controller
 import { SourceController } from '../../control/healing/source/controller.ts';
 import { SuspensionController } from '../../control/healing/suspension/controller.ts';
 import { HistoryCleaner } from '../../control/incidents/expiry.ts';
-import { missingOutcomes } from '../../control/incidents/missing-outcomes.ts';
 import { IncidentPlots } from '../../control/incidents/plots.ts';
 import { isUnresolved } from '../../control/incidents/status.ts';
 import { unwatchedTasks } from '../../control/incidents/unwatched.ts';
@@ -378,7 +377,6 @@ export class Loop {
       () => holdIncidents.tasks(),
       () => platformIncidents.tasks(),
       () => unwatchedTasks(ports),
-      missingOutcomes(ports),
       () => plots?.tasks() ?? [],
       () => sources.recordTasks(),
       (watched, signal) => sources.hostTasks(watched, signal),

@@ -22,6 +22,7 @@ import { RELEASES, releasedCrds, releasedObjects } from '../../fixtures/released
 
 type Reader = (raw: unknown) => { readonly spec: unknown; readonly status?: unknown } | null;
 
+const readIncident = (raw: unknown) => parseIncident(raw) ?? parseViolation(raw);
 const READERS: Readonly<Record<string, Reader>> = {
   ClusterHealingPolicy: parseClusterHealingPolicy,
   HealingApproval: parseHealingApproval,
@@ -33,7 +34,7 @@ const READERS: Readonly<Record<string, Reader>> = {
   TrackRecord: (raw) => ({ spec: {}, ...parseTrackRecord(raw) }),
   HealingPolicy: parseHealingPolicy,
   HealingAction: parseHealingAction,
-  Incident: (raw) => parseIncident(raw) ?? parseViolation(raw),
+  Incident: readIncident,
 };
 /** Kinds that the cluster of a release had no use for. Earlier releases stored them. */
 const UNUSED_KINDS: Readonly<Record<string, readonly string[]>> = {
@@ -65,8 +66,11 @@ describe.each(RELEASES)('objects that %s stored', (release) => {
       // Some files were saved without the version that every answer of an API server has.
       const metadata = { resourceVersion: '1', ...object.metadata };
       const read = READERS[object.kind]?.({ ...object, metadata });
-      expect(read?.spec).toEqual(object.spec);
-      expect(read?.status).toEqual(object.status);
+      const { spec, status } = object;
+      // Only these are completed. A field that is added to a policy would be written back to it.
+      if (['Incident', 'HealingAction'].includes(object.kind))
+        expect(read).toMatchObject({ spec, ...(status && { status }) });
+      else expect([read?.spec, read?.status]).toEqual([spec, status]);
     },
   );
 
@@ -74,6 +78,44 @@ describe.each(RELEASES)('objects that %s stored', (release) => {
     const kinds = releasedCrds(release).map(({ spec }) => spec.names.kind);
     const absent = UNUSED_KINDS[release] ?? [];
     expect(new Set([...objects.map(({ kind }) => kind), ...absent])).toEqual(new Set(kinds));
+  });
+});
+
+describe('a stored object is completed', () => {
+  const all = RELEASES.flatMap(releasedObjects).map((each) => ({
+    ...each,
+    metadata: { resourceVersion: '1', ...each.metadata },
+  }));
+  const statuses = all.flatMap((each) => readIncident(each)?.status ?? []);
+  const actions = all.flatMap((each) => parseHealingAction(each) ?? []);
+
+  it('with the outcome and the next step of an Incident', () => {
+    expect(statuses.filter(({ state, outcome }) => state === 'Resolved' && !outcome)).toEqual([]);
+    expect(statuses.filter(({ diagnosis }) => diagnosis && !diagnosis.nextStep)).toEqual([]);
+  });
+
+  it('with a doubt about an outcome that nobody recorded', () => {
+    const stored = releasedObjects('81d9290').find(
+      ({ status }) => status?.['state'] === 'Resolved' && !status['outcome'],
+    )!;
+    const metadata = { resourceVersion: '1', ...stored.metadata };
+    expect(readIncident({ ...stored, metadata })?.status).toMatchObject({
+      outcome: 'NoLongerObserved',
+      outcomeDoubt: 'FixUnknown',
+    });
+  });
+
+  it('with the reasons and the writes of a HealingAction', () => {
+    expect(actions.filter(({ spec }) => spec.approvalReason && !spec.approvalCase)).toEqual([]);
+    expect(actions.filter(({ status }) => status?.actedAt && !status.doneAt)).toEqual([]);
+  });
+
+  it('once, so that it is not written again and again', () => {
+    for (const object of all) {
+      const read = READERS[object.kind]!;
+      const { spec, status } = read(object)!;
+      expect(read({ ...object, spec, status })?.status).toEqual(status);
+    }
   });
 });
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An Incident ends when its problem has ended, and says truly who ended it. */
 import type { Incident } from '../../../src/api/incident.ts';
-import { certainOutcome } from '../../../src/control/incidents/outcome.ts';
+import { certainOutcome } from '../../../src/api/incident-outcome.ts';
 import { withDependencies } from '../episode.ts';
 import { kindOf } from '../events/index.ts';
 import type { Action, Version } from '../record.ts';

@@ -14,7 +14,7 @@ import { durationMs } from '../../../base/domain/text/duration.ts';
 import { text } from '../../core/saved-schemas.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import { Crashes, evaluationsSince, hasOutlived } from '../../symptoms/crashes.ts';
-import { mostSevere, WORSE } from '../../symptoms/excess.ts';
+import { mostSevere } from '../../symptoms/excess.ts';
 import { shareFalls } from '../../symptoms/rechecks.ts';
 import { SliceReader } from '../../symptoms/slice-reader.ts';
 import { MEAN, P95 } from '../../symptoms/statistics.ts';
@@ -77,14 +77,11 @@ const recheckOf = (fault: RecordedFault): Recheck | null => {
       return own[key === undefined ? 'every' : 'some'](({ podReady }) => podReady);
     };
   }
-  const { boundMs, errorShare, slowShare, formerErrorShare = 0 } = measures;
-  // Earlier versions recorded no limit.
-  const usualLimit =
-    boundMs === undefined ? 2 * formerErrorShare + WORSE.errorPercent / 100 : P95.limit;
+  const { boundMs, errorShare, slowShare, limitShare = 0 } = measures;
   return shareFalls({
     boundMs,
     share: errorShare ?? slowShare,
-    limit: measures['limitShare'] ?? usualLimit,
+    limit: limitShare,
     statistic: 'meanMs' in measures ? MEAN : P95,
     // The pods of the previous template must not dilute a canary.
     calls: ({ parts, whole }, view) =>

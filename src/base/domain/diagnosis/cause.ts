@@ -202,12 +202,6 @@ const RESTART_CHECKS_BY_NAME = new Map<string, RestartCheckTraits>(Object.entrie
 export const restartCheckOf = (name = ''): RestartCheckTraits | undefined =>
   RESTART_CHECKS_BY_NAME.get(name);
 
-/** The checks that only earlier versions write. Stored Incidents still have them. */
-export const FORMER_RESTART_CHECKS = {
-  OtherCause: { description: 'another workload was confirmed as the cause' },
-  FailingCallee: { description: 'a workload that it may call has a fault of its own' },
-} as const;
-
 export type RestartCheck = keyof typeof RESTART_CHECKS;
 
 export interface RestartVerdict {

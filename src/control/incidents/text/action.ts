@@ -35,7 +35,7 @@ export const appliedText = (action: HealingAction): string =>
 
 /** Says why an action asks, without the change that it undoes: the cause and the restored fields both name that. */
 export const approvalReasonText = ({ spec }: HealingAction): string | undefined =>
-  spec.approvalCase?.clauses.map(({ text }) => text).join('; ') ?? spec.approvalReason;
+  spec.approvalCase?.clauses.map(({ text }) => text).join('; ');
 
 const takeBackText = ({ spec: { revert, raisedLimit } }: HealingAction): string => {
   if (revert)

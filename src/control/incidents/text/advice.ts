@@ -30,10 +30,3 @@ export const adviceFields = (
   const words = adviceText(nextStep).slice(0, room).toWellFormed();
   return { advice: command ? `${words}: ${command}` : sentence(words), nextStep };
 };
-
-/** An earlier release stored only the sentence, which has its subject and its command. */
-export const nextStepOf = ({
-  advice,
-  nextStep,
-}: Partial<IncidentDiagnosis> = {}): Advice | undefined =>
-  nextStep ?? (advice === undefined ? undefined : { subject: '', text: advice });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The line "Cause" of an Incident, whole or brief. Evidence that an earlier release stored has no brief form. */
+/** The line "Cause" of an Incident, whole or brief. */
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import {
   calibratedPercent,

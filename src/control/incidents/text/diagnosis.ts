@@ -4,8 +4,7 @@
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import {
   CAUSE_CHECKS,
-  FORMER_RESTART_CHECKS,
-  RESTART_CHECKS,
+  restartCheckOf,
   type RestartVerdict,
 } from '../../../base/domain/diagnosis/cause.ts';
 
@@ -76,15 +75,12 @@ const RESTART_VERDICTS = {
   CannotHelp: 'cannot help',
 };
 
-const restartCheckText = (check = ''): string | undefined =>
-  new Map(Object.entries({ ...FORMER_RESTART_CHECKS, ...RESTART_CHECKS })).get(check)?.description;
-
 /** Names the rule that forbids a restart; `undefined` if none does, or if nothing points to a restart. */
 export const whyNoRestart = (restart: RestartVerdict | undefined): string | undefined => {
   if (!restart || restart.verdict === 'MayHelp' || restart.check === 'NoSuspicion')
     return undefined;
   const when = restart.verdict === 'Wait' ? ' for now' : '';
-  return `no restart is proposed${when}: ${restartCheckText(restart.check)}`;
+  return `no restart is proposed${when}: ${restartCheckOf(restart.check)?.description ?? restart.check}`;
 };
 
 /** Names the checks that have decided. A newer operator may have written one that is not known here. */
@@ -97,6 +93,6 @@ export const checkLines = ({
   return [
     check && `Cause by the check ${check}${because(ofCause)}`,
     restart &&
-      `A restart of all pods ${RESTART_VERDICTS[restart.verdict]}, by the check ${restart.check}${because(restartCheckText(restart.check))}`,
+      `A restart of all pods ${RESTART_VERDICTS[restart.verdict]}, by the check ${restart.check}${because(restartCheckOf(restart.check)?.description)}`,
   ].flatMap((each) => each || []);
 };

@@ -17,15 +17,9 @@ import { sentences, timesText } from './words.ts';
 
 const MAX_AFFECTED = 4;
 
-/** An earlier release overwrote the evidence of a leak when it ended, but its actions kept theirs. */
 export const exhaustionIn = (facts: IncidentFacts): Exhaustion | null => {
-  const { status, actions } = facts;
-  const observations = [
-    ...(status.evidence ?? []).slice(0, 1),
-    ...(isLeak(facts) ? actions.map(({ spec }) => spec.cause).toReversed() : []),
-  ];
-  const container = placeOf(facts)?.container ?? '';
-  return observations.map((each) => exhaustionOf(each, container)).find(Boolean) ?? null;
+  const [row] = facts.status.evidence ?? [];
+  return row ? exhaustionOf(row, placeOf(facts)?.container ?? '') : null;
 };
 
 const endingsText = ({ status }: IncidentFacts, reading: Reading): string => {

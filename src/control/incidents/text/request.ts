@@ -61,9 +61,9 @@ export const effectOf = (action: HealingAction): string | undefined => {
   return change && `${action.spec.rule ? 'By a rule of the policy, ' : ''}Homeostat ${change}.`;
 };
 
-/** The reasons for asking, without what {@link effectOf} says. Earlier releases stored only the whole text. */
+/** The reasons for asking, without what {@link effectOf} says. */
 export const warningsOf = ({ spec }: HealingAction): readonly string[] =>
-  (spec.approvalCase?.clauses ?? [{ text: spec.approvalReason ?? '' }])
+  (spec.approvalCase?.clauses ?? [])
     .flatMap(({ text, isPlan }) => (isPlan || text === '' ? [] : text))
     // Any other first word may be the name of a workload.
     .map((each) =>

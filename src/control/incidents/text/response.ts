@@ -15,7 +15,7 @@ import {
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { BACK_OFF_MS, keepsPods } from '../credit.ts';
-import { certainOutcome } from '../outcome.ts';
+import { certainOutcome } from '../../../api/incident-outcome.ts';
 import { actionText, appliedText, approvalReasonText, isApplied, waiverText } from './action.ts';
 import { unconfirmedText } from './diagnosis.ts';
 import { type IncidentFacts, isLeak } from './facts.ts';
@@ -31,7 +31,7 @@ const OUTCOMES: Readonly<Record<IncidentOutcome, string>> = {
   Merged: 'Merged into another Incident',
 };
 
-/** Names how an Incident stands: its outcome once it is resolved. An earlier release stored none. */
+/** Names how an Incident stands: its outcome once it is resolved. */
 export const stateText = (
   status: Pick<IncidentStatus, 'state' | 'outcome' | 'outcomeDoubt'>,
 ): string => {

@@ -18,9 +18,9 @@ import {
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { HELM_CONFLICT, takesFields } from '../../../kubernetes/objects/helm-fields.ts';
-import { certainOutcome } from '../outcome.ts';
+import { certainOutcome } from '../../../api/incident-outcome.ts';
 import { decisionText, dueMs, isApplied, objectText } from './action.ts';
-import { adviceText, nextStepOf } from './advice.ts';
+import { adviceText } from './advice.ts';
 import { causingObject, type IncidentFacts, isLeak, isOnlyNearLimit, isOwnFault } from './facts.ts';
 import { isDeployedByHelm, isPartOf } from './suspect.ts';
 import { deadlineText, type Reading } from './time.ts';
@@ -141,7 +141,7 @@ const causeStep = (facts: IncidentFacts, program: string): Step | null => {
       text: inGit(status),
       commands: [`${program} fix incident/${metadata.name} -n ${metadata.namespace}`],
     };
-  const [advice, remedy] = [nextStepOf(diagnosis), concurrency?.[0]?.remedies[0]];
+  const [advice, remedy] = [diagnosis?.nextStep, concurrency?.[0]?.remedies[0]];
   if (advice) return adviceStep(advice, facts);
   return remedy ? { text: remedy } : null;
 };

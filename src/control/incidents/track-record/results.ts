@@ -11,7 +11,7 @@ import { isWaivable } from '../../../base/domain/reasons/approval.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { endOfHarm } from '../harm-end.ts';
-import { certainOutcome, outcomeOf } from '../outcome.ts';
+import { certainOutcome } from '../../../api/incident-outcome.ts';
 
 const ENDINGS = {
   Healed: 'healed',
@@ -22,9 +22,7 @@ const ENDINGS = {
 } as const;
 
 export const endingOf = (status: IncidentStatus | undefined) =>
-  status?.state === 'Resolved'
-    ? ENDINGS[certainOutcome(outcomeOf(status)) ?? 'NoLongerObserved']
-    : 'open';
+  status?.state === 'Resolved' ? ENDINGS[certainOutcome(status) ?? 'NoLongerObserved'] : 'open';
 
 /** A leak in three pods has occurred three times without coming back. */
 export const returnsOf = ({

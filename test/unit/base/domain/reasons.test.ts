@@ -27,7 +27,6 @@ import {
   INCIDENT_REASONS,
   INCIDENT_STATE_MEANINGS,
 } from '../../../../src/base/domain/reasons/status.ts';
-import { workloadOfEvidence } from '../../../../src/kubernetes/objects/released-text.ts';
 
 it('lets no status, condition, refusal or Event have an undocumented reason (checked by tsc)', () => {
   type Stored =
@@ -71,9 +70,4 @@ it('publishes every reason with its description', () => {
 
 it('reads a reason that another version wrote', () => {
   expect(quorumGroupStatusSchema.shape.reason.parse('FromTheFuture')).toBe('FromTheFuture');
-});
-
-it('takes the workload of evidence from its field, and from the text only where a release stored no field', () => {
-  expect(workloadOfEvidence({ workload: 'web', summary: 'Slow: p99 is 2 s' })).toBe('web');
-  expect(workloadOfEvidence({ summary: 'web: p99 is 2 s' })).toBe('web');
 });

@@ -13,7 +13,7 @@ import {
   type LeakState,
   recoveryOfLeak,
 } from '../../../../src/control/healing/diagnose/leaks/recovery.ts';
-import { outcomeOf } from '../../../../src/control/incidents/outcome.ts';
+import { outcomeOf } from '../../../../src/api/incident-outcome.ts';
 
 const leakEndingOf = (given: object, history: object = {}) => {
   const leak = { firing: [], nearLimit: [], ...given } as unknown as LeakState;

@@ -26,7 +26,6 @@ import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { DELAY_DETECTORS } from '../../../incidents/credit.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
-import { nextStepOf } from '../../../incidents/text/advice.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { EvidenceStore } from '../evidence-store.ts';
 import { withQuotedOutput } from '../investigate/probes.ts';
@@ -89,7 +88,7 @@ const recalledIn = oncePer((incidents: readonly Incident[]): ReadonlyMap<string,
     const id = isBatch(workload) ? workload.uid : outage.workload;
     outages.set(`${metadata.namespace}/${id}`, {
       message: outage.message,
-      advice: nextStepOf(diagnosis),
+      advice: diagnosis?.nextStep,
       ...(suspect && { object: { kind: suspect.kind, name: suspect.name } }),
       reason: outage.reason,
       service: outage.service,

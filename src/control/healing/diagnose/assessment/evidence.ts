@@ -77,8 +77,6 @@ export const withError = (
 ): IncidentDiagnosis => {
   const causeName = held.cause?.name;
   if (causeName !== current.cause?.name) return held;
-  // Rows that an older version of Homeostat wrote have no type, and may have the error already.
-  if (held.evidence.some(({ type }) => type === undefined)) return held;
   const rows = [...held.evidence, ...current.evidence].filter(
     ({ subject }) => subject === causeName,
   );

@@ -5,7 +5,6 @@
  * the list up to date from the newest evidence.
  */
 
-import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { type IncidentProblem, MAX_PROBLEMS } from '../../../../api/incident-problems.ts';
 import { outageLevel } from '../../../../base/domain/diagnosis/impact-level.ts';
@@ -16,8 +15,6 @@ import {
 } from '../../../../base/domain/evidence/evidence.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
-import { isOpen } from '../../../../kubernetes/objects/healing-action.ts';
-import { workloadOfEvidence } from '../../../../kubernetes/objects/released-text.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
@@ -137,36 +134,26 @@ export const openedFor = (
   key: string,
 ): readonly Incident[] => byFirstProblem(incidents).get(`${namespace}/${key}`) ?? [];
 
-/**
- * Picks the unresolved Incident among those of one problem. There can be several, because earlier releases of Homeostat
- * opened one for each run of a leak. The choice is, in this order: one that already counts its occurrences, one with an
- * open action, one that is not escalated, and the newest.
- */
-export const ongoingOf = (
-  incidents: readonly Incident[],
-  actionsOf: (incident: Incident) => readonly HealingAction[],
-): Incident | undefined => {
+/** Picks the unresolved Incident among those of one problem: the one that counts its occurrences, or else the newest. */
+export const ongoingOf = (incidents: readonly Incident[]): Incident | undefined => {
   const unresolved = incidents.filter(isUnresolved);
-  return (
-    unresolved.find(({ status }) => status?.occurrences !== undefined) ??
-    unresolved.find((each) => actionsOf(each).some(isOpen)) ??
-    unresolved.find(({ status }) => status?.state !== 'Escalated') ??
-    unresolved.at(-1)
-  );
+  return unresolved.find(({ status }) => status?.occurrences !== undefined) ?? unresolved.at(-1);
 };
 
-/** Returns the stored problems. Earlier releases of Homeostat stored none, so there they follow from the detectors. */
+/** Returns the stored problems. Until there are any, the Incident has the one for which it was opened. */
 export const problemsOf = (incident: Incident): readonly IncidentProblem[] => {
-  const { metadata, spec, status } = incident;
-  if (status?.problems !== undefined) return status.problems;
-  const { name: workload } = spec.subject.workload;
-  const ownSymptoms = status?.diagnosis?.symptoms.filter(
-    (each) => each.workload === `${metadata.namespace}/${workload}`,
+  const { spec, status } = incident;
+  return (
+    status?.problems ?? [
+      {
+        workload: spec.subject.workload.name,
+        workloadUid: symptomUidOf(incident),
+        detector: spec.detector,
+        state: 'Unknown',
+        lastTransitionTime: status?.occurrences?.lastSeenAt ?? timeText(occurredAtMs(incident)),
+      },
+    ]
   );
-  const detectors = new Set([spec, ...(ownSymptoms ?? [])].map(({ detector }) => detector));
-  const lastTransitionTime = status?.occurrences?.lastSeenAt ?? timeText(occurredAtMs(incident));
-  const common = { workload, workloadUid: symptomUidOf(incident), lastTransitionTime };
-  return [...detectors].map((detector) => ({ ...common, detector, state: 'Unknown' }));
 };
 
 /** Returns whether a problem has been quiet for too long to be only pausing. */
@@ -204,7 +191,7 @@ export const readingOf = (
   const stored = status?.evidence?.find(
     (row) =>
       row.quantity === worst.quantity &&
-      workloadOfEvidence(row) === worst.subject.workload?.name &&
+      row.workload === worst.subject.workload?.name &&
       nowMs - Date.parse(row.observedAt) <= NEW_BASELINE_MS,
   );
   const whyStillSlow = stored && relearned(stored.measures, worst);

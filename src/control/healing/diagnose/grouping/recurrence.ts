@@ -55,8 +55,7 @@ const isBack = (incident: Incident, symptom: Evidence, template: string): boolea
   const { spec, status } = incident;
   const { trigger, subject } = symptom;
   if (problemKey(symptom) !== firstKeyOf(incident)) return false;
-  // Earlier releases of Homeostat stored no `occurrences`, and so no template to compare. They also resolved a leak
-  // whenever its evidence paused, so such an Incident is reopened only for a leak in the same pod.
+  // Without counts there is no template to compare, so only a leak in the same pod is known to be the same.
   if (status?.occurrences === undefined)
     return isLeak(incident) && spec.subject.pod?.uid === subject.pod.uid;
   // The end of a symptom is read from the trigger that opened its Incident, so that trigger must fire again.

@@ -74,15 +74,8 @@ export const recordName = (policyName: string, key: RecordKey, attempt: number):
 export const fenceEpochOf = (record: HealingAction): number =>
   Math.max(record.spec.fencing.epoch, record.status?.fence?.epoch ?? 0);
 
-/**
- * The completion times of the writes that are in effect, in order. A record from Homeostat's first release
- * has only `actedAt`, for its single write.
- */
-export const doneTimes = ({ spec, status }: HealingAction): readonly string[] => {
-  if (status?.doneAt !== undefined) return status.doneAt;
-  const { actedAt } = status ?? {};
-  return actedAt === undefined ? [] : spec.intents.map(() => actedAt);
-};
+/** The completion times of the writes that are in effect, in order. */
+export const doneTimes = ({ status }: HealingAction): readonly string[] => status?.doneAt ?? [];
 
 /** The write to send next: the next intent, or the undo of the last one. */
 export interface DueWrite {

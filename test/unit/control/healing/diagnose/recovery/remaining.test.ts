@@ -11,7 +11,7 @@ import {
   partialRecovery,
 } from '../../../../../../src/control/healing/diagnose/recovery/remaining.ts';
 import { ifRecoveryFollowed } from '../../../../../../src/control/healing/execute/shared/symptom-check.ts';
-import { outcomeOf } from '../../../../../../src/control/incidents/outcome.ts';
+import { outcomeOf } from '../../../../../../src/api/incident-outcome.ts';
 import type { Json } from '../../../../../soak/cluster/objects.ts';
 
 const SHIFTED = { former: 1, share: 0.5, isBack: false, status: 409 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Every Resolved Incident has an outcome, because programs wait for that field and switch on it. */
-import { type IncidentOutcome, type IncidentStatus, NOT_WATCHED } from '../../api/incident.ts';
+import { type IncidentOutcome, type IncidentStatus, NOT_WATCHED } from './incident.ts';
 
-export type Outcome = Pick<IncidentStatus, 'outcome' | 'outcomeDoubt'>;
+type Outcome = Pick<IncidentStatus, 'outcome' | 'outcomeDoubt'>;
 
 /** Returns the outcome that was reported, or else the one that follows from the reason. */
 export const outcomeOf = ({
