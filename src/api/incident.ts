@@ -227,7 +227,7 @@ const toldSchema = z.object({
     z.object({
       alert: z.enum(ALERTS).describe('The alert.'),
       time: timeSchema.describe('When the alert ended.'),
-      severity: z.enum(SEVERITIES).optional().describe('With `onePage`: its label.'),
+      severity: z.enum(SEVERITIES).optional().describe('Its label.'),
     }),
     { max: ALERTS.length },
   )
@@ -243,16 +243,16 @@ const toldSchema = z.object({
     .max(64)
     .optional()
     .describe('The dedup key of the previous PagerDuty alert, until that is resolved.'),
-  severity: z
+  severity: z.enum(SEVERITIES).optional().describe('The highest severity sent to the receiver.'),
+  alertSeverity: z
     .enum(SEVERITIES)
     .optional()
-    .describe('With `severityFrom: impact`: the highest severity sent to the receiver.'),
-  alertSeverity: z.enum(SEVERITIES).optional().describe('With `onePage`: the label of `firing`.'),
-  pagedAt: timeSchema.optional().describe('With `onePage`: when the current alert was opened.'),
+    .describe('Alertmanager only: the label of `firing`.'),
+  pagedAt: timeSchema.optional().describe('When the current alert was opened.'),
   recovery: z
     .enum(['Recovered', 'Relapsed'])
     .optional()
-    .describe('With `onePage`: what the receiver last heard about a recovery.'),
+    .describe('What the receiver last heard about a recovery.'),
   kills: z
     .int32()
     .min(0)

@@ -53,7 +53,7 @@ const startStage = async () => {
   onTestFinished(() => pager.close());
   const pagerduty = { url: pager.url, routingKey: 'k'.repeat(32) };
   pager.write({
-    receivers: [{ name: 'pager', severityFrom: 'impact', minSeverity: 'error', pagerduty }],
+    receivers: [{ name: 'pager', minSeverity: 'error', pagerduty }],
   });
   await installKinds(cluster);
   await apply(cluster, [

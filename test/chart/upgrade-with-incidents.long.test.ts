@@ -125,7 +125,8 @@ describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE}`, () => {
   it('accepts the command that the release before has sent, and replaces the pod', async () => {
     const pending = { metadata: { uid: uidOf(request) }, status: { phase: 'AwaitingApproval' } };
     expect(await actions()).toMatchObject([pending]);
-    expect(commandsSent()).toEqual([sentCommand]);
+    // A message about a worse impact repeats the request.
+    expect(new Set(commandsSent())).toEqual(new Set([sentCommand]));
     // The plugin exits with 1 while an approval waits. This one does: a memory history at 1s is not handed over.
     console.log(await tutorial.shell(`${sentCommand} || true`));
     expect(await items('healingapprovals')).toHaveLength(1);

@@ -275,9 +275,10 @@ const playLive = async (wanted: Case): Promise<void> => {
   expect(await writtenIn(name)).toEqual(
     rolledBack.flatMap((each) => writes.map(() => `deployments/${each}`)),
   );
-  expect(notices()).toMatchObject([
-    { news: 'Found', diagnosis: { cause: { name: wanted.cause.name } } },
-  ]);
+  const news = notices().map((each) => each.news);
+  expect(news.filter((each) => each !== 'Worsened' && each !== 'Recovered')).toEqual(['Found']);
+  // A page does not wait for the diagnosis.
+  expect(notices().map(({ diagnosis }) => diagnosis?.cause?.name)).toContain(wanted.cause.name);
   expect(new Set(shop.answers.slice(-100))).toEqual(new Set([200]));
 };
 

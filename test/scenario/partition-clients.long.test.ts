@@ -30,9 +30,11 @@ let web: Awaited<ReturnType<typeof startWeb>>;
 const listed = async (plural: string) =>
   (await lab.cluster.request<{ items: Incident[] }>('GET', `${API}/${plural}`)).body.items;
 
-/** A slow machine lets a problem be over for long enough to be told so. */
+/** A problem may worsen and recover. On a slow machine it is also over for long enough to be resolved. */
 const notices = () =>
-  receiver.received.map(({ body }) => body).filter(({ news }) => news !== 'Resolved');
+  receiver.received
+    .map(({ body }) => body)
+    .filter(({ news }) => !['Worsened', 'Recovered', 'Resolved'].includes(news));
 
 const start = async (): Promise<void> => {
   lab = await startObservedLab({ size: 3, electionTimeoutMs: 3000 });

@@ -17,7 +17,7 @@ const ACTIONS = { group: 'homeostat.dev', resource: 'healingactions' } as const;
 
 const CHAT = '{ name: all, webhook: { url: "http://chat.test" } }';
 /** As docs/howto/get-notifications.md recommends. */
-const PAGERDUTY = `{ name: pager, onePage: true, minSeverity: error, pagerduty: { routingKey: ${'a'.repeat(32)} } }`;
+const PAGERDUTY = `{ name: pager, minSeverity: error, pagerduty: { routingKey: ${'a'.repeat(32)} } }`;
 const RECEIVERS = parseReceivers(`receivers: [${CHAT}]`);
 const WITH_PAGER = parseReceivers(`receivers: [${CHAT}, ${PAGERDUTY}]`);
 
@@ -32,7 +32,7 @@ export interface Page {
 
 /** The pager of docs/howto/get-notifications.md. */
 const PAGER = parseReceivers(
-  'receivers: [{ name: pager, onePage: true, minSeverity: error, webhook: { url: "http://pager.test" } }]',
+  'receivers: [{ name: pager, minSeverity: error, webhook: { url: "http://pager.test" } }]',
 );
 
 /** A notification, as a webhook got it. */

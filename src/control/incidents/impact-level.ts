@@ -84,7 +84,7 @@ const RATING_BY_DETECTOR: ReadonlyMap<string, Rating> = new Map(
 );
 
 /** Returns the level of the worst problem of an Incident that has not ended. */
-export const triggeredLevelOf = (incident: Incident | Violation, nowMs: UnixMs): ImpactLevel => {
+const triggeredLevelOf = (incident: Incident | Violation, nowMs: UnixMs): ImpactLevel => {
   const status: Partial<IncidentStatus> = incident.status ?? {};
   const { state, reason, problems = [], quorum, diagnosis } = status;
   if (state === 'Resolved') return 'None';

@@ -132,7 +132,7 @@ interface Context {
   readonly nowMs: UnixMs;
 }
 
-/** Programs know only the released types. */
+/** A further workload is no type of its own for receivers. */
 const sentAs = (news: DueMessage['news']): Notification['news'] =>
   news === 'Spread' ? 'Found' : news;
 

@@ -159,7 +159,7 @@ export class Delivery {
     // Alertmanager passes the alerts of each namespace to other people.
     const shared = mediumOf(this.#format) === 'alerts' ? undefined : this.#shared;
     const harm = {
-      ...harmOf(incidents, nowMs, receiver.onePage),
+      ...harmOf(incidents, nowMs),
       isPagedElsewhere: !!shared && isPagedElsewhere(problem, shared, receiver, nowMs),
     };
     const routed = { ...subjectOf(incidents[0]), harm };
@@ -168,10 +168,8 @@ export class Delivery {
       quietMs: this.#file.quietMs,
       hears: (stage) => isRouted(receiver, routed, stage),
       covers: this.#covers,
-      severityAt: (stage) => severityOf(receiver, routed, stage),
+      severityAt: (stage) => severityOf(routed, stage),
       impactLevel: routed.harm.level,
-      followsImpact: receiver.severityFrom === 'impact',
-      onePage: receiver.onePage === true,
       isOnlyRead:
         mediumOf(this.#format) === 'channel' &&
         isRouted(receiver, { ...routed, harm: { level: 'None', isUnattended: false } }, 'Found'),
@@ -209,7 +207,6 @@ export class Delivery {
     const namespaces = incidents.map(causeNamespaceOf);
     if (lastSent !== null || !namespaces.every((each) => each !== undefined && this.#covers(each)))
       return false;
-    if (!audience.followsImpact && this.#receiver.minImpact === undefined) return true;
     // A cause may do less harm in its own namespace, and then does not stand for this one.
     const names = incidents.map(({ status }) => status.foldedInto);
     return [...this.#problems.values()]

@@ -13,7 +13,7 @@ import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { timeText } from '../../base/domain/runtime/clock.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import { affectedIn } from './affected.ts';
-import { type Alerts, alertsOf, nextAlerts } from './alerts.ts';
+import { type Alerts, nextAlerts } from './alerts.ts';
 import { expectsKill, isEscalated } from './escalations.ts';
 import {
   type Audience,
@@ -84,7 +84,6 @@ export const dueAlerts = (
   audience: Audience,
   { wasAsking, isShared }: AlertContext,
 ): DueMessage | null => {
-  const { nowMs } = audience;
   const fresh = dueMessage(problem, lastSent, audience);
   const news = fresh?.news ?? lastSent?.news;
   if (news === undefined) return null;
@@ -94,13 +93,11 @@ export const dueAlerts = (
       ? endedEpisode(problem, lastSent)
       : episodeOf(problem, lastSent, audience));
   if (episode === null) return null;
-  const before = alertsOf(lastSent, nowMs);
-  // An alert that the previous release let expire fires again only if something changes.
-  if (fresh === null && lastSent?.firing === undefined && before.firing.length === 0) return null;
-  const isAsking = problem.waiting.length > 0 || (wasAsking && before.firing.includes('Asked'));
+  const { firing = [], alertSeverity } = lastSent ?? {};
+  const isAsking = problem.waiting.length > 0 || (wasAsking && firing.includes('Asked'));
   const severity = severityIn({ problem, episode, news, audience });
   const isNewPage = fresh !== null && (opensAlert(fresh) || pagesAgain(fresh));
-  const alerts = nextAlerts(before, {
+  const alerts = nextAlerts(lastSent, {
     episode,
     news,
     isAsking,
@@ -111,8 +108,8 @@ export const dueAlerts = (
   });
   const isRenewal =
     fresh === null &&
-    isSameStatus(alerts.firing, lastSent?.firing) &&
-    (alerts.firing.length === 0 || alerts.alertSeverity === before.alertSeverity);
+    isSameStatus(alerts.firing, firing) &&
+    (firing.length === 0 || alerts.alertSeverity === alertSeverity);
   return isRenewal && isEmpty(alerts)
     ? null
     : { problem, episode, news, audience, alerts, isRenewal };
@@ -143,12 +140,13 @@ const warnsOfKill = ({ news, episode }: Pick<DueMessage, 'news' | 'episode'>): b
   episode.incidents.some(expectsKill);
 
 /** An update leaves the problem at its stage, and an approval request alone does not end an escalation. */
-const recordedNews = ({ news, episode, audience }: DueMessage): News => {
+const recordedNews = ({ news, episode }: DueMessage): News => {
   const before = episode.lastSent?.news;
   if (warnsOfKill({ news, episode })) return before ?? 'Found';
-  const mayEscalateAgain = audience.followsImpact && !episode.incidents.some(isEscalated);
   const stage = NEWS.find((each) => each === news) ?? before ?? 'Found';
-  return stage === 'Asked' && before === 'Escalated' && !mayEscalateAgain ? before : stage;
+  return stage === 'Asked' && before === 'Escalated' && episode.incidents.some(isEscalated)
+    ? before
+    : stage;
 };
 
 const stateBefore = (
@@ -162,7 +160,10 @@ const stateBefore = (
   ...lastSent,
 });
 
-/** Returns the current severity of the problem, not of this message. With `onePage` it does not fall while its alert is open. */
+/**
+ * Returns the current severity of the problem, not of this message. It does not fall while its alert is open, so that an
+ * impact that comes and goes pages once.
+ */
 export const severityIn = ({
   problem,
   episode,
@@ -173,7 +174,7 @@ export const severityIn = ({
   const now = audience.severityAt(warnsOfKill({ news, episode }) ? 'Escalated' : stage);
   const { severity: highest = now } = episode.lastSent ?? {};
   const isRelapse = episode.lastSent?.recovery === 'Recovered' && !hasRecovered(episode, audience);
-  return audience.onePage && !isRelapse && isMoreSevere(highest, now) ? highest : now;
+  return !isRelapse && isMoreSevere(highest, now) ? highest : now;
 };
 
 /** Returns whether a message asks something new of the on-call. */
@@ -186,8 +187,7 @@ const opensAlert = ({ episode: { lastSent } }: DueMessage): boolean =>
 /** Returns whether a message must wake someone who has acknowledged the alert. */
 const pagesAgain = (message: DueMessage): boolean => {
   const { episode, audience, news } = message;
-  if (!audience.followsImpact || !isCall(message)) return false;
-  if (!audience.onePage) return true;
+  if (!isCall(message)) return false;
   const { pagedAt = '', severity = 'warning' } = episode.lastSent ?? {};
   const pagedMs = Date.parse(pagedAt) || 0;
   // A warning has woken nobody, and an approver has gone back to bed.
@@ -214,14 +214,6 @@ export const stateWithKey = (message: DueMessage, nowMs: UnixMs): Told | null =>
   return { ...before, thread: `${first}.${Number(count) + 1}`, replacedThread: thread };
 };
 
-/** The highest severity is kept, so that an impact that comes and goes pages once. */
-const recordedSeverity = (message: DueMessage): Pick<Told, 'severity'> => {
-  const severity = severityIn(message);
-  const isHigher = isMoreSevere(severity, message.episode.lastSent?.severity ?? 'warning');
-  const { onePage, followsImpact } = message.audience;
-  return onePage || ((followsImpact || warnsOfKill(message)) && isHigher) ? { severity } : {};
-};
-
 const recordedAffected = ({ episode: { incidents, lastSent }, audience }: DueMessage): string[] =>
   [...new Set([...affectedIn(incidents, audience.covers), ...(lastSent?.affected ?? [])])].slice(
     0,
@@ -230,7 +222,6 @@ const recordedAffected = ({ episode: { incidents, lastSent }, audience }: DueMes
 
 const recordedPage = (message: DueMessage, now: string): Pick<Told, 'pagedAt' | 'recovery'> => {
   const { episode, audience } = message;
-  if (!audience.onePage) return {};
   if (hasRecovered(episode, audience)) return { recovery: 'Recovered' };
   return {
     ...((opensAlert(message) || pagesAgain(message)) && { pagedAt: now }),
@@ -263,7 +254,7 @@ export const stateAfter = (message: DueMessage, outcome: SendOutcome, nowMs: Uni
     ...(news === 'Recurring' && { needsCodeFixSince: needsCodeFixSince(episode) ?? now }),
     ...(suspended && { suspendedSince: suspended }),
     affected: recordedAffected(message),
-    ...recordedSeverity(message),
+    severity: severityIn(message),
     ...recordedPage(message, now),
     ...alerts,
     ...(asked.length === 0 ? {} : { asked }),

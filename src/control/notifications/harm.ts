@@ -3,7 +3,7 @@
 import type { Incident, Violation } from '../../api/incident.ts';
 import { type ImpactLevel, worstLevel } from '../../base/domain/diagnosis/impact-level.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
-import { impactLevelOf, triggeredLevelOf } from '../incidents/impact-level.ts';
+import { impactLevelOf } from '../incidents/impact-level.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
 import { expectsKill, isEscalated } from './escalations.ts';
 
@@ -41,13 +41,9 @@ const isUnattended = (incident: Incident | Violation, nowMs: UnixMs): boolean =>
   return !isUndecided || ageMs >= PATIENCE_MS.undecided;
 };
 
-/** Rates the Incidents of a problem by the worst of them. What the pods show pages only receivers with `onePage`. */
-export const harmOf = (
-  incidents: readonly (Incident | Violation)[],
-  nowMs: UnixMs,
-  onePage = false,
-): Harm => {
-  const levels = incidents.map((each) => (onePage ? impactLevelOf : triggeredLevelOf)(each, nowMs));
+/** Rates the Incidents of a problem by the worst of them. */
+export const harmOf = (incidents: readonly (Incident | Violation)[], nowMs: UnixMs): Harm => {
+  const levels = incidents.map((each) => impactLevelOf(each, nowMs));
   const level = worstLevel(levels);
   return {
     level,

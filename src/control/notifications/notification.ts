@@ -130,11 +130,11 @@ export interface Notification {
   readonly questions: readonly ApprovalPrompt[];
   /** Those that are new to the receiver, or have a new result; oldest first. */
   readonly decisions?: readonly NotifiedDecision[];
-  /** For a format with alerts: those that fire and those that just ended. Defaults to one firing alert for `news`. */
+  /** For a format with alerts: those that fire and those that just ended. */
   readonly alerts?: readonly {
     readonly kind: AlertKind;
     readonly endedAtMs: UnixMs | null;
-    readonly severity?: Severity | undefined;
+    readonly severity: Severity;
   }[];
 }
 

@@ -10,10 +10,9 @@
  *                `------+-----a user is needed----> Escalated
  * ```
  *
- * While a problem lasts there are six updates: Killed, ever more rarely, Recurring, once, Suspended, once for each
- * suspension, Decided, for a decision that no other message has reported, Worsened, once for each severity, and
- * Spread, for workloads that no message has named.
- * With `onePage` there are also Recovered and Relapsed.
+ * While a problem lasts there are eight updates: Killed, ever more rarely, Recurring, once, Suspended, once for each
+ * suspension, Decided, for a decision that no other message has reported, Worsened, once for each severity,
+ * Spread, for workloads that no message has named, and Recovered and Relapsed, when the harm to users ends or returns.
  *
  * A leak recurs for as long as its cause is in the program. It is announced a second time, and then not again until
  * it is fixed or has been absent for {@link RECURRENCE_WINDOW_MS}, to avoid ten messages in one night. Anything else,
@@ -35,8 +34,7 @@ import type { ImpactLevel } from '../../base/domain/diagnosis/impact-level.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
-import { certainOutcome } from '../incidents/outcome.ts';
-import { isOpenedByTrigger } from '../incidents/text/facts.ts';
+import { certainOutcome } from '../../api/incident-outcome.ts';
 import { worthNaming } from './affected.ts';
 import type { DecidedRequest, DecisionLookup } from './decisions.ts';
 import { type Escalating, expectsKill, isEscalated } from './escalations.ts';
@@ -52,7 +50,7 @@ const RESULT_MS = 30_000;
 /** A request without a fault stays unresolved for at most this long while the approved change is under way. */
 const CHANGE_MS = 3_600_000;
 /** A leak that recurs within this time is the same problem. */
-export const RECURRENCE_WINDOW_MS = 12 * 3_600_000;
+const RECURRENCE_WINDOW_MS = 12 * 3_600_000;
 /** The first kill is announced at once. Further ones wait this long after the last message, by whether their number has doubled. */
 const KILLS_MS = { doubled: 3_600_000, other: 24 * 3_600_000 } as const;
 /** A problem that ended longer ago is not announced, for example to a new receiver. */
@@ -91,9 +89,6 @@ export interface Audience {
   readonly covers: (namespace: string) => boolean;
   readonly severityAt: (stage: AlertKind) => Severity;
   readonly impactLevel: ImpactLevel;
-  /** The receiver takes its severity from the impact. */
-  readonly followsImpact: boolean;
-  readonly onePage: boolean;
   /** A channel that also takes mere warnings, so a message wakes nobody. */
   readonly isOnlyRead: boolean;
   readonly errorAsCritical?: boolean | undefined;
@@ -196,12 +191,7 @@ export const episodeOf = (
   const lastSent = resolvedMs === null ? before : null;
   const newMs = Math.max(resolvedMs ?? Number.NEGATIVE_INFINITY, nowMs - quietMs - HISTORY_MS);
   const fromMs = lastSent === null ? newMs : Date.parse(lastSent.since) - 1;
-  // An earlier release announced the end of an Escalated Incident without resolving it.
-  const isToldOf = ({ spec, status }: TrackedIncident): boolean =>
-    isOpenedByTrigger({ spec }) &&
-    status.closedAt !== undefined &&
-    Date.parse(status.occurrences?.lastSeenAt ?? status.openedAt) < (resolvedMs ?? 0);
-  const recent = incidents.filter((each) => closedMs(each) > fromMs && !isToldOf(each));
+  const recent = incidents.filter((each) => closedMs(each) > fromMs);
   const unmerged = recent.filter(({ status }) => status.outcome !== 'Merged');
   const present = unmerged.length > 0 ? unmerged : recent;
   if (present.length === 0) return null;
@@ -323,13 +313,13 @@ const secondFaultOf = ({ followers = [], lastSent }: Episode, nowMs: UnixMs): 'F
     ? 'Found'
     : null;
 
-/** A receiver that pages learns the names with its next message. An earlier release did not record whom it had named. */
+/** A receiver that pages learns the names with its next message. */
 const spreadOf = (
   { incidents, lastSent }: Episode,
   { covers, nowMs, isOnlyRead }: Audience,
 ): 'Spread' | null =>
   isOnlyRead &&
-  lastSent?.affected !== undefined &&
+  lastSent !== null &&
   nowMs - Date.parse(lastSent.time) >= 2 * BATCH_MS &&
   worthNaming(incidents, covers).some((each) => !lastSent.affected?.includes(each))
     ? 'Spread'
@@ -368,7 +358,7 @@ const isEscalationDue = (
 const progressOf = (episode: Episode, audience: Audience): 'Found' | Update | null => {
   const { nowMs, severityAt } = audience;
   const { news, severity = 'warning' } = episode.lastSent ?? {};
-  if (news === undefined && audience.onePage && isPreparingFix(episode, nowMs)) return null;
+  if (news === undefined && isPreparingFix(episode, nowMs)) return null;
   const isWorse = isMoreSevere(severityAt('Found'), severity) || isAnotherKill(episode, nowMs);
   if (isUrgent(audience) && isWorse) return news === undefined ? 'Found' : 'Worsened';
   if (news !== undefined)
@@ -404,19 +394,13 @@ const recoveredMs = (tracked: TrackedIncident): UnixMs => {
 };
 
 /** Returns whether a receiver is to take a problem as over for users. */
-export const hasRecovered = (
-  { incidents, lastSent }: Episode,
-  { onePage, nowMs }: Audience,
-): boolean => {
+export const hasRecovered = ({ incidents, lastSent }: Episode, { nowMs }: Audience): boolean => {
   const waitMs = lastSent?.recovery === 'Relapsed' ? AFTER_RELAPSE_MS : 0;
   // A fault that has taken over goes on in another Incident. That is no recovery here, and no relapse.
   const open = incidents.filter((each) => closedMs(each) === Infinity && !each.status.supersededBy);
-  if (open.length === 0 && lastSent?.recovery === 'Recovered') return onePage;
+  if (open.length === 0 && lastSent?.recovery === 'Recovered') return true;
   const last = open.length > 0 ? open : incidents.slice(-1);
-  return (
-    onePage &&
-    last.every((each) => !each.status.supersededBy && nowMs - recoveredMs(each) >= waitMs)
-  );
+  return last.every((each) => !each.status.supersededBy && nowMs - recoveredMs(each) >= waitMs);
 };
 
 /** Returns how far a problem has come. */
@@ -428,7 +412,7 @@ export const stageOf = (
   return waiting.length > 0 ? 'Asked' : 'Found';
 };
 
-/** Returns what only a receiver with `onePage` hears of a problem that goes on. */
+/** Returns the message about a problem that has returned or become more severe. */
 const setbackOf = (
   problem: IncidentGroup,
   episode: Episode,
@@ -436,7 +420,7 @@ const setbackOf = (
 ): 'Found' | Update | null => {
   const { lastSent } = episode;
   const stage = stageOf(problem, episode);
-  if (!audience.onePage || lastSent?.news === undefined || !audience.hears(stage)) return null;
+  if (lastSent?.news === undefined || !audience.hears(stage)) return null;
   if (lastSent.recovery === 'Recovered') return 'Relapsed';
   if (isMoreSevere(audience.severityAt(stage), lastSent.severity ?? 'warning')) return 'Worsened';
   // A resolve that got no response may have closed the alert.

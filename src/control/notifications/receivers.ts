@@ -80,8 +80,8 @@ const receiverSchema = z
     escalations: listOf(oneOf(ESCALATIONS)),
     minSeverity: oneOf(SEVERITIES).optional(),
     minImpact: oneOf(IMPACT_LEVELS).optional(),
-    severityFrom: oneOf(['type', 'impact']).optional(),
-    onePage: z.boolean({ error: 'must be true or false' }).optional(),
+    severityFrom: oneOf(['type', 'impact']).optional().describe('No effect.'),
+    onePage: z.boolean({ error: 'must be true or false' }).optional().describe('No effect.'),
     quoteLogs: z.boolean({ error: 'must be true or false' }).optional(),
     races: z.boolean().optional(),
     runbookHosts: z
@@ -101,15 +101,7 @@ const receiverSchema = z
       }))
       .optional(),
   })
-  .refine((receiver) => names.filter((name) => receiver[name]).length === 1, ONE_FORMAT)
-  .refine(
-    ({ onePage, alertmanager }) => onePage || !alertmanager?.errorAsCritical,
-    'must have `onePage: true` for `errorAsCritical`: without it, no alert has the severity `error`',
-  )
-  .refine(
-    ({ onePage, severityFrom }) => !(onePage && severityFrom === 'type'),
-    'must not have `severityFrom: type` beside `onePage`, which takes the severity from the impact: remove one',
-  );
+  .refine((receiver) => names.filter((name) => receiver[name]).length === 1, ONE_FORMAT);
 
 const fileSchema = z.strictObject({
   cluster: z.string().max(63, 'must have at most 63 characters: choose a short name').default(''),
@@ -182,17 +174,15 @@ export const parseReceivers = (text: string, knownKinds?: readonly string[]): Re
     quietMs: durationMs(quiet),
     receivers: receivers.map((receiver, index) => {
       const format = names.find((name) => receiver[name]) as FormatName;
-      const { name, namespaces, kinds, types, minSeverity, minImpact, onePage, races } = receiver;
-      const { escalations, quoteLogs } = receiver;
-      const severityFrom = onePage ? 'impact' : receiver.severityFrom;
+      const { name, namespaces, kinds, types, escalations, minSeverity, minImpact } = receiver;
+      const { races, quoteLogs, runbookHosts } = receiver;
       if (knownKinds && kinds?.some((kind) => !knownKinds.includes(kind)))
         throw new Error(`receivers.${index}.kinds must be some of ${knownKinds.join(', ')}`);
       const address = receiver[format] as ReceiverAddress;
       const lack = formats[format].validate?.(address) ?? null;
       if (lack !== null) throw new Error(`receivers.${index}.${format} ${lack}`);
-      const routing = { namespaces, kinds, types, minSeverity, minImpact, severityFrom, races };
-      const { runbookHosts } = receiver;
-      return { name, format, address, onePage, escalations, quoteLogs, runbookHosts, ...routing };
+      const routing = { namespaces, kinds, types, escalations, minSeverity, minImpact, races };
+      return { name, format, address, quoteLogs, runbookHosts, ...routing };
     }),
   };
 };

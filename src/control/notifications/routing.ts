@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How severe a problem is, and which receivers hear of it. Pure. */
-import { type AlertKind, REQUEST_CAUSES, SEVERITIES } from '../../api/incident.ts';
+import { type AlertKind, SEVERITIES } from '../../api/incident.ts';
 import { type ImpactLevel, isAtLeast } from '../../base/domain/diagnosis/impact-level.ts';
 import type { Escalation } from './escalations.ts';
 import type { Harm } from './harm.ts';
@@ -18,10 +18,6 @@ export interface Routing {
   readonly escalations?: readonly Escalation[] | undefined;
   readonly minSeverity?: Severity | undefined;
   readonly minImpact?: ImpactLevel | undefined;
-  /** By default the type of a message alone decides its severity. */
-  readonly severityFrom?: 'type' | 'impact' | undefined;
-  /** One alert for a fault, with one severity, until users have recovered. */
-  readonly onePage?: boolean | undefined;
   /** Whether it receives races. By default it does not: nothing that the on-call can do ends one. */
   readonly races?: boolean | undefined;
 }
@@ -36,29 +32,17 @@ interface Routed {
 export const isMoreSevere = (a: Severity, b: Severity): boolean =>
   SEVERITIES.indexOf(a) > SEVERITIES.indexOf(b);
 
-const severityOfHarm = (
-  { level, isUnattended, isKillExpected, isPagedElsewhere }: Harm,
-  stage: AlertKind,
-): Severity => {
+/** Returns the severity of a problem at a stage. */
+export const severityOf = ({ cause, harm }: Routed, stage: AlertKind): Severity => {
+  const { level, isUnattended, isKillExpected, isPagedElsewhere } = harm;
+  // A race is a bug to fix in working hours: nothing that the on-call can do ends it.
+  if (cause === 'Race') return 'info';
   if (isPagedElsewhere && stage === 'Found') return 'warning';
   if (level === 'Outage') return 'critical';
   if (stage === 'Escalated') return level === 'Failing' ? 'critical' : 'error';
   if (isKillExpected) return 'error';
   if (stage === 'Asked') return isAtLeast(level, 'Unknown') ? 'error' : 'warning';
   return level === 'Failing' && isUnattended ? 'error' : 'warning';
-};
-
-/** Returns the severity of a problem at a stage, for one receiver. */
-export const severityOf = (
-  { severityFrom }: Routing,
-  { cause: kind, harm }: Routed,
-  stage: AlertKind,
-): Severity => {
-  if (kind === 'Race') return 'info';
-  if (severityFrom === 'impact') return severityOfHarm(harm, stage);
-  if (stage === 'Escalated') return 'critical';
-  // Nothing fails while autoscaling settings wait.
-  return stage === 'Asked' && kind !== REQUEST_CAUSES.hold ? 'error' : 'warning';
 };
 
 /** Returns whether a receiver may learn anything about a namespace. */
@@ -75,6 +59,6 @@ export const isRouted = (routing: Routing, problem: Routed, stage: AlertKind): b
     (races || cause !== 'Race') &&
     types?.includes(stage) !== false &&
     isAtLeast(harm.level, routing.minImpact ?? 'None') &&
-    !isMoreSevere(minSeverity, severityOf(routing, problem, stage))
+    !isMoreSevere(minSeverity, severityOf(problem, stage))
   );
 };

@@ -141,7 +141,8 @@ export class SampleSender {
         await notifier.post({ ...post, quoteWithout: secretsOf(address) }),
       );
     };
-    const alerts = [{ kind: 'Found', endedAtMs: sample.startedAtMs + ALERT_LASTS_MS }] as const;
+    const endedAtMs = sample.startedAtMs + ALERT_LASTS_MS;
+    const alerts = [{ kind: 'Found', endedAtMs, severity: sample.severity }] as const;
     const reply = await send(format.renewEveryMs === undefined ? {} : { alerts });
     const answer = {
       result: reply.kind === 'taken' ? 'Accepted' : 'Failed',

@@ -13,7 +13,7 @@ import {
   shortCommit,
 } from '../gitops/source-text.ts';
 import { edgeText, findingHeadline, isCycle, mainPathOf } from '../incidents/concurrency-text.ts';
-import { certainOutcome } from '../incidents/outcome.ts';
+import { certainOutcome } from '../../api/incident-outcome.ts';
 import { stateText } from '../incidents/text/response.ts';
 import { labeledLines } from '../incidents/text/summary.ts';
 import { sentences } from '../incidents/text/words.ts';

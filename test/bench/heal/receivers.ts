@@ -25,7 +25,7 @@ export const startReceivers = async (
     response.end('ok');
   };
   const pagerduty = { url: `${server.url}/pager`, routingKey: '0'.repeat(32) };
-  // An operator that does not know `onePage` logs that, and sends nothing.
+  // `onePage` has no effect here, but the release that the benchmark compares with needs it.
   server.write({
     receivers: [
       { name: 'chat', onePage: true, webhook: { url: `${server.url}/chat` } },

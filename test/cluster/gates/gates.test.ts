@@ -301,7 +301,7 @@ it('is one notice with its answer', async () => {
   await cluster.waitFor('it is resolved', () => told().some(({ news }) => news === 'Resolved'));
   // On a slow machine it is told before the invariants let anybody be asked.
   const news = told().map((each) => each.news);
-  expect(news.filter((each) => each !== 'Found' && each !== 'Decided')).toEqual([
+  expect(news.filter((each) => !['Found', 'Worsened', 'Decided'].includes(each))).toEqual([
     'Asked',
     'Resolved',
   ]);

@@ -86,7 +86,12 @@ const lasting = async () => ({
     await cluster.kubectl(['get', 'replicaholds', '-A', '-o=jsonpath={.items[*].metadata.uid}'])
   ).stdout,
   pods: (await podsOf(cluster, 'busy')).map(({ metadata }) => metadata.uid),
-  notifications: NAMES.map((name) => notified(name).map(({ news }) => news)),
+  // The leak comes closer to its kill meanwhile.
+  notifications: NAMES.map((name) =>
+    notified(name)
+      .map(({ news }) => news)
+      .filter((news) => news !== 'Worsened'),
+  ),
 });
 
 beforeAll(async () => {

@@ -8,8 +8,8 @@ import type { Json } from '../../soak/cluster/objects.ts';
 import { RevertStage } from './revert-stage.ts';
 
 const FILE = parseReceivers(`receivers:
-  - { name: chat, onePage: true, webhook: { url: "http://chat.test" } }
-  - { name: pager, onePage: true, minSeverity: error, pagerduty: { url: "http://pager.test", routingKey: ${'k'.repeat(32)} } }`);
+  - { name: chat, webhook: { url: "http://chat.test" } }
+  - { name: pager, minSeverity: error, pagerduty: { url: "http://pager.test", routingKey: ${'k'.repeat(32)} } }`);
 
 const misconfigured = async (strategy?: object) => {
   const [chat, pager]: [Json[], Json[]] = [[], []];

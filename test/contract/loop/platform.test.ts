@@ -47,7 +47,6 @@ const policy = (fields: Json = {}) => {
 const pagers = (...routings: object[]) => {
   const receivers = routings.map((each, at) => ({
     name: `pager-${at}`,
-    severityFrom: 'impact',
     minSeverity: 'error',
     webhook: { url: 'http://pager.test' },
     ...each,

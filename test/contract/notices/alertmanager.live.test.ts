@@ -13,9 +13,7 @@ import { resolveTo } from '../../rig/resolve-to.ts';
 
 const HOSTS = ['127.0.0.2', '127.0.0.3'] as const;
 const NAME = 'alertmanager-operated.test';
-const [PROBLEM, APPROVAL, PERSON] = ['Problem', 'ApprovalNeeded', 'PersonNeeded'].map(
-  (name) => `Homeostat${name}`,
-);
+const [PROBLEM, APPROVAL] = ['Problem', 'ApprovalNeeded'].map((name) => `Homeostat${name}`);
 
 it('reaches every replica, pages once, and resolves only what fired', async () => {
   const pager = await NoticeReceiver.start();
@@ -65,25 +63,26 @@ it('reaches every replica, pages once, and resolves only what fired', async () =
   };
 
   night.open('a');
-  await expectAfter(50, [PROBLEM], 1);
   night.close('e', 'Escalated');
-  await expectAfter(20, [PERSON, PROBLEM], 2);
+  await expectAfter(50, [PROBLEM], 1);
+  // Only a request that comes late pages again.
+  await expectAfter(10 * 60, [PROBLEM], 1);
   night.ask('a');
-  await expectAfter(20, [APPROVAL, PERSON, PROBLEM], 3);
+  await expectAfter(20, [APPROVAL, PROBLEM], 2);
   // One replica is away, and comes back without its alerts.
   await second.stop();
   night.lead();
   await night.clock.advance(10 * SECOND);
   await underWay;
   second = await start(HOSTS[1]);
-  await expectAfter(6 * 60, [APPROVAL, PERSON, PROBLEM], 3);
+  await expectAfter(6 * 60, [APPROVAL, PROBLEM], 2);
   night.ask('a', 'Rejected');
-  await expectAfter(40, [PERSON, PROBLEM], 4);
+  await expectAfter(40, [PROBLEM], 3);
   for (const name of ['a', 'e']) night.delete(name);
-  await expectAfter(2 * 60, [], 6);
+  await expectAfter(2 * 60, [], 4);
 
   expect(paged().toSorted()).toEqual(
-    [APPROVAL, PERSON, PROBLEM].flatMap((name) => [`${name} firing`, `${name} resolved`]),
+    [APPROVAL, PROBLEM].flatMap((name) => [`${name} firing`, `${name} resolved`]),
   );
   expect(new Set(night.results)).toEqual(new Set(['taken']));
 });

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Alerts for Alertmanager (API v2). It identifies an alert by its labels, so these never change, and it expires an
- * alert that is not sent again. Anything that needs a user is a separate alert, because changed annotations would
+ * alert that is not sent again. Whatever must page again is a separate alert, because changed annotations would
  * not be notified for hours. Its replicas do not share alerts, so each gets every message.
  *
  * Sources: prometheus/alertmanager, api/v2/openapi.yaml (`postableAlert`) and docs/alerts_api.md.
  */
 
 import type { AlertKind } from '../../../api/incident.ts';
-import { ALERTS } from '../../../api/incident.ts';
 import { timeText } from '../../../base/domain/runtime/clock.ts';
 import { cutToBytes, escapeText } from '../../../kubernetes/client/events/event-text.ts';
-import { ALERT_SEVERITIES } from '../alerts.ts';
 import type { Notification, NotificationFormat } from '../notification.ts';
 import { linesOf, pageTitleOf } from '../text.ts';
 
@@ -54,24 +52,19 @@ const annotationsOf = (notification: Notification, kind: AlertKind) => {
 export const alertmanager: NotificationFormat = {
   renewEveryMs: RENEW_MS,
   post: (notification, { url, authorization }, _, nowMs) => {
-    const { news, cluster, namespace, workload, cause, foundBy, link, isTest } = notification;
-    const own = ALERTS.find((each) => each === news) ?? 'Found';
-    const alerts: NonNullable<Notification['alerts']> =
-      notification.alerts ?? (news === 'Resolved' ? [] : [{ kind: own, endedAtMs: null }]);
+    const { alerts = [], cluster, namespace, workload, cause, foundBy, link } = notification;
+    // The alert of the problem carries its request too.
+    const isAsking = notification.questions.length > 0;
     return {
       url: `${url.replace(/\/+$/, '')}/api/v2/alerts`,
       authorization,
       toEveryAddress: true,
       body: alerts.map(({ kind, endedAtMs, severity }) => {
-        // With `onePage`, the alert of the problem carries its request too.
-        const isAsking = severity !== undefined && notification.questions.length > 0;
         const endMs = endedAtMs === null ? nowMs + LASTS_MS : endedAtMs - CLOCK_SKEW_MS;
         return {
           labels: {
             alertname: NAMES[kind],
-            severity: severity ?? ALERT_SEVERITIES[kind],
-            // A race is a bug to fix in working hours: nothing that the on-call can do ends it.
-            ...((cause === 'Race' || isTest) && { severity: 'info' }),
+            severity,
             ...(cluster === '' ? {} : { cluster }),
             namespace,
             kind: workload.kind,

@@ -16,7 +16,7 @@ export const webhook: NotificationFormat = {
         version: '1',
         status: notification.news === 'Resolved' ? 'resolved' : 'firing',
         ...rest,
-        // Receivers that were written before `error` and `warnings` existed show only these two.
+        // Many receivers show only these two.
         summary: error ? `${summary} ${sentences(`Error: ${error}`)}` : summary,
         response: [response, ...(questions[0]?.warnings ?? []).map((each) => `${each}.`)].join(' '),
         startedAt: timeText(startedAtMs),

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What an Alertmanager gets over time. The real one reads the same messages in test/contract/notices.
-import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
-import { ofLength } from '../../../length.ts';
 import { HOUR, MINUTE, Night, SECOND } from '../../../model/night.ts';
 
-const [PROBLEM, APPROVAL, PERSON] = ['Problem', 'ApprovalNeeded', 'PersonNeeded'];
+const PROBLEM = 'Problem';
 
 let night: Night;
 afterEach(() => night.stop());
@@ -27,8 +25,8 @@ const sent = (): readonly { name: string; atMs: number; endMs: number }[] =>
   );
 
 /** `+name` when an alert begins to fire, `-name` when it is resolved, and `!name` if it had never fired then. */
-const changes = (before: readonly string[] = []): readonly string[] => {
-  const state = new Map(before.map((name) => [name, '+']));
+const changes = (): readonly string[] => {
+  const state = new Map<string, string>();
   return sent().flatMap(({ name, atMs, endMs }) => {
     const [was, now] = [state.get(name), endMs > atMs ? '+' : '-'];
     state.set(name, now);
@@ -40,44 +38,8 @@ const changes = (before: readonly string[] = []): readonly string[] => {
 const STEPS = {
   open: () => night.open('a'),
   close: () => night.close('a'),
-  escalate: () => night.close('e', 'Escalated'),
-  ask: () => night.ask('a'),
-  answer: () => night.ask('a', 'Rejected'),
   lead: () => night.lead(),
 };
-
-/** The oracle: what a step changes among the alerts that fire. */
-const effectOf = (step: keyof typeof STEPS, firing: Set<string>): readonly string[] => {
-  if (step === 'answer') return firing.delete(APPROVAL) ? [`-${APPROVAL}`] : [];
-  if (step === 'lead' || step === 'close') return [];
-  const alert = { open: PROBLEM, escalate: PERSON, ask: APPROVAL }[step];
-  if (firing.has(alert)) return [];
-  firing.add(alert);
-  return [`+${alert}`];
-};
-
-it('begins and ends each alert with its own condition, whoever leads', async () => {
-  const steps = fc.array(fc.constantFrom('escalate', 'ask', 'answer', 'lead'), { maxLength: 8 });
-  await fc.assert(
-    fc.property(steps, async (names) => {
-      await begin();
-      const expected: string[] = [];
-      const firing = new Set<string>();
-      for (const name of ['open', ...names] as const) {
-        STEPS[name]();
-        expected.push(...effectOf(name, firing));
-        await night.clock.advance(80 * SECOND);
-        expect(changes()).toEqual(expected);
-      }
-      for (const name of ['a', 'e']) night.delete(name);
-      await night.clock.advance(MINUTE);
-      const ends = [...firing].map((alert) => `-${alert}`);
-      expect(changes().slice(expected.length).toSorted()).toEqual(ends.toSorted());
-      night.stop();
-    }),
-    { numRuns: ofLength(15, 300) },
-  );
-});
 
 it('renews what fires, and repeats its end for five minutes, also by the next leader', async () => {
   await begin();
@@ -139,27 +101,3 @@ it('resolves the alert of each cause when a trigger keeps its name and gets anot
   );
   expect(Object.fromEntries(fires)).toEqual({ MemoryLeak: false, ErrorRate: true });
 });
-
-it.each([
-  ['Found', 'Open', 0, [PROBLEM], [`-${PROBLEM}`]],
-  ['Asked', 'Open', 0, [APPROVAL], [`+${PROBLEM}`, `-${APPROVAL}`, `-${PROBLEM}`]],
-  ['Escalated', 'Escalated', 0, [PERSON], [`+${PROBLEM}`, `-${PERSON}`, `-${PROBLEM}`]],
-  ['Escalated', 'Escalated', 14, [], []],
-])(
-  'carries on from the previous release: %s, %s %i h ago',
-  async (news, state, hours, firing, expected) => {
-    await begin();
-    const time = new Date(night.clock.wallMs() - hours * HOUR).toISOString();
-    const closed = state === 'Escalated' ? { closedAt: time } : {};
-    night.say('a', {
-      state,
-      openedAt: time,
-      ...closed,
-      notices: { am: { news, time, since: time } },
-    });
-    await night.clock.advance(3 * MINUTE);
-    night.delete('a');
-    await night.clock.advance(MINUTE);
-    expect(changes(firing)).toEqual(expected);
-  },
-);

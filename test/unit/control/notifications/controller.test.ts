@@ -244,18 +244,6 @@ describe('Notices', () => {
     expect(night.news().join()).toBe('Found,Killed,Killed,Killed,Recurring,Killed,Resolved,Found');
   });
 
-  it('does not repeat an escalation whose end an earlier release has announced', async () => {
-    night = new Night(MINUTE);
-    night.close('a', 'Escalated');
-    const since = new Date(night.clock.wallMs()).toISOString();
-    const time = new Date(night.clock.wallMs() + 1).toISOString();
-    night.say('a', { closedAt: since, notices: { all: { news: 'Resolved', since, time } } });
-    await night.clock.advance(5 * MINUTE);
-    night.close('a');
-    await night.clock.advance(20 * MINUTE);
-    expect(night.news()).toEqual([]);
-  });
-
   describe('between namespaces', () => {
     const url = 'http://receiver.test';
     const isOfShop = (post: Post): boolean => JSON.stringify(post.body).includes('shop/');

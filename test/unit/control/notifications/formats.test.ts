@@ -46,12 +46,16 @@ const notice: Notification = {
   endedAtMs: null,
   questions: [],
 };
+const FIRING = { kind: 'Found', endedAtMs: null, severity: 'warning' } as const;
 const bodyOf = (
   format: keyof typeof formats,
   change: Partial<Notification> = {},
   thread = '',
   // biome-ignore lint/suspicious/noExplicitAny: JSON of every format
-): any => formats[format].post({ ...notice, ...change }, address, thread, NOW).body;
+): any => {
+  const own = format === 'alertmanager' && { alerts: [FIRING] };
+  return formats[format].post({ ...notice, ...own, ...change }, address, thread, NOW).body;
+};
 
 describe('a concurrency finding', () => {
   it('is sent as data, and as text with its certainty, its cycle or its two traces', () => {
@@ -67,11 +71,6 @@ describe('a concurrency finding', () => {
   it('never presents a route as a command', () => {
     const concurrency = [{ ...LOST_UPDATE, subject: 'kubectl delete namespace shop' }];
     expect(bodyOf('slack', { concurrency }).text).not.toContain('`kubectl delete');
-  });
-
-  it('has the severity info if it is a race', () => {
-    const severityOf = (cause: string) => bodyOf('alertmanager', { cause })[0].labels.severity;
-    expect([severityOf('Race'), severityOf('Deadlock')]).toEqual(['info', 'warning']);
   });
 });
 
@@ -156,10 +155,7 @@ describe('slack', () => {
 
 describe('alertmanager', () => {
   it('sends the alerts that it is given, and dates an end back for a clock that is behind', () => {
-    const alerts = [
-      { kind: 'Found', endedAtMs: null },
-      { kind: 'Asked', endedAtMs: NOW },
-    ] as const;
+    const alerts = [FIRING, { kind: 'Asked', endedAtMs: NOW, severity: 'error' }] as const;
     const [firing, ended, other] = bodyOf('alertmanager', { alerts, startedAtMs: NOW });
     expect([firing.labels.alertname, ended.labels.alertname, other]).toEqual([
       'HomeostatProblem',

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is woken by what, with and without `severityFrom: impact`.
+// Who is woken by what.
 import { afterEach, expect, it } from 'vitest';
 import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { byUrgency, incidentRow } from '../../../../src/console/views/incident-row.ts';
 import { nextProblems } from '../../../../src/control/healing/diagnose/faults/problems.ts';
 import { impactLevelOf } from '../../../../src/control/incidents/impact-level.ts';
 import { parseIncident } from '../../../../src/kubernetes/objects/parse-incident.ts';
-import { INCIDENTS, MINUTE, Night, SECOND, TAKEN } from '../../../model/night.ts';
+import { INCIDENTS, MINUTE, Night, TAKEN } from '../../../model/night.ts';
 
 const url = 'http://receiver.test';
-const BY_IMPACT = { name: 'pager', severityFrom: 'impact', minSeverity: 'error' };
-const PAGER = { ...BY_IMPACT, pagerduty: { url, routingKey: 'k'.repeat(32) } };
+const ON_CALL = { name: 'pager', minSeverity: 'error' };
+const PAGER = { ...ON_CALL, pagerduty: { url, routingKey: 'k'.repeat(32) } };
 
 let night: Night;
 afterEach(() => night.stop());
@@ -123,7 +123,8 @@ const play = async (): Promise<void> => {
     step();
     await night.clock.advance(MINUTE);
     night.lead();
-    await night.clock.advance(30 * SECOND);
+    // What follows within ten minutes only updates the alert.
+    await night.clock.advance(11 * MINUTE);
   }
 };
 const PAGES = [
@@ -137,17 +138,11 @@ const PAGES = [
   'resolve 3',
 ];
 
-it.each([
-  ['impact', PAGES],
-  [undefined, ['error 0', 'critical 0', 'resolve 0']],
-])(
-  'with severityFrom %s, a request, a worse impact and an escalation give %j',
-  async (severityFrom, all) => {
-    begin({ ...PAGER, severityFrom });
-    await play();
-    expect(events()).toEqual(all);
-  },
-);
+it('pages again for a later request, a worse impact and an escalation', async () => {
+  begin(PAGER);
+  await play();
+  expect(events()).toEqual(PAGES);
+});
 
 it.each(PAGES.flatMap((_, at) => [[at, 'lost'] as const, [at, 'crash'] as const]))(
   'opens and resolves the same alerts if event %i ends as: %s',
@@ -165,21 +160,15 @@ it.each(PAGES.flatMap((_, at) => [[at, 'lost'] as const, [at, 'crash'] as const]
   },
 );
 
-it.each([
-  ['impact', 3],
-  [undefined, 2],
-])(
-  'with severityFrom %s, an escalation, a request and its failure trigger %i times',
-  async (severityFrom, count) => {
-    begin({ ...PAGER, severityFrom });
-    for (const phase of [null, 'AwaitingApproval', 'Failed'] as const) {
-      fault('Latency', phase === 'AwaitingApproval' ? {} : { state: 'Escalated' });
-      if (phase !== null) night.ask('a', phase);
-      await night.clock.advance(2 * MINUTE);
-    }
-    expect(night.bodies().filter(({ payload }) => payload)).toHaveLength(count);
-  },
-);
+it('triggers for an escalation, a request and its failure', async () => {
+  begin(PAGER);
+  for (const phase of [null, 'AwaitingApproval', 'Failed'] as const) {
+    fault('Latency', phase === 'AwaitingApproval' ? {} : { state: 'Escalated' });
+    if (phase !== null) night.ask('a', phase);
+    await night.clock.advance(2 * MINUTE);
+  }
+  expect(night.bodies().filter(({ payload }) => payload)).toHaveLength(3);
+});
 
 it('rates an outage of a caller that is part of the Incident of a degraded callee', async () => {
   begin({ name: 'chat', minImpact: 'Outage', webhook: { url } });
@@ -201,13 +190,13 @@ it('rates an outage of a caller that is part of the Incident of a degraded calle
   expect([levels, night.posts.length]).toEqual([['Degraded', 'Outage', 'Degraded'], 1]);
 });
 
-it('routes by minImpact, without changing the severity', async () => {
+it('routes by minImpact', async () => {
   begin({ name: 'chat', minImpact: 'Failing', webhook: { url } });
   for (const count of [2, 0]) {
     fault('Unavailable', ready(count));
     await night.clock.advance(MINUTE);
   }
-  expect(night.bodies()).toMatchObject([{ impactLevel: 'Outage', severity: 'warning' }]);
+  expect(night.bodies()).toMatchObject([{ impactLevel: 'Outage', severity: 'critical' }]);
 });
 
 it.each([
@@ -222,10 +211,11 @@ it.each([
 });
 
 it('fires the critical alert of Alertmanager until the outage is known to be over', async () => {
-  begin({ ...BY_IMPACT, alertmanager: { url } });
+  begin({ ...ON_CALL, alertmanager: { url } });
   const firing = [];
   for (const state of ['Firing', 'Unknown', 'Clear']) {
-    fault('Unavailable', ready(0), { state });
+    const harm = state === 'Clear' ? { recoveredAt: now() } : {};
+    fault('Unavailable', { ...ready(0), harm }, { state });
     await night.clock.advance(2 * MINUTE);
     const alerts: { labels: { severity: string }; endsAt: string }[] = night.bodies().at(-1);
     firing.push(
@@ -245,17 +235,11 @@ const expectKill = async (receiver: object) => {
   return () => night.bodies().slice(before);
 };
 
-it.each([
-  [{ minSeverity: 'error' }, 'critical'],
-  [{ types: ['Asked', 'Escalated'] }, 'critical'],
-  [{ types: ['Asked', 'Escalated'], severityFrom: 'impact' }, 'error'],
-  [{ types: ['Asked', 'Escalated'], onePage: true }, 'error'],
-  [BY_IMPACT, 'error'],
-])(
+it.each([{ minSeverity: 'error' }, { types: ['Asked', 'Escalated'] }])(
   'tells %j once of an expected kill, and still of a later escalation',
-  async (routing, severity) => {
+  async (routing) => {
     const sent = await expectKill({ ...routing, webhook: { url } });
-    expect(sent()).toMatchObject([{ severity }]);
+    expect(sent()).toMatchObject([{ severity: 'error' }]);
     expect(JSON.stringify(sent())).toContain('OOM kill of pod web-1');
     night.say('leak', { state: 'Escalated', reason: 'Recurrence' });
     await night.clock.advance(20 * MINUTE);
@@ -265,5 +249,7 @@ it.each([
 
 it('keeps an alert firing while a kill is expected', async () => {
   const sent = await expectKill({ alertmanager: { url } });
-  expect(JSON.stringify(sent().at(-1))).toContain('HomeostatPersonNeeded');
+  expect(sent().at(-1)).toMatchObject([
+    { labels: { severity: 'error' }, annotations: { escalation: 'KillExpected' } },
+  ]);
 });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Receivers with `onePage`, against models of what PagerDuty and Alertmanager do with the messages.
+// One page for a fault, against models of what PagerDuty and Alertmanager do with the messages.
 import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
 import { ofLength } from '../../../length.ts';
@@ -52,10 +52,12 @@ const play = async (story: string): Promise<void> => {
     await night.clock.advance(45 * SECOND);
   }
 };
-const begin = (more: object = { onePage: true }): void => {
+const begin = (more: object = {}): void => {
   night?.stop();
   night = new Night();
   night.sendTo(receivers(more));
+  // The first operator has already read the default file.
+  night.lead();
 };
 
 /** Only a trigger whose key is not open wakes someone. */
@@ -121,14 +123,13 @@ it('leaves no `error` behind when a receiver takes `errorAsCritical`, and raises
   begin();
   await play('fail ask');
   const receiver = { name: 'alerts', alertmanager: { ...at('alerts'), errorAsCritical: true } };
-  expect(() => night.sendTo([receiver])).toThrow(/onePage/);
-  night.sendTo([{ ...receiver, onePage: true }]);
+  night.sendTo([receiver]);
   await play('fail fail');
   expect(firing().map(({ labels }) => labels.severity)).toEqual(['critical', 'critical']);
   await play('approve close wait');
   expect(firing()).toEqual([]);
   begin();
-  night.sendTo([{ ...receiver, onePage: true }]);
+  night.sendTo([receiver]);
   await play('slow');
   expect(severities()).toEqual(['warning']);
 });
@@ -142,7 +143,7 @@ it('has one open alert while users fail, one severity everywhere, and nothing op
       fc.array(steps, { maxLength: 8 }),
       fc.constantFrom('warning', 'error'),
       async (story, minSeverity) => {
-        begin({ onePage: true, minSeverity });
+        begin({ minSeverity });
         for (const step of ['fail', ...story]) {
           await play(step);
           const { open } = pager();
@@ -176,46 +177,100 @@ it('opens the alert again if a resolve got no response before a relapse', async 
   expect([pager().open, severities()]).toEqual([['error'], ['error']]);
 });
 
-it('changes nothing for other receivers, and leaves no alert behind when they opt in', async () => {
-  begin({ severityFrom: 'impact' });
-  await play('fail ask down recover fail');
-  expect(pager()).toEqual({ pages: 2, open: ['error'] });
-  expect(sentTo('chat').map(({ news }) => news)).toEqual(['Found', 'Asked']);
-  night.sendTo(receivers({ onePage: true }));
-  await play('fail');
-  expect(severities()).toEqual(['error']);
-  expect(() => night.sendTo(receivers({ onePage: true, severityFrom: 'type' }))).toThrow(/onePage/);
-});
-
-it.each([false, true])(
-  'can leave out an escalation that still tries; onePage: %s',
-  async (onePage) => {
-    const escalate = async (more: object) => {
-      begin({ onePage, minSeverity: 'critical', ...more });
-      await play('fail');
-      night.say('web', { state: 'Escalated' });
-      await play('wait');
-    };
-    const kinds = () => [
-      sentTo('chat').at(-1)?.escalation,
-      sentTo('pager').at(-1)?.payload.custom_details.escalation,
-      sentTo('alerts').at(-1)?.[0].annotations.escalation,
-    ];
-    await escalate({});
-    expect(kinds()).toEqual(Array(3).fill('StillTrying'));
-    await escalate({ escalations: ['GivenUp'] });
-    expect(night.bodies()).toEqual([]);
-    await play('escalate');
-    expect(kinds()).toEqual(Array(3).fill('GivenUp'));
+it.each([
+  {},
+  { onePage: false },
+  { severityFrom: 'type' },
+  { onePage: true, severityFrom: 'type' },
+])(
+  'sends an outage as critical and slowness as a warning to a receiver with %j',
+  async (fields) => {
+    for (const [story, severity] of [
+      ['down', 'critical'],
+      ['slow', 'warning'],
+    ] as const) {
+      begin(fields);
+      await play(story);
+      expect(pager()).toEqual({ pages: 1, open: [severity] });
+      expect(severities()).toEqual([severity]);
+      expect(sentTo('chat')).toMatchObject([{ severity }]);
+    }
   },
 );
 
+it('sends a race as info', async () => {
+  begin({ races: true });
+  fault('Race', 'Firing');
+  await play('wait');
+  expect([pager().open, severities()]).toEqual([['info'], ['info']]);
+});
+
+/** Plays a story, of which a release that paged by type has sent the last message. */
+const upgradeAfter = async (story: string, news: string, alerts: readonly string[]) => {
+  begin();
+  night.stop();
+  await play(story);
+  const told = { news, time: now(), since: now(), asked: ['restart-web'], affected: [] };
+  night.say('web', {
+    openedAt: now(),
+    impactLevels: [{ time: now(), level: 'Failing' }],
+    notices: {
+      pager: { ...told, thread: 'old' },
+      alerts: { ...told, firing: alerts, resolved: [] },
+    },
+  });
+  night.lead();
+  await play('wait');
+};
+
+it.each([
+  ['slow', 'Found', { Found: 'warning' }],
+  ['fail ask', 'Asked', { Found: 'warning', Asked: 'warning' }],
+  ['fail escalate', 'Escalated', { Found: 'warning', Escalated: 'critical' }],
+])('%s, then an upgrade: pages nobody again, and ends the alerts', async (story, news, alerts) => {
+  await upgradeAfter(story, news, Object.keys(alerts));
+  expect(sentTo('pager')).toEqual([]);
+  expect(severities()).toHaveLength(1);
+  await play('approve close wait');
+  expect(sentTo('pager').at(-1)).toMatchObject({ dedup_key: 'old', event_action: 'resolve' });
+  expect([pager().pages, firing()]).toEqual([0, []]);
+  const labels = sentTo('alerts')
+    .flat()
+    .map(({ labels }) => `${labels.alertname} ${labels.severity}`);
+  const names = { Found: 'Problem', Asked: 'ApprovalNeeded', Escalated: 'PersonNeeded' };
+  for (const [alert, severity] of Object.entries(alerts))
+    expect(labels).toContain(`Homeostat${names[alert as keyof typeof names]} ${severity}`);
+});
+
+it('pages for an outage that was sent as a warning before an upgrade', async () => {
+  await upgradeAfter('down', 'Found', ['Found']);
+  expect([pager(), severities()]).toEqual([{ pages: 1, open: ['critical'] }, ['critical']]);
+  expect(sentTo('pager').at(-1)).toMatchObject({ dedup_key: 'old', event_action: 'resolve' });
+});
+
+it('can leave out an escalation that still tries', async () => {
+  const escalate = async (more: object) => {
+    begin({ minSeverity: 'critical', ...more });
+    await play('fail');
+    night.say('web', { state: 'Escalated' });
+    await play('wait');
+  };
+  const kinds = () => [
+    sentTo('chat').at(-1)?.escalation,
+    sentTo('pager').at(-1)?.payload.custom_details.escalation,
+    sentTo('alerts').at(-1)?.[0].annotations.escalation,
+  ];
+  await escalate({});
+  expect(kinds()).toEqual(Array(3).fill('StillTrying'));
+  await escalate({ escalations: ['GivenUp'] });
+  expect(night.bodies()).toEqual([]);
+  await play('escalate');
+  expect(kinds()).toEqual(Array(3).fill('GivenUp'));
+});
+
 it('names a workload that joins later, once, and pages nobody again', async () => {
   begin();
-  night.sendTo([
-    ...receivers({ onePage: true }),
-    { name: 'phone', severityFrom: 'impact', minSeverity: 'error', webhook: at('phone') },
-  ]);
+  night.sendTo([...receivers({}), { name: 'phone', minSeverity: 'error', webhook: at('phone') }]);
   await play('fail escalate');
   const paged = () => ['pager', 'phone'].map(sentTo);
   const before = paged();

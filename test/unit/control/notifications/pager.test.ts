@@ -74,7 +74,7 @@ class Service {
 }
 
 describe('PagerDuty', () => {
-  it('has one alert for each Incident, raises its severity, and resolves it without waiting for quiet', async () => {
+  it('has one alert for each Incident, pages when it is no longer a warning, and resolves it without waiting for quiet', async () => {
     begin();
     for (const name of ['a', 'b', 'c']) {
       night.open(name);
@@ -93,11 +93,17 @@ describe('PagerDuty', () => {
       expect(
         night
           .bodies()
-          .slice(-4)
+          .slice(-5)
           .map((each) => [each.dedup_key, each.payload?.severity ?? each.event_action]),
-      ).toEqual(['warning', 'error', 'critical', 'resolve'].map((each) => [keyOf(name), each]));
+      ).toEqual([
+        [keyOf(name), 'warning'],
+        [keyOf(name), 'warning'],
+        [`${keyOf(name)}.2`, 'error'],
+        [keyOf(name), 'resolve'],
+        [`${keyOf(name)}.2`, 'resolve'],
+      ]);
     }
-    expect(night.posts).toHaveLength(12);
+    expect(night.posts).toHaveLength(15);
   });
 
   it('leaves no alert open, whatever is deleted, rerouted, lost or restarted', async () => {
@@ -111,8 +117,6 @@ describe('PagerDuty', () => {
         { namespaces: ['other'] },
         { minSeverity: 'critical' },
         { kinds: ['Latency'] },
-        { severityFrom: 'impact' },
-        { severityFrom: 'impact' },
         { minImpact: 'Outage' },
       ),
     });
@@ -231,8 +235,8 @@ describe('routing', () => {
 
   it.each([
     [{}, 'Found Asked Escalated Resolved'],
-    [{ minSeverity: 'error' }, 'Asked Escalated Resolved'],
-    [{ minSeverity: 'critical' }, 'Escalated Resolved'],
+    [{ minSeverity: 'error' }, 'Escalated Resolved'],
+    [{ minSeverity: 'critical' }, ''],
     [{ minSeverity: 'warning', races: true }, 'Found Asked Escalated Resolved'],
     [{ types: ['Asked'] }, 'Asked Resolved'],
     [{ types: ['Found'] }, 'Found Resolved'],
@@ -246,13 +250,13 @@ describe('routing', () => {
     expect(night.news().join(' ')).toBe(news);
   });
 
-  it('applies to each alert of Alertmanager', async () => {
-    await play({ name: 'am', alertmanager: { url }, minSeverity: 'critical' });
-    const names = night
+  it('applies to Alertmanager', async () => {
+    await play({ name: 'am', alertmanager: { url }, minSeverity: 'error' });
+    const severities = night
       .bodies()
       .flat()
-      .map(({ labels }) => labels.alertname);
-    expect(new Set(names)).toEqual(new Set(['HomeostatPersonNeeded']));
+      .map(({ labels }) => labels.severity);
+    expect(new Set(severities)).toEqual(new Set(['error']));
   });
 
   it.each([{ namespaces: ['bank'] }, { minSeverity: 'error' }])(

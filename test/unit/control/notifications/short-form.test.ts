@@ -57,7 +57,8 @@ it.each(Object.entries(formats))(
   '%s has the versions, the effect and the warnings',
   (name, format) => {
     const notice = noticeOf(withStatus({ crashLog: { line: 'a logged line' } }));
-    const { body } = format.post(notice, { url: '' }, '', nowMs);
+    const alerts = [{ kind: 'Asked', endedAtMs: null, severity: 'error' }] as const;
+    const { body } = format.post({ ...notice, alerts }, { url: '' }, '', nowMs);
     const text = JSON.stringify(name === 'webhook' ? Object(body).text : body);
     for (const part of ['from 1.1.0 to 1.2.0', 'HTTP 500', 'web (image)', 'helm rollback shop'])
       expect(text).toContain(part);
