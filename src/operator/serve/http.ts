@@ -34,12 +34,7 @@ export interface Probes {
 /** The addresses that a port-forward connects to. */
 const LOOPBACK: ReadonlySet<string | undefined> = new Set(['127.0.0.1', '::1', '::ffff:127.0.0.1']);
 
-const answer = (
-  response: ServerResponse,
-  status: number,
-  body: string,
-  contentType = 'text/plain; charset=utf-8',
-): void => {
+const answer = (response: ServerResponse, { status, body, contentType }: Page): void => {
   response.writeHead(status, {
     'content-type': contentType,
     'content-length': Buffer.byteLength(body),
@@ -68,53 +63,42 @@ const testNotifications = (
     : text(403, 'a request from a web page is refused\n');
 };
 
-const OPEN_PATHS: ReadonlySet<string | undefined> = new Set(['/healthz', '/readyz', '/metrics']);
+/** @param elsewhere where the queries are served, if this connection may not read them */
+const openPageOf = async (probes: Probes, path: string, elsewhere: string | null) => {
+  if (path === '/metrics') return { status: 200, ...(await probes.metrics()) };
+  if (path !== '/healthz' && path !== '/readyz') return null;
+  const { ok, message } = path === '/healthz' ? probes.healthy() : probes.ready();
+  if (path === '/healthz' || elsewhere === null) return text(ok ? 200 : 503, `${message}\n`);
+  // The full message names the namespaces in which a permission is missing.
+  return ok
+    ? text(200, 'ok\n')
+    : text(503, `not ready: the reason is at /readyz on ${elsewhere}\n`);
+};
 
-const handle = async (
+const replyTo = async (
   probes: Probes,
   queryPort: number | undefined,
   request: IncomingMessage,
-  response: ServerResponse,
-) => {
+): Promise<Page> => {
   const { localAddress, localPort } = request.socket;
-  const mayQuery = queryPort === undefined && LOOPBACK.has(localAddress);
-  const where = `port ${queryPort ?? localPort} of this pod, through \`kubectl port-forward\``;
-  const path = (request.url ?? '/').split('?', 1)[0];
-  if (!mayQuery && !OPEN_PATHS.has(path)) {
-    answer(response, 403, `queries are restricted: they are served on ${where}\n`);
-    return;
-  }
+  const elsewhere =
+    queryPort === undefined && LOOPBACK.has(localAddress)
+      ? null
+      : `port ${queryPort ?? localPort} of this pod, through \`kubectl port-forward\``;
   const url = URL.parse(request.url ?? '/', 'http://localhost');
-  if (url?.pathname === '/notifications/test') {
-    const { status, body, contentType } = await testNotifications(probes, url, request);
-    answer(response, status, body, contentType);
-    return;
-  }
-  if (request.method !== 'GET' && request.method !== 'HEAD') {
-    answer(response, 405, 'only GET is served here\n');
-    return;
-  }
-  if (path === '/metrics') {
-    const { contentType, body } = await probes.metrics();
-    answer(response, 200, body, contentType);
-    return;
-  }
-  if (path === '/healthz' || path === '/readyz') {
-    const { ok, message } = path === '/healthz' ? probes.healthy() : probes.ready();
-    // The reason names the namespaces in which a permission is missing.
-    const short = ok ? 'ok' : `not ready: the reason is at /readyz on ${where}`;
-    answer(response, ok ? 200 : 503, `${mayQuery || path === '/healthz' ? message : short}\n`);
-    return;
-  }
-  const reply = url && (await pageOf(probes, url));
-  if (reply) {
-    answer(response, reply.status, reply.body, reply.contentType);
-    return;
-  }
-  answer(
-    response,
-    404,
-    'served here: /healthz /readyz /metrics /decisions /history /series /requests /telemetry/services /telemetry/graph /telemetry/coverage /telemetry/concurrency /telemetry/proxies /telemetry/metrics /telemetry/sources\n',
+  const isRead = request.method === 'GET' || request.method === 'HEAD';
+  const open = isRead && (await openPageOf(probes, url?.pathname ?? '', elsewhere));
+  if (open) return open;
+  if (elsewhere !== null)
+    return text(403, `queries are restricted: they are served on ${elsewhere}\n`);
+  if (url?.pathname === '/notifications/test') return testNotifications(probes, url, request);
+  if (!isRead) return text(405, 'only GET is served here\n');
+  return (
+    (url && (await pageOf(probes, url))) ??
+    text(
+      404,
+      'served here: /healthz /readyz /metrics /decisions /history /series /requests /telemetry/services /telemetry/graph /telemetry/coverage /telemetry/concurrency /telemetry/proxies /telemetry/metrics /telemetry/sources\n',
+    )
   );
 };
 
@@ -132,9 +116,9 @@ export const startHttp = async (
   const server = createServer(
     { requestTimeout: 10_000, headersTimeout: 5_000 },
     (request, response) => {
-      handle(probes, queryPort, request, response).catch(() => {
-        if (!response.headersSent) answer(response, 500, 'internal error, see the log\n');
-      });
+      void replyTo(probes, queryPort, request)
+        .catch(() => text(500, 'internal error, see the log\n'))
+        .then((page) => answer(response, page));
     },
   );
   server.maxConnections = 128;

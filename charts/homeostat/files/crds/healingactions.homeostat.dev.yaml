@@ -1405,7 +1405,7 @@ spec:
                           enum:
                             - RequireApproval
                             - Allow
-                          description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like any other pod."
+                          description: "What mode Auto does with a pod that may hold data: one of a StatefulSet or of a known data store, or with a writable volume claim, `emptyDir` or `hostPath` that is no scratch space. RequireApproval (the default): its restart waits for approval, unless a policy names its workload as a `quorum` target. Allow: it is restarted like any other pod."
                         criticalDaemonSets:
                           type: string
                           enum:
