@@ -4,7 +4,7 @@
  * Otherwise its own failures count, an outage in its namespace, or a broker that nothing observes.
  */
 
-import { isReplacement, isStopgap } from '../../../../base/domain/actions/action-traits.ts';
+import { isReplacement } from '../../../../base/domain/actions/action-traits.ts';
 import { isLeakPlan, type Plan } from '../../../../base/domain/actions/healing.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Clue } from '../../../../base/domain/diagnosis/clue.ts';
@@ -29,9 +29,7 @@ export const gatherSignOfBuffer = async (
   ownCluesOf: (workload: WorkloadRef) => Promise<readonly Clue[]>,
 ): Promise<string | undefined> => {
   const { cluesOf, troublesOf, clock, analysis } = ports;
-  const { action } = plan.step;
-  const treatsMemory = isLeakPlan(plan) && (isReplacement(action) || isStopgap(action));
-  if (!treatsMemory) return undefined;
+  if (!isLeakPlan(plan) || !isReplacement(plan.step.action)) return undefined;
   const [{ workload }, { evidence }] = [plan.target, plan.diagnosis];
   const onsetMs = beganAtMs(evidence);
 
