@@ -111,7 +111,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly cpu?: readonly CpuReading[];
   /** The recent OOM kills of the affected container, in any pod of the workload. */
   readonly oomKills?: readonly OomKill[];
-  /** For the restart or the resize of a growing pod: why its memory may be a buffer, as in "grows while …". */
+  /** For the restart of a growing pod: why its memory may be a buffer, as in "grows while …". */
   readonly signOfBuffer?: string | undefined;
   /** For an action that may start pods: the errors that the workload has logged since the onset. */
   readonly loggedErrors?: readonly ErrorClue[];

@@ -4,7 +4,7 @@
  * Otherwise its own failures count, an outage in its namespace, or a broker that nothing observes.
  */
 
-import { isReplacement } from '../../../../base/domain/actions/action-traits.ts';
+import { isReplacement, isTrialRestart } from '../../../../base/domain/actions/action-traits.ts';
 import { isLeakPlan, type Plan } from '../../../../base/domain/actions/healing.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Clue } from '../../../../base/domain/diagnosis/clue.ts';
@@ -29,7 +29,8 @@ export const gatherSignOfBuffer = async (
   ownCluesOf: (workload: WorkloadRef) => Promise<readonly Clue[]>,
 ): Promise<string | undefined> => {
   const { cluesOf, troublesOf, clock, analysis } = ports;
-  if (!isLeakPlan(plan) || !isReplacement(plan.step.action)) return undefined;
+  const { action } = plan.step;
+  if (!isLeakPlan(plan) || !(isReplacement(action) || isTrialRestart(action))) return undefined;
   const [{ workload }, { evidence }] = [plan.target, plan.diagnosis];
   const onsetMs = beganAtMs(evidence);
 
