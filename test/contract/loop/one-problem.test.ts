@@ -90,7 +90,10 @@ describe('a leak in the program', () => {
   );
 
   it('is counted and shown although each pod is evicted before the next report', async () => {
-    const policy = { targets: [{ name: 'web', kind: 'StatefulSet', resourceName: 'web' }] };
+    const policy = {
+      targets: [{ name: 'web', kind: 'StatefulSet', resourceName: 'web' }],
+      actions: [{ name: 'restart', restart: { stateful: 'Allow' }, timeout: '60s', settle: '30s' }],
+    };
     world = new LoopWorld({ policy, kind: 'StatefulSet', sampleMs: 1_000, roundMs: 5_000 });
     states = [];
     for (const [at, pod] of pods().slice(0, 2).entries()) {

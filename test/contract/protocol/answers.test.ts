@@ -129,7 +129,7 @@ describe('a target that changes', () => {
   );
 
   it('is never touched when a pod of the same name took its place', async () => {
-    const shop = await run({ workload: { kind: 'StatefulSet' } }, (world) =>
+    const shop = await run({ workload: { kind: 'StatefulSet' }, policy: {} }, (world) =>
       onPhase(world, 'Executing', () => {
         const { labels, ownerReferences } = world.target.metadata;
         world.server.remove(PODS, place(world));

@@ -215,7 +215,9 @@ describe('where the replacement cannot come first', () => {
     const end = await run({ workload: { kind: 'StatefulSet' } }, null);
     expect(end).toMatchObject({ phase: 'Succeeded', evictions: 1 });
     expect(writesOf(end)).toEqual(evictFirst);
-    expect(end.record?.spec.action).toEqual({ restart: { order: 'EvictFirst' } });
+    expect(end.record?.spec.action).toEqual({
+      restart: { order: 'EvictFirst', stateful: 'Allow' },
+    });
     expect(end.record?.spec.fallback).toMatch(/StatefulSet cannot run a replacement/);
   });
 
