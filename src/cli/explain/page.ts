@@ -2,11 +2,11 @@
 /** An Incident as a person reads it in half a minute: four lines, then what happened when, and the evidence. */
 
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import { certainOutcome } from '../../api/incident-outcome.ts';
 import { objectText } from '../../base/domain/evidence/platform.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { branchesOf } from '../../console/views/chain.ts';
 import { changesView } from '../../console/views/changes.ts';
-import { certainOutcome } from '../../api/incident-outcome.ts';
 import { checkLines, suspectsOf } from '../../control/incidents/text/diagnosis.ts';
 import type { IncidentFacts } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence, saidOfFindings } from '../../control/incidents/text/further-evidence.ts';

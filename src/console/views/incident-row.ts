@@ -2,10 +2,10 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentState } from '../../api/incident.ts';
+import { certainOutcome } from '../../api/incident-outcome.ts';
 import { worstImpactFirst } from '../../base/domain/diagnosis/impact-level.ts';
 import { objectText } from '../../base/domain/evidence/platform.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
-import { certainOutcome } from '../../api/incident-outcome.ts';
 import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
 import { shortFormOf } from '../../control/incidents/text/short-form.ts';

@@ -4,11 +4,11 @@
 import type { Refusal } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import { type Incident, type IncidentStatus, MAX_ACTIONS } from '../../api/incident.ts';
+import { outcomeOf } from '../../api/incident-outcome.ts';
 import { JOB_LIMITS } from '../../api/remediation-rule.ts';
 import { isRefusalReason } from '../../base/domain/actions/verdict.ts';
 import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isLeftToUser } from './left-to-user.ts';
-import { outcomeOf } from '../../api/incident-outcome.ts';
 
 /** The longest message that an Incident can store. */
 export const MAX_MESSAGE = 2048;

@@ -4,7 +4,6 @@
  * as firing is ever resolved. Pure.
  */
 import { ALERTS, type AlertKind, type News, type Told, type Update } from '../../api/incident.ts';
-import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { timeText } from '../../base/domain/runtime/clock.ts';
 import { isEscalated } from './escalations.ts';
 import { type Audience, type Episode, hasRecovered, isRequestOnly } from './problems.ts';

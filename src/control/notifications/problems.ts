@@ -30,11 +30,11 @@ import {
   type Update,
   type Violation,
 } from '../../api/incident.ts';
+import { certainOutcome } from '../../api/incident-outcome.ts';
 import type { ImpactLevel } from '../../base/domain/diagnosis/impact-level.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
-import { certainOutcome } from '../../api/incident-outcome.ts';
 import { worthNaming } from './affected.ts';
 import type { DecidedRequest, DecisionLookup } from './decisions.ts';
 import { type Escalating, expectsKill, isEscalated } from './escalations.ts';

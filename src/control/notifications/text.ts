@@ -2,6 +2,7 @@
 
 import { REQUEST_CAUSES } from '../../api/incident.ts';
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
+import { certainOutcome } from '../../api/incident-outcome.ts';
 import { PLATFORM } from '../../base/domain/evidence/platform.ts';
 import { asClause } from '../../base/domain/text/format.ts';
 import { cutToBytes, escapeText } from '../../kubernetes/client/events/event-text.ts';
@@ -13,7 +14,6 @@ import {
   shortCommit,
 } from '../gitops/source-text.ts';
 import { edgeText, findingHeadline, isCycle, mainPathOf } from '../incidents/concurrency-text.ts';
-import { certainOutcome } from '../../api/incident-outcome.ts';
 import { stateText } from '../incidents/text/response.ts';
 import { labeledLines } from '../incidents/text/summary.ts';
 import { sentences } from '../incidents/text/words.ts';

@@ -4,8 +4,8 @@
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import {
   CAUSE_CHECKS,
-  restartCheckOf,
   type RestartVerdict,
+  restartCheckOf,
 } from '../../../base/domain/diagnosis/cause.ts';
 
 export type EvidenceRow = IncidentDiagnosis['evidence'][number];

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The first sentences about an Incident: what users suffer, and since when. */
+
+import { certainOutcome } from '../../../api/incident-outcome.ts';
 import type { IncidentProblem } from '../../../api/incident-problems.ts';
 import { isBatch } from '../../../base/domain/cluster/workloads/batch.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { endOfHarm, endOfProblem } from '../harm-end.ts';
-import { certainOutcome } from '../../../api/incident-outcome.ts';
 import { causingOutage, type IncidentFacts } from './facts.ts';
 import { clockText, lengthText, periodText, type Reading } from './time.ts';
 

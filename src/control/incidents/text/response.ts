@@ -3,6 +3,7 @@
 
 import { type HealingAction, OPEN_PHASES } from '../../../api/healing-action.ts';
 import type { IncidentOutcome, IncidentStatus } from '../../../api/incident.ts';
+import { certainOutcome } from '../../../api/incident-outcome.ts';
 import type { NewImage } from '../../../api/new-image.ts';
 import { isReplacement, isTrialRestart } from '../../../base/domain/actions/action-traits.ts';
 import { isRefusalReason } from '../../../base/domain/actions/verdict.ts';
@@ -15,7 +16,6 @@ import {
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { BACK_OFF_MS, keepsPods } from '../credit.ts';
-import { certainOutcome } from '../../../api/incident-outcome.ts';
 import { actionText, appliedText, approvalReasonText, isApplied, waiverText } from './action.ts';
 import { unconfirmedText } from './diagnosis.ts';
 import { type IncidentFacts, isLeak } from './facts.ts';

@@ -2,6 +2,7 @@
 /** The fourth line about an Incident: what a user should do. It advises only what can help. */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
+import { certainOutcome } from '../../../api/incident-outcome.ts';
 import type { ReachedLimit } from '../../../api/reached-limit.ts';
 import type { ManualStep } from '../../../api/replication.ts';
 import { isUndo } from '../../../base/domain/actions/action-traits.ts';
@@ -18,7 +19,6 @@ import {
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { HELM_CONFLICT, takesFields } from '../../../kubernetes/objects/helm-fields.ts';
-import { certainOutcome } from '../../../api/incident-outcome.ts';
 import { decisionText, dueMs, isApplied, objectText } from './action.ts';
 import { adviceText } from './advice.ts';
 import { causingObject, type IncidentFacts, isLeak, isOnlyNearLimit, isOwnFault } from './facts.ts';

@@ -3,6 +3,7 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { ManualFix } from '../../../api/incident-course.ts';
+import { certainOutcome } from '../../../api/incident-outcome.ts';
 import { MAX_REASONS } from '../../../api/track-record.ts';
 import { traitsOf } from '../../../base/domain/actions/action-traits.ts';
 import type { Counts, RemedyCounter } from '../../../base/domain/actions/track-record.ts';
@@ -11,7 +12,6 @@ import { isWaivable } from '../../../base/domain/reasons/approval.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { endOfHarm } from '../harm-end.ts';
-import { certainOutcome } from '../../../api/incident-outcome.ts';
 
 const ENDINGS = {
   Healed: 'healed',

@@ -2,6 +2,7 @@
 // Endings that claim no more than is known. The inputs have only the fields that the decisions read.
 import { describe, expect, it } from 'vitest';
 import type { Incident } from '../../../../src/api/incident.ts';
+import { outcomeOf } from '../../../../src/api/incident-outcome.ts';
 import { timeText } from '../../../../src/base/domain/runtime/clock.ts';
 import {
   endingOf as faultEndingOf,
@@ -13,7 +14,6 @@ import {
   type LeakState,
   recoveryOfLeak,
 } from '../../../../src/control/healing/diagnose/leaks/recovery.ts';
-import { outcomeOf } from '../../../../src/api/incident-outcome.ts';
 
 const leakEndingOf = (given: object, history: object = {}) => {
   const leak = { firing: [], nearLimit: [], ...given } as unknown as LeakState;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
+import { outcomeOf } from '../../../../../../src/api/incident-outcome.ts';
 import { verifiedPhase } from '../../../../../../src/base/domain/actions/action-result.ts';
 import { resolutionOf } from '../../../../../../src/control/healing/diagnose/faults/ending.ts';
 import {
@@ -11,7 +12,6 @@ import {
   partialRecovery,
 } from '../../../../../../src/control/healing/diagnose/recovery/remaining.ts';
 import { ifRecoveryFollowed } from '../../../../../../src/control/healing/execute/shared/symptom-check.ts';
-import { outcomeOf } from '../../../../../../src/api/incident-outcome.ts';
 import type { Json } from '../../../../../soak/cluster/objects.ts';
 
 const SHIFTED = { former: 1, share: 0.5, isBack: false, status: 409 };
