@@ -34,4 +34,4 @@ export const approvalCaseSchema = z
       { max: MAX_CLAUSES },
     ).describe('The parts of the text.'),
   })
-  .describe('`approvalReason` as fields. Missing in the HealingActions of earlier releases.');
+  .describe('`approvalReason` as fields.');

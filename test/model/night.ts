@@ -125,7 +125,8 @@ export class Night {
       },
       notifier: {
         consoleUrl: this.consoleUrl,
-        receivers: () => Promise.resolve(this.file),
+        // Read late, so that the first round has the receivers that a test sets right after the start.
+        receivers: () => Promise.resolve().then(() => this.file),
         post: async (post: Post) => {
           this.posts.push({ post, atMs: this.clock.monoMs() });
           if (this.answerMs > 0) await this.clock.sleep(this.answerMs, signal);

@@ -56,7 +56,6 @@ beforeAll(async () => {
   receiver = await NoticeReceiver.start();
   const to = (name: string) => ({
     name,
-    severityFrom: 'impact',
     webhook: { url: `${receiver.url}/${name}` },
   });
   receiver.write({ receivers: [to('chat'), { ...to('pager'), minSeverity: 'error' }] });

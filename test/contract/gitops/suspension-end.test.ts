@@ -201,7 +201,7 @@ it('a receiver that knows of the problem is told once that deploys are held', as
   const { message, suspension } = newest(world)!;
   expect(message).toContain(suspension!.resumeCommand);
   await world.pass(20);
-  expect(sent.map(({ news }) => news)).toEqual(['Found', 'Suspended']);
+  expect(sent.map(({ news }) => news)).toEqual(['Found', 'Recovered']);
   expect(sent[1]?.commands).toContain(suspension!.resumeCommand);
   world.commit({ stock: 'fixed1' });
   await world.until(() => newest(world)?.state === 'Resolved');

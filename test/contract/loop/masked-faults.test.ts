@@ -33,7 +33,7 @@ it('announces a victim that keeps failing after its cause has ended', async () =
   const { sent, failFrom } = notifying();
   await failFrom('stock', 45);
   await failFrom('cart', 70);
-  expect(sent).toEqual(['Found stock', 'Found cart']);
+  expect(sent).toEqual(['Found stock', 'Found cart', 'Recovered stock']);
 });
 
 // eslupmi/impulse#122, prometheus/alertmanager#2754
@@ -46,7 +46,7 @@ it('announces a fault behind an open Incident, and later the end of both', async
   await world.pass(10);
   await world.clock.advance(600_000);
   await world.pass(40);
-  expect(sent.slice(4)).toHaveLength(2);
+  expect(sent.slice(4).filter((each) => each.startsWith('Resolved'))).toHaveLength(2);
 });
 
 // HenriWahl/Nagstamon#738

@@ -57,7 +57,7 @@ const faults = () =>
   stage.server.all(ours('incidents')).flatMap((raw) => parseViolation(raw) ?? []);
 const pages = () =>
   (stage.notified as Json[])
-    .filter(({ status }) => status === 'firing')
+    .filter(({ news }) => news !== 'Recovered' && news !== 'Resolved')
     .map(({ namespace }) => namespace)
     .sort();
 

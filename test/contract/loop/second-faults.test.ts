@@ -167,9 +167,10 @@ it('a second fault of the same trigger and workload is announced, once', async (
   world.fail(...CHAIN);
   world.blame({ kind: 'Database' }, ['db', ...CHAIN]);
   await world.pass(100);
-  expect(sent).toMatchObject(
-    ['stock', 'db'].map((name) => ({ news: 'Found', diagnosis: { cause: { name } } })),
-  );
+  expect(sent).toMatchObject([
+    { news: 'Found', diagnosis: { cause: { name: 'stock' } } },
+    { news: 'Relapsed', diagnosis: { cause: { name: 'db' } } },
+  ]);
 });
 
 it('a selector that is broken again after its revert gets a second request', async () => {

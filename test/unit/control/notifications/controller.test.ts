@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Post } from '../../../../src/control/notifications/notification.ts';
 import { parseReceivers } from '../../../../src/control/notifications/receivers.ts';
+import { releasedObjects } from '../../../fixtures/released/read-released.ts';
 import { ofLength } from '../../../length.ts';
 import {
   HOUR,
@@ -242,6 +243,18 @@ describe('Notices', () => {
     leak(50);
     await night.clock.advance(20 * MINUTE);
     expect(night.news().join()).toBe('Found,Killed,Killed,Killed,Recurring,Killed,Resolved,Found');
+  });
+
+  it('says once that deploys are held while the problem lasts', async () => {
+    night = new Night();
+    night.open('a');
+    await night.clock.advance(MINUTE);
+    const { suspension } = releasedObjects('ec66517').find(
+      ({ kind, status }) => kind === 'Incident' && status['suspension'],
+    )!.status;
+    night.say('a', { suspension });
+    await night.clock.advance(HOUR);
+    expect(night.news()).toEqual(['Found', 'Suspended']);
   });
 
   describe('between namespaces', () => {

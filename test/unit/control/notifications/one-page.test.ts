@@ -56,8 +56,6 @@ const begin = (more: object = {}): void => {
   night?.stop();
   night = new Night();
   night.sendTo(receivers(more));
-  // The first operator has already read the default file.
-  night.lead();
 };
 
 /** Only a trigger whose key is not open wakes someone. */

@@ -21,8 +21,6 @@ afterEach(() => night.stop());
 const begin = (receiver: object = PAGER, everyMs?: number): void => {
   night = new Night(everyMs);
   night.sendTo([receiver]);
-  // The first operator has already read the default file.
-  night.lead();
 };
 const actions = (): readonly string[] => night.bodies().map((each) => each.event_action);
 const keyOf = (name: string): string =>

@@ -5,6 +5,7 @@
  * the list up to date from the newest evidence.
  */
 
+import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { type IncidentProblem, MAX_PROBLEMS } from '../../../../api/incident-problems.ts';
 import { outageLevel } from '../../../../base/domain/diagnosis/impact-level.ts';
@@ -15,6 +16,7 @@ import {
 } from '../../../../base/domain/evidence/evidence.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
+import { isOpen } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
@@ -134,10 +136,17 @@ export const openedFor = (
   key: string,
 ): readonly Incident[] => byFirstProblem(incidents).get(`${namespace}/${key}`) ?? [];
 
-/** Picks the unresolved Incident among those of one problem: the one that counts its occurrences, or else the newest. */
-export const ongoingOf = (incidents: readonly Incident[]): Incident | undefined => {
+/** Picks the unresolved Incident among those of one problem. One with an open action keeps its request that way. */
+export const ongoingOf = (
+  incidents: readonly Incident[],
+  actionsOf: (incident: Incident) => readonly HealingAction[],
+): Incident | undefined => {
   const unresolved = incidents.filter(isUnresolved);
-  return unresolved.find(({ status }) => status?.occurrences !== undefined) ?? unresolved.at(-1);
+  return (
+    unresolved.find(({ status }) => status?.occurrences !== undefined) ??
+    unresolved.find((each) => actionsOf(each).some(isOpen)) ??
+    unresolved.at(-1)
+  );
 };
 
 /** Returns the stored problems. Until there are any, the Incident has the one for which it was opened. */

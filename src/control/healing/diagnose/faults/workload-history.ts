@@ -124,5 +124,5 @@ export const containersOf = (
 export const ongoingFor = (state: ClusterState, evidence: Evidence): Incident | undefined => {
   const { namespace } = evidence.subject.pod;
   const incidents = openedFor(state.incidents(namespace), namespace, problemKey(evidence));
-  return ongoingOf(incidents);
+  return ongoingOf(incidents, (each) => actionsFor(state, each));
 };

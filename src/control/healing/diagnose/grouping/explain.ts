@@ -160,7 +160,7 @@ export const explainByItself = (fault: Fault, seen: Observations): Explanation =
   for (const symptom of atBlockers.length > 0 ? atBlockers : fault.symptoms) {
     const opened = openedFor(seen.incidents, namespaceOf(fault), problemKey(symptom));
     const notSuperseded = opened.filter((each) => !seen.trackedOf(each).supersededBy);
-    const incident = ongoingOf(notSuperseded);
+    const incident = ongoingOf(notSuperseded, seen.actionsOf);
     if (incident) return { rule: 'Own', incident };
   }
   return { incident: null };

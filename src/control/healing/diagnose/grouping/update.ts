@@ -296,7 +296,7 @@ const updateOfLeak = (
     incident.metadata.namespace,
     firstKeyOf(incident),
   );
-  const ongoing = ongoingOf(incidentsOfLeak);
+  const ongoing = ongoingOf(incidentsOfLeak, seen.actionsOf);
   const recovery: Recovery =
     leak.desiredReplicas === 0
       ? { state: 'Gone', message: seen.whyUnwatched(incident) }
