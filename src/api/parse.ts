@@ -89,11 +89,8 @@ const withoutNulls = (value: unknown): unknown => {
 const structures = new WeakMap<z.ZodType, StructuralSchema>();
 
 /** The fields of a schema; worked out once. */
-const structureOf = (schema: z.ZodType): StructuralSchema => {
-  const structure = structures.get(schema) ?? structuralSchema(schema, 'spec');
-  structures.set(schema, structure);
-  return structure;
-};
+const structureOf = (schema: z.ZodType): StructuralSchema =>
+  structures.getOrInsertComputed(schema, () => structuralSchema(schema, 'spec'));
 
 /** What to write instead, where an unknown field usually asks for something that the object cannot do. */
 const INSTEAD: Readonly<Record<string, string>> = {

@@ -32,9 +32,7 @@ const joinedGraphs = (pages: readonly unknown[]) => {
   for (const page of pages) {
     const own = (listAt(page, 'nodes') as readonly GraphNode[]).map((node) => {
       const key = JSON.stringify([node.kind, node.namespace, node.name, node.system, node.saidBy]);
-      const index = indexes.get(key) ?? nodes.push(node) - 1;
-      indexes.set(key, index);
-      return index;
+      return indexes.getOrInsertComputed(key, () => nodes.push(node) - 1);
     });
     for (const edge of listAt(page, 'edges') as readonly GraphEdge[]) {
       const [client = -1, server = -1] = [own[edge.client], own[edge.server]];

@@ -172,9 +172,9 @@ const prepare = (surroundings: Surroundings, isSilent = false): Prepared => {
         cluster: (background) => {
           const context = background?.context ?? flags.context;
           const place = { ...flags, context, isSilent, hasNoInput: background !== undefined };
-          const cluster =
-            connected.get(context) ?? (surroundings.connect ?? connect)(place, environment);
-          connected.set(context, cluster);
+          const cluster = connected.getOrInsertComputed(context, () =>
+            (surroundings.connect ?? connect)(place, environment),
+          );
           // A server tries again: the kubeconfig may have been repaired.
           cluster.catch(() => connected.delete(context));
           return cluster;

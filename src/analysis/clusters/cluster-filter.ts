@@ -155,8 +155,10 @@ export class ClusterFilter {
     const namespace = pod?.namespace ?? claim.namespace ?? '';
     if (!pods.hasPodsIn(namespace)) return null;
     const source = polled === undefined ? 'otlp' : 'prometheus';
-    const origins = this.#origins.get(`${source} ${namespace}`) ?? new NamespaceOrigins();
-    this.#origins.set(`${source} ${namespace}`, origins);
+    const origins = this.#origins.getOrInsertComputed(
+      `${source} ${namespace}`,
+      () => new NamespaceOrigins(),
+    );
     const exporter = polled ?? `${signal} ${serviceName}`;
     const namesPod = claim.podUid !== undefined || claim.podName !== undefined;
     const subject = namesPod ? pod?.uid : `service ${serviceName}`;

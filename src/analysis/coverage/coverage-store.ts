@@ -130,7 +130,7 @@ export class CoverageStore {
     const sums = new Map<string, WorkloadTotals>();
     for (const pod of this.#pods.values()) {
       if (pod.workload === null) continue;
-      const sum = sums.get(pod.workload.uid) ?? emptyTotals(pod.workload);
+      const sum = sums.getOrInsertComputed(pod.workload.uid, () => emptyTotals(pod.workload));
       sum.pods += 1;
       sum.isObservedLongEnough ||= nowMs - pod.sinceMs >= LISTEN_MS;
       for (const [signal, heard] of pod.heard) {
@@ -140,7 +140,6 @@ export class CoverageStore {
           newestMs: Math.max(newestMs, heard.newestMs),
         });
       }
-      sums.set(pod.workload.uid, sum);
     }
     return [...sums.values()].map((sum) => ({
       workload: sum.workload,

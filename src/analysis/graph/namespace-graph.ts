@@ -56,11 +56,8 @@ export const readNamespaceGraph = (
     .sort((a, b) => b.requests - a.requests || (a.key < b.key ? -1 : 1));
   const listed: GraphNode[] = [];
   const indexes = new Map<string, number>();
-  const indexOf = (node: GraphNode): number => {
-    const index = indexes.get(keyOf(node)) ?? listed.push(node) - 1;
-    indexes.set(keyOf(node), index);
-    return index;
-  };
+  const indexOf = (node: GraphNode): number =>
+    indexes.getOrInsertComputed(keyOf(node), () => listed.push(node) - 1);
   const shown = found.slice(0, limit).map((edge): GraphEdge => {
     const { client, server, connection, series, requests } = edge;
     // How long another namespace waited or worked is its own telemetry.

@@ -42,8 +42,7 @@ class PodLabels<Pod extends object> {
   add(pod: Pod, namespace: string, labels: Readonly<Record<string, string>>): void {
     const labelled = Object.entries(labels).map(([label, value]) => {
       const key = keyOf(namespace, label, value);
-      const same = this.#byLabel.get(key) ?? { key, pods: new Set() };
-      this.#byLabel.set(key, same);
+      const same = this.#byLabel.getOrInsertComputed(key, () => ({ key, pods: new Set() }));
       same.pods.add(pod);
       return same;
     });

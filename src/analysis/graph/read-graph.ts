@@ -74,14 +74,13 @@ export const readServed = (
     if (route !== undefined && key.operation !== null && !isRequestTo(route, key.operation))
       continue;
     const id = [namespace, name, saidBy ?? ''].join('\0');
-    const found = byService.get(id) ?? {
+    const found = byService.getOrInsertComputed(id, () => ({
       service: { namespace, name, ...(saidBy !== undefined && { saidBy }) },
       series: [],
       isPartial: false,
-    };
+    }));
     if (isOverflow) found.isPartial = true;
     else found.series.push(series);
-    byService.set(id, found);
   }
   return [...byService.values()]
     .map((found) => {

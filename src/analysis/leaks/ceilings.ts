@@ -106,8 +106,7 @@ const heapPools = (view: DetectorView, nowMs: UnixMs) => {
   const byGauge = new Map<string, Map<string, PodLevel[]>>();
   return ({ runtime: { heapGauge }, facts: { ref } }: CeilingRun): readonly PodLevel[] => {
     if (heapGauge === undefined) return [];
-    const byPod =
-      byGauge.get(heapGauge) ??
+    const byPod = byGauge.getOrInsertComputed(heapGauge, () =>
       Map.groupBy(
         view.workload
           ? podLevels(
@@ -117,8 +116,8 @@ const heapPools = (view: DetectorView, nowMs: UnixMs) => {
             )
           : [],
         ({ podUid }) => podUid,
-      );
-    byGauge.set(heapGauge, byPod);
+      ),
+    );
     return (byPod.get(ref.pod.uid) ?? []).filter(
       ({ container = ref.container, attributes }) =>
         container === ref.container && attributes.get('jvm.memory.type') !== 'non_heap',

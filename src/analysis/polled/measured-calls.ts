@@ -123,9 +123,7 @@ export class MeasuredCalls {
   }
 
   #cached(key: string, find: () => CallEnd): CallEnd {
-    const end = this.#ends.get(key) ?? find();
-    this.#ends.set(key, end);
-    return end;
+    return this.#ends.getOrInsertComputed(key, find);
   }
 
   #named(namespace: string, name: string, isService: boolean): CallEnd {

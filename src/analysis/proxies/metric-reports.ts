@@ -102,8 +102,7 @@ export class MetricReports {
     }));
     const failures = isSteady(backend, nowMs) ? countOf(counted, isUnanswered) : 0;
     if (backend.workload) proxy.count(backend.workload, countOf(counted), failures, nowMs);
-    const waiting = this.#waiting.get(proxy.namespace) ?? [];
-    this.#waiting.set(proxy.namespace, waiting);
+    const waiting = this.#waiting.getOrInsert(proxy.namespace, []);
     if (waiting.length >= MAX_WAITING)
       this.#use(ExceededShares).note('series', proxy.namespace, nowMs);
     else

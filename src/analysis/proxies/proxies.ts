@@ -32,8 +32,7 @@ export class Proxies {
     const isForeign = ref === undefined && pods.hasPodsIn(namespace) && !pods.hasHad(claim);
     if (isTrusted ? isForeign : !(isProxy && ref)) return undefined;
     const key = `${namespace}/${ref?.workload?.uid ?? ''}`;
-    const proxy = this.#all.get(key) ?? new ReverseProxy(namespace, isTrusted);
-    this.#all.set(key, proxy);
+    const proxy = this.#all.getOrInsertComputed(key, () => new ReverseProxy(namespace, isTrusted));
     proxy.heardMs = nowMs;
     proxy.workload = ref?.workload ?? undefined;
     if (ref?.workload) this.#link(proxy, ref.pod.uid, ref.workload.uid);

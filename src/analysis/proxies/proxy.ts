@@ -63,12 +63,11 @@ export class ReverseProxy {
   count({ uid, namespace }: WorkloadRef, requests: number, failures: number, nowMs: UnixMs): void {
     if (requests === 0) return;
     const empty = { namespace, requests: 0, failures: 0, seenMs: nowMs, sinceMs: 0, failedMs: 0 };
-    const backend = this.#backends.get(uid) ?? empty;
+    const backend = this.#backends.getOrInsert(uid, empty);
     const kept = Math.exp(-Math.abs(nowMs - backend.seenMs) / DECAY_MS);
     backend.requests = kept * backend.requests + requests;
     backend.failures = kept * backend.failures + failures;
     backend.seenMs = nowMs;
-    this.#backends.set(uid, backend);
     const least = Math.max(FAILING.requests, FAILING.share * backend.requests);
     if (failures === 0 || backend.failures < least) return;
     if (nowMs - backend.failedMs > RECENT_MS) backend.sinceMs = nowMs;

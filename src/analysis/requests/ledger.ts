@@ -346,9 +346,7 @@ export class RequestLedger {
   }
 
   #groupOf(facts: ContainerFacts): AccountGroup {
-    const group = this.#groups.get(groupKey(facts)) ?? new AccountGroup();
-    this.#groups.set(groupKey(facts), group);
-    return group;
+    return this.#groups.getOrInsertComputed(groupKey(facts), () => new AccountGroup());
   }
 
   #leave(account: Account): void {

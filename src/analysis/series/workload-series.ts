@@ -118,8 +118,7 @@ export class WorkloadSeries {
       const line = DETECTOR_LINES.get(detector);
       if (line === undefined || subject.workload === null) continue;
       const histories = this.#measures.read(workloadKey(subject.workload), nowMs, () => new Map());
-      const history = histories.get(line.quantity) ?? new MeasureHistory();
-      histories.set(line.quantity, history);
+      const history = histories.getOrInsertComputed(line.quantity, () => new MeasureHistory());
       const isZero = line.isZeroIfAbsent === true && classification !== 'unknown';
       history.add(measures[line.measure] ?? (isZero ? 0 : null), nowMs);
     }

@@ -110,13 +110,11 @@ export class Changes {
   }
 
   #historyOf(service: Party): ChangeHistory {
-    const history = this.#histories.get(service) ?? {
+    return this.#histories.getOrInsertComputed(service, () => ({
       changes: [],
       newFlags: [],
       variants: new FlagVariants(),
       replicas: { count: 0, sinceMs: 0 },
-    };
-    this.#histories.set(service, history);
-    return history;
+    }));
   }
 }

@@ -12,10 +12,9 @@ export class FormerCalls {
   readonly #byCaller = new Map<KnownService, Map<KnownService, UnixMs>>();
 
   add(caller: KnownService, callees: readonly KnownService[], seenMs: UnixMs): void {
-    const former = this.#byCaller.get(caller) ?? new Map<KnownService, UnixMs>();
+    const former = this.#byCaller.getOrInsert(caller, new Map());
     for (const callee of callees)
       if (callee !== caller) setNewest(former, callee, seenMs, MAX_OF_CALLER);
-    this.#byCaller.set(caller, former);
   }
 
   /** A copy. */

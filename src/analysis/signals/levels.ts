@@ -83,9 +83,8 @@ export class Levels {
 
   #add(service: KnownService, gauge: Gauge, metric: string): Level {
     const level = new Level(FLOORS[gauge]);
-    const gauges = this.#byService.get(service) ?? new Map<Gauge, Map<string, Level>>();
-    gauges.set(gauge, (gauges.get(gauge) ?? new Map<string, Level>()).set(metric, level));
-    this.#byService.set(service, gauges);
+    const gauges = this.#byService.getOrInsert(service, new Map());
+    gauges.getOrInsert(gauge, new Map()).set(metric, level);
     return level;
   }
 }

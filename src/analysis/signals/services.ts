@@ -117,8 +117,7 @@ export class Services {
     const service = this.#find(node, runBy, () => this.#pods.tenantOf(claim), nowMs);
     if (service === null) return null;
     if (workload !== null && name !== '' && service.names.size < MAX_NAMES) {
-      const key = this.#keys.get(claim) ?? keyOf(node);
-      this.#keys.set(claim, key);
+      const key = this.#keys.getOrInsertComputed(claim, () => keyOf(node));
       this.#name(service, key);
     }
     return { service, podUid };
@@ -211,7 +210,7 @@ export class Services {
 
   #name(service: KnownService, name: string): void {
     service.names.add(name);
-    this.#named.set(name, (this.#named.get(name) ?? new Set()).add(service));
+    this.#named.getOrInsert(name, new Set()).add(service);
   }
 
   #workloadOf(podUid: string | null): WorkloadRef | null {

@@ -331,9 +331,7 @@ export class BoundTrigger {
       const facts = pods.facts(target.podUid, target.container);
       if (facts === null) continue;
       const workload = facts.ref.workload?.uid ?? target.podUid;
-      const group = groups.get(workload);
-      if (group === undefined) groups.set(workload, [target]);
-      else group.push(target);
+      groups.getOrInsert(workload, []).push(target);
     }
     return groups;
   }

@@ -35,15 +35,14 @@ const openBuckets = (specs: WindowSpecs, resolutionMs: number): number => {
 const layouts = new WeakMap<WindowSpecs, readonly WindowLayout[]>();
 
 /** The windows as a list, shared by all containers with the same specs. */
-const layoutOf = (specs: WindowSpecs): readonly WindowLayout[] => {
-  const layout =
-    layouts.get(specs) ??
-    [...specs].map(([resolutionMs, windowBuckets]) => {
-      return { resolutionMs, windowBuckets, open: openBuckets(specs, resolutionMs) };
-    });
-  layouts.set(specs, layout);
-  return layout;
-};
+const layoutOf = (specs: WindowSpecs): readonly WindowLayout[] =>
+  layouts.getOrInsertComputed(specs, () =>
+    [...specs].map(([resolutionMs, windowBuckets]) => ({
+      resolutionMs,
+      windowBuckets,
+      open: openBuckets(specs, resolutionMs),
+    })),
+  );
 
 /** The start of a window of `buckets` buckets whose newest covers `timeMs`. */
 const startOf = (buckets: number, resolutionMs: number, timeMs: UnixMs): UnixMs =>

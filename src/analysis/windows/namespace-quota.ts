@@ -23,9 +23,12 @@ export class NamespaceQuota {
 
   /** Counts a new window, which has no bytes yet. */
   open(key: string, namespace: string): void {
-    const share = this.#byNamespace.get(namespace) ?? { namespace, keys: new Set(), bytes: 0 };
+    const share = this.#byNamespace.getOrInsert(namespace, {
+      namespace,
+      keys: new Set(),
+      bytes: 0,
+    });
     share.keys.add(key);
-    this.#byNamespace.set(namespace, share);
     this.#byKey.set(key, share);
   }
 

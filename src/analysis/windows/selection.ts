@@ -32,8 +32,7 @@ export const selectWindows = (
     const united = new Map<WindowSpecs, WindowSpecs>();
     for (const key of containers) {
       const before = selection.get(key) ?? NONE;
-      const specs = united.get(before) ?? union(before, windows);
-      united.set(before, specs);
+      const specs = united.getOrInsertComputed(before, () => union(before, windows));
       selection.set(key, specs);
     }
   }

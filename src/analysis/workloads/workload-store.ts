@@ -37,8 +37,7 @@ export class WorkloadStore {
     if (deltas.length > 0) this.#byNamespace = null;
     const touched = new Map<Workload, ObjectDelta[]>();
     const touch = (workload: Workload, delta: ObjectDelta): void => {
-      const own = touched.get(workload) ?? [];
-      touched.set(workload, own);
+      const own = touched.getOrInsert(workload, []);
       own.push(delta);
     };
     for (const delta of deltas) {
@@ -113,13 +112,11 @@ export class WorkloadStore {
   }
 
   open(uid: string): Workload {
-    const workload = this.#workloads.get(uid) ?? {
+    return this.#workloads.getOrInsertComputed(uid, () => ({
       pods: new Map(),
       templates: new Templates(),
       history: new PodHistory(),
       emptyMs: null,
-    };
-    this.#workloads.set(uid, workload);
-    return workload;
+    }));
   }
 }

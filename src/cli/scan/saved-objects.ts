@@ -190,8 +190,7 @@ export class SavedObjects implements Source {
       resourceVersion: '0',
       creationTimestamp: new Date(createdMs ?? ownMs).toISOString(),
     };
-    const same = this.#objects.get(idOf(type)) ?? new Map<string, object>();
-    this.#objects.set(idOf(type), same);
+    const same = this.#objects.getOrInsert(idOf(type), new Map());
     this.#expected.add(textAt(raw, 'metadata', 'ownerReferences', '0', 'kind'));
     if (at(raw, 'reason') === 'FailedCreate')
       this.#expected.add(textAt(raw, 'involvedObject', 'kind'));

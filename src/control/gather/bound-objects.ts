@@ -20,11 +20,7 @@ export type ReadOnce = (
 
 const forOneDecision = (): ReadOnce => {
   const kept = new Map<string, ReturnType<ReadOnce>>();
-  return (key, read) => {
-    const fact = kept.get(key) ?? read();
-    kept.set(key, fact);
-    return fact;
-  };
+  return (key, read) => kept.getOrInsertComputed(key, read);
 };
 
 const readKind = async (

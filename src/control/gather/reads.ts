@@ -84,9 +84,7 @@ export const sharingReads = <Ports extends ReadPorts>(ports: Ports): Ports => {
   const replies = new Map<string, Promise<ApiReply>>();
   const send = (request: ApiRequest): Promise<ApiReply> => {
     const key = JSON.stringify(request);
-    const reply = replies.get(key) ?? ports.cluster.send(request);
-    replies.set(key, reply);
-    return reply;
+    return replies.getOrInsertComputed(key, () => ports.cluster.send(request));
   };
   return { ...ports, cluster: { send } };
 };

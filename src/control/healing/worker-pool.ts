@@ -27,9 +27,8 @@ export class WorkerPool {
 
   /** Queues a job. It never starts before this call has returned, so the caller can still store what the job needs. */
   add(namespace: string, job: Job): void {
-    const jobs = this.#waiting.get(namespace) ?? [];
+    const jobs = this.#waiting.getOrInsert(namespace, []);
     jobs.push(job);
-    this.#waiting.set(namespace, jobs);
     if (this.#busyWorkers < this.#limits.workers) void this.#work();
   }
 

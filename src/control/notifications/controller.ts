@@ -104,10 +104,10 @@ export class NotificationController {
       ),
     };
     for (const receiver of file.receivers) {
-      const delivery =
-        this.#deliveries.get(receiver.name) ??
-        new Delivery(this.#ports, { notifier, sentLog }, receiver, file);
-      this.#deliveries.set(receiver.name, delivery);
+      const delivery = this.#deliveries.getOrInsertComputed(
+        receiver.name,
+        () => new Delivery(this.#ports, { notifier, sentLog }, receiver, file),
+      );
       delivery.configure(receiver, file);
       delivery.round(problems, signal, shared);
     }

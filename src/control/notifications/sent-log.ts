@@ -59,7 +59,7 @@ export class SentLog {
     receiver: string,
     lastSent: Told | undefined,
   ): void {
-    this.#written.set(uid, (this.#written.get(uid) ?? new Map()).set(receiver, lastSent));
+    this.#written.getOrInsert(uid, new Map()).set(receiver, lastSent);
   }
 
   /** Moves an entry out of a deleted Incident, where it would otherwise stay unresolved. */

@@ -85,10 +85,11 @@ export class ReceiverThrottle {
   #charge(namespace: string, nowMs: MonoMs): void {
     const { gapMs, burst } = this.#rate;
     if (burst === 1) return;
-    const share =
-      this.#shares.get(namespace) ??
-      new Bucket({ gapMs: gapMs / NAMESPACE_SHARE, burst: Math.floor(burst * NAMESPACE_SHARE) });
-    this.#shares.set(namespace, share);
+    const share = this.#shares.getOrInsertComputed(
+      namespace,
+      () =>
+        new Bucket({ gapMs: gapMs / NAMESPACE_SHARE, burst: Math.floor(burst * NAMESPACE_SHARE) }),
+    );
     share.take(nowMs);
   }
 

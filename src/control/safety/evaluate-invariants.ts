@@ -39,13 +39,7 @@ const read = (spec: InvariantSpec['spec']): Readable => {
 /** Caches the parsed specs: each is evaluated repeatedly, for many workloads. */
 const known = new WeakMap<InvariantSpec['spec'], Readable>();
 
-const readOnce = ({ spec }: InvariantSpec): Readable => {
-  const before = known.get(spec);
-  if (before !== undefined) return before;
-  const now = read(spec);
-  known.set(spec, now);
-  return now;
-};
+const readOnce = ({ spec }: InvariantSpec): Readable => known.getOrInsertComputed(spec, read);
 
 /** Lists what must be read to evaluate these, besides the pods of the workload. */
 export const neededFor = (specs: readonly InvariantSpec[]): ReadonlySet<InvariantNeed> =>

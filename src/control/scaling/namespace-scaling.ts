@@ -90,8 +90,10 @@ export class NamespaceScaling {
   #scale(claims: readonly ScalingClaim[], reader: NamespaceReader): Promise<unknown> {
     return Promise.all(
       claims.map((claim) => {
-        const scaler = this.#scalers.get(claim.hold) ?? new WorkloadScaler(this.#ports);
-        this.#scalers.set(claim.hold, scaler);
+        const scaler = this.#scalers.getOrInsertComputed(
+          claim.hold,
+          () => new WorkloadScaler(this.#ports),
+        );
         return scaler.step(claim, reader).catch((error: unknown) => {
           this.#ports.log.error('a scaling pass failed', {
             entity: claim.hold,

@@ -144,10 +144,8 @@ export class Histories {
   ): Pick<History, 'observe'> | undefined {
     const { uid, namespace } = invariant.metadata;
     if (!isTemporal(invariant)) return this.#drop(uid);
-    const account = this.#accounts.get(namespace) ?? { bytes: 0 };
-    this.#accounts.set(namespace, account);
-    const history = this.#histories.get(uid) ?? new History(invariant, account);
-    this.#histories.set(uid, history);
+    const account = this.#accounts.getOrInsert(namespace, { bytes: 0 });
+    const history = this.#histories.getOrInsertComputed(uid, () => new History(invariant, account));
     history.update(invariant, new Set(workloads.map(({ ref }) => ref.uid)), open);
     return history;
   }

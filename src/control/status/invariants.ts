@@ -107,8 +107,7 @@ export class InvariantStatuses {
   #tasksOf(namespace: string, all: readonly InvariantSpec[], signal: AbortSignal): readonly Task[] {
     const { clock } = this.#ports;
     const startedAtMs = clock.monoMs();
-    const progress = this.#progress.get(namespace) ?? { dueAtMs: startedAtMs, steps: 0 };
-    this.#progress.set(namespace, progress);
+    const progress = this.#progress.getOrInsert(namespace, { dueAtMs: startedAtMs, steps: 0 });
     const isDue = startedAtMs >= progress.dueAtMs;
     const isNew = ({ metadata: { uid, generation } }: InvariantSpec): boolean =>
       this.#generations.get(uid) !== generation;

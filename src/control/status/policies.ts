@@ -67,9 +67,7 @@ class PolicyIndex {
     this.#selecting = new Map();
     for (const { policy, targets } of watched) {
       for (const { ref } of targets.workloads) {
-        const selecting = this.#selecting.get(ref.uid);
-        if (selecting === undefined) this.#selecting.set(ref.uid, [policy]);
-        else selecting.push(policy);
+        this.#selecting.getOrInsert(ref.uid, []).push(policy);
       }
     }
   }

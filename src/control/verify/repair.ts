@@ -112,9 +112,8 @@ export class Repairs {
     this.#limits = limits;
     for (const inventory of surroundings.inventories) {
       for (const { id } of manifestsOf({ ...inventory, selecting: [] })) {
-        const dependents = this.#dependents.get(objectText(id)) ?? [];
+        const dependents = this.#dependents.getOrInsert(objectText(id), []);
         dependents.push(inventory);
-        this.#dependents.set(objectText(id), dependents);
       }
     }
   }
@@ -122,12 +121,10 @@ export class Repairs {
   /** Checks a workload as it is, once. */
   check(inventory: Inventory): Checked {
     const { circumstances } = this.#surroundings;
-    const checked = this.#checks.get(inventory) ?? {
+    return this.#checks.getOrInsertComputed(inventory, () => ({
       ...modelCheck(inventory, circumstances, this.#limits),
       inventory,
-    };
-    this.#checks.set(inventory, checked);
-    return checked;
+    }));
   }
 
   /** Checks a workload after edits; `null` if they make a rule invalid, or the search is inconclusive. */

@@ -21,8 +21,7 @@ const PATTERNS = new WeakMap<Matcher, RegExp>();
 
 const matches = (matcher: Matcher, labels: Labels): boolean => {
   const [label, operator, text] = matcher;
-  const pattern = PATTERNS.get(matcher) ?? new RegExp(`^(?:${text})$`, 's');
-  PATTERNS.set(matcher, pattern);
+  const pattern = PATTERNS.getOrInsertComputed(matcher, () => new RegExp(`^(?:${text})$`, 's'));
   return pattern.test(labels[label] ?? '') === (operator === '=~');
 };
 

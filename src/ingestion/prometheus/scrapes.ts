@@ -112,12 +112,11 @@ const addRow = (target: Target, seriesKey: string, { labels, value }: Row): void
     target.timeMs = Math.max(target.timeMs, Math.round(1_000 * value));
     [target.scraper] = [target.scraper, labels[SCRAPER]].sort();
   } else {
-    const series = target.series.get(seriesKey) ?? {
+    const series = target.series.getOrInsert(seriesKey, {
       labels,
       values: new Map(),
       written: new Map(),
-    };
-    target.series.set(seriesKey, series);
+    });
     if (part === 'bucket') addBucket(series, le, value);
     else series.values.set(part, value);
   }
@@ -240,8 +239,7 @@ export class Scrapes {
 
   #track(target: Target, nowMs: UnixMs): Tracked {
     const { subject, labels, timeMs } = target;
-    const sinceMs = this.#sinceMs.get(subject.namespace) ?? nowMs;
-    this.#sinceMs.set(subject.namespace, sinceMs);
+    const sinceMs = this.#sinceMs.getOrInsert(subject.namespace, nowMs);
     const countsRequests = isScrapedTogether(this.#source);
     const found = {
       countsRequests,
@@ -270,14 +268,13 @@ export class Scrapes {
       const subject = namedBy(source.subject, labels);
       if (subject === undefined || !this.#maySpeak(labels, subject)) continue;
       const key = keyOf(ofTarget, labels);
-      const target = targets.get(key) ?? {
+      const target = targets.getOrInsertComputed(key, () => ({
         subject: withBackend(subject, source, labels),
         labels,
         timeMs: 0,
         oldestMs: 0,
         series: new Map(),
-      };
-      targets.set(key, target);
+      }));
       addRow(target, keyOf(ofSeries, labels), row);
     }
     for (const target of targets.values()) target.oldestMs ||= target.timeMs;

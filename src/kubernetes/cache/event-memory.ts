@@ -46,8 +46,7 @@ export class EventMemory {
 
   /** Takes a new Event, or a repeat of one. */
   remember(event: KubernetesEvent): void {
-    const share: Share = this.#namespaces.get(event.namespace) ?? { objects: new Map(), size: 0 };
-    this.#namespaces.set(event.namespace, share);
+    const share = this.#namespaces.getOrInsert(event.namespace, { objects: new Map(), size: 0 });
     const object = objectOf(event);
     const known = share.objects.get(object) ?? new Map<string, KubernetesEvent>();
     if (!known.delete(event.id)) this.#count(share, 1);

@@ -59,9 +59,7 @@ class Groups {
   }
 
   add(key: string, member: string): void {
-    const group = this.#groups.get(key);
-    if (group === undefined) this.#groups.set(key, new Set([member]));
-    else group.add(member);
+    this.#groups.getOrInsert(key, new Set()).add(member);
   }
 
   delete(key: string, member: string): void {

@@ -173,8 +173,7 @@ export class Targets {
   #follow(state: ClusterState, { workloads, owners }: StateChanges): ReadonlyMap<string, Changed> {
     const changed = new Map<string, Changed>();
     const touch = (namespace: string, uid: string): Changed => {
-      const own: Changed = changed.get(namespace) ?? { workloads: new Set(), touched: [] };
-      changed.set(namespace, own);
+      const own = changed.getOrInsert(namespace, { workloads: new Set(), touched: [] });
       own.touched.push(uid);
       return own;
     };

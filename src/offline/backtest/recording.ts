@@ -190,8 +190,7 @@ class Survey {
       if (name === '' && uid === '') continue;
       const key = `${namespace}/${name}/${uid}`;
       const first = { namespace, name, uid, firstMs: atMs, lastMs: atMs, requests: 0 };
-      const pod: Heard = this.pods.get(key) ?? first;
-      this.pods.set(key, pod);
+      const pod = this.pods.getOrInsert(key, first);
       if (serviceName !== undefined) pod.service ??= serviceName;
       if (container !== undefined && !pod.containers?.includes(container))
         pod.containers = [...(pod.containers ?? []), container].slice(0, MAX_CONTAINERS);

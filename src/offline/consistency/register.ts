@@ -49,11 +49,8 @@ export class Register {
   #appending(text: string): Effect {
     if (!this.#observedText.includes(text)) return { signature: '', apply: () => UNOBSERVED };
     const results = new Map([[UNOBSERVED, UNOBSERVED]]);
-    const apply = (state: number): number => {
-      const result = results.get(state) ?? this.#stateOf(this.#values[state] + text);
-      results.set(state, result);
-      return result;
-    };
+    const apply = (state: number): number =>
+      results.getOrInsertComputed(state, () => this.#stateOf(this.#values[state] + text));
     return { signature: `append ${text}`, apply };
   }
 

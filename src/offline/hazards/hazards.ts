@@ -49,7 +49,7 @@ const cyclicIn = (
 ): ReadonlySet<Resource> => {
   const wanted = new Map<Resource, Set<Resource>>();
   for (const { holds, wants } of waitsOf(routes))
-    for (const held of holds) wanted.set(held, (wanted.get(held) ?? new Set()).add(wants));
+    for (const held of holds) wanted.getOrInsert(held, new Set()).add(wants);
   for (const reached of wanted.values())
     for (const next of reached) for (const further of wanted.get(next) ?? []) reached.add(further);
   return new Set(

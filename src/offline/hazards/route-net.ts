@@ -32,11 +32,8 @@ export const routeNetOf = (
   const places = [{ name: 'requests', tokens: requests }];
   const indexes = new Map<string, number>();
   const waits = new Map<number, Omit<Waiting, 'requests'>>();
-  const placeOf = (name: string, tokens: number): number => {
-    const index = indexes.get(name) ?? places.push({ name, tokens }) - 1;
-    indexes.set(name, index);
-    return index;
-  };
+  const placeOf = (name: string, tokens: number): number =>
+    indexes.getOrInsertComputed(name, () => places.push({ name, tokens }) - 1);
   const free = (resource: Resource) => placeOf(resource, sizeOf(resource));
   const at = (route: string, wait: Wait | null): number => {
     if (wait === null || wait.holds.length === 0) return IDLE;

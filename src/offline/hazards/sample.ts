@@ -55,8 +55,7 @@ export class RequestSample {
   }
 
   #merge(id: string, requests: readonly TracedRequest[]): void {
-    const trace = this.#traces.get(id) ?? new Map<string, TracedRequest>();
-    this.#traces.set(id, trace);
+    const trace = this.#traces.getOrInsert(id, new Map());
     for (const request of requests) {
       const key = [request.workload, request.parentId, request.startMs].join();
       // A trace may go on for ever, such as that of a consumer's loop.

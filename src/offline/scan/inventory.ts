@@ -186,9 +186,8 @@ export class Inventory {
       const isClaim = about.kind === 'PersistentVolumeClaim';
       const key = isClaim ? keyOf(about) : textAt(raw, 'involvedObject', 'uid');
       if (!isClaim && !wanted.get(textAt(raw, 'metadata', 'namespace'))?.has(key)) return;
-      const known = this.events.get(key) ?? [];
+      const known = this.events.getOrInsert(key, []);
       known.push({ ...eventOf(raw), isWarning: at(raw, 'type') === 'Warning' });
-      this.events.set(key, known);
     };
     const namespaces = wanted.size > MAX_EVENT_LISTS ? [undefined] : [...wanted.keys()];
     await Promise.all(

@@ -82,8 +82,7 @@ export const readInvestigation = async (
       );
     await Promise.all(
       [...due].map(async ([key, read]) => {
-        const result = reads.get(key) ?? read();
-        reads.set(key, result);
+        const result = reads.getOrInsertComputed(key, read);
         results.set(key, await result);
       }),
     );

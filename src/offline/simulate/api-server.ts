@@ -403,9 +403,7 @@ export class ModelApiServer {
 
   #kind({ group, resource }: Kind): Map<string, ModelObject> {
     const id = `${group}/${resource}`;
-    const objects = this.#objects.get(id) ?? new Map<string, ModelObject>();
-    this.#objects.set(id, objects);
-    return objects;
+    return this.#objects.getOrInsert(id, new Map());
   }
 
   #find(object: Kind & { namespace?: string; name?: string }): ModelObject | undefined {

@@ -101,8 +101,9 @@ export class SeasonalBaseline {
 
   #remember(timeMs: number, value: number): void {
     const number = Math.floor(timeMs / DAY_MS);
-    const day = this.#days.get(number) ?? new Float32Array(2 * SLOTS).fill(-Infinity);
-    this.#days.set(number, day);
+    const day = this.#days.getOrInsertComputed(number, () =>
+      new Float32Array(2 * SLOTS).fill(-Infinity),
+    );
     for (const each of this.#days.keys()) {
       if (Math.abs(number - each) > KEPT_DAYS) this.#days.delete(each);
     }

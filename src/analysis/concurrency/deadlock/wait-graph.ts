@@ -190,8 +190,4 @@ const build = (waits: Waits): readonly Wait[] => {
 const built = new WeakMap<Waits, readonly Wait[]>();
 
 /** Returns what each stuck pod of a namespace waits for. */
-export const waitsIn = (waits: Waits): readonly Wait[] => {
-  const found = built.get(waits) ?? build(waits);
-  built.set(waits, found);
-  return found;
-};
+export const waitsIn = (waits: Waits): readonly Wait[] => built.getOrInsertComputed(waits, build);

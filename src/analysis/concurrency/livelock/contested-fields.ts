@@ -44,7 +44,7 @@ export class ContestedFields {
   }
 
   #note(newest: FieldRevert, nowMs: UnixMs): void {
-    const fields = this.#workloads.get(newest.workloadUid) ?? new Map<string, ContestedField>();
+    const fields = this.#workloads.getOrInsert(newest.workloadUid, new Map());
     const known = fields.get(newest.field);
     const same = known && managersOf(known.newest) === managersOf(newest) ? known : undefined;
     fields.set(newest.field, {
@@ -53,6 +53,5 @@ export class ContestedFields {
       reverts: (same?.reverts ?? 0) + 1,
       timesMs: [...(same?.timesMs ?? []), nowMs].slice(-MAX_TIMES),
     });
-    this.#workloads.set(newest.workloadUid, fields);
   }
 }

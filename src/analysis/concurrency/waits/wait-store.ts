@@ -34,8 +34,7 @@ const countCalls = (workloads: Waits['workloads'], nowMs: UnixMs): void => {
     for (const { calls, callees } of steps.all()) {
       if (calls === null) continue;
       for (const callee of callees) {
-        const callers = byCallee.get(callee) ?? new Map<string, Calls>();
-        byCallee.set(callee, callers);
+        const callers = byCallee.getOrInsert(callee, new Map());
         const { answered = 0, timedOut = 0, timesOutNow = false } = callers.get(uid) ?? {};
         callers.set(uid, {
           answered: answered + calls.answered.sum(nowMs - CALLS_MS, nowMs),

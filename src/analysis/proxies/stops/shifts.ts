@@ -56,8 +56,7 @@ export class Shifts {
     const witnesses = [...this.#ofRoutes(), ...this.#ofServices.values(), ...this.#ofPods()];
     this.#witnesses = Map.groupBy(witnesses, ({ workload }) => workload.uid);
     this.all = witnesses.flatMap(({ responses, ...place }) => {
-      const watch = this.#watches.get(responses) ?? new ShiftWatch();
-      this.#watches.set(responses, watch);
+      const watch = this.#watches.getOrInsertComputed(responses, () => new ShiftWatch());
       const shift = watch.assess(responses, nowMs);
       return shift ? { ...place, ...shift } : [];
     });

@@ -41,7 +41,7 @@ export class FairMap<Value> {
   set(namespace: string, key: string, value: Value): void {
     this.delete(key);
     this.#entries.set(key, { namespace, value });
-    this.#keys.set(namespace, (this.#keys.get(namespace) ?? new Set<string>()).add(key));
+    this.#keys.getOrInsert(namespace, new Set()).add(key);
     if (this.#entries.size <= this.#max) return;
     const largest = [...this.#keys.values()].reduce((a, b) => (b.size > a.size ? b : a));
     const [oldest = ''] = largest;

@@ -5,11 +5,5 @@ export const oncePer = <From extends object, To extends object | boolean>(
   compute: (from: From) => To,
 ): ((from: From) => To) => {
   const results = new WeakMap<From, To>();
-  return (from) => {
-    const known = results.get(from);
-    if (known !== undefined) return known;
-    const result = compute(from);
-    results.set(from, result);
-    return result;
-  };
+  return (from) => results.getOrInsertComputed(from, compute);
 };

@@ -139,8 +139,7 @@ export class ConfigMapPoll {
       .slice(0, MAX_MAPS.ofWorkload)
       .map((name) => {
         const key = `${namespace}/${name}`;
-        const followed = this.#followed.get(key) ?? neverRead(namespace, name);
-        this.#followed.set(key, followed);
+        const followed = this.#followed.getOrInsertComputed(key, () => neverRead(namespace, name));
         followed.usedMs = clock.monoMs();
         return followed;
       });

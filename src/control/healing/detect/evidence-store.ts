@@ -38,11 +38,11 @@ export class EvidenceStore {
         continue;
       }
       const { policyUid, trigger } = incoming.trigger;
-      const stored = this.#byPolicy.get(policyUid) ?? {
+      const stored = this.#byPolicy.getOrInsert(policyUid, {
         rows: new Map(),
         firing: new Map(),
         version: 0,
-      };
+      });
       const row = `${trigger}/${subjectKey(incoming)}`;
       // To save memory, equal parts are shared with the row's previous evidence, or else with its neighbour.
       const compacted = sharingParts(stored.rows.get(row) ?? last, incoming);
@@ -51,7 +51,6 @@ export class EvidenceStore {
       if (compacted.firing) stored.firing.set(row, compacted);
       else stored.firing.delete(row);
       stored.version += 1;
-      this.#byPolicy.set(policyUid, stored);
     }
   }
 

@@ -156,9 +156,7 @@ export class SourceController {
 
   /** Returns what is remembered about an Incident, for the caller to change. Creates the entry if it is missing. */
   #track({ metadata }: Incident): Tracked {
-    const tracked = this.#tracked.get(metadata.uid) ?? { recordAtMs: 0, hostAtMs: 0 };
-    this.#tracked.set(metadata.uid, tracked);
-    return tracked;
+    return this.#tracked.getOrInsert(metadata.uid, { recordAtMs: 0, hostAtMs: 0 });
   }
 
   /** Returns the source that this process last stored, or else the one that the watch shows. */

@@ -62,8 +62,9 @@ const readPlace = async (
     const resource = `${kind.toLowerCase()}s`;
     return known({ ...api, resource, namespace, name }, ports.clock.wallMs(), kind);
   }
-  const reading = discovered.get(apiVersion) ?? readObject(ports, { ...api, resource: '' });
-  discovered.set(apiVersion, reading);
+  const reading = discovered.getOrInsertComputed(apiVersion, () =>
+    readObject(ports, { ...api, resource: '' }),
+  );
   return mapFact(await reading, (discovery) => {
     const resource = listAt(discovery, 'resources')
       .filter((each) => textAt(each, 'kind') === kind)

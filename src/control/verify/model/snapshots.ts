@@ -246,10 +246,10 @@ export class Snapshots {
   #timeFor({ metadata, spec }: HealingPolicy, step: string): number {
     const { nowMs } = this.world;
     const key = `${metadata.uid} ${step}`;
-    const time =
-      this.#times.get(key) ?? windowBlockOf(spec.windows ?? [], step, nowMs)?.opensAtMs ?? nowMs;
-    this.#times.set(key, time);
-    return time;
+    return this.#times.getOrInsertComputed(
+      key,
+      () => windowBlockOf(spec.windows ?? [], step, nowMs)?.opensAtMs ?? nowMs,
+    );
   }
 
   /** What every guard may read, at a time when earlier actions no longer count. */

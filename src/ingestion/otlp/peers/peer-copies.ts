@@ -135,8 +135,7 @@ export class PeerCopies {
   }
 
   #enqueue(link: Link, copy: Copy): void {
-    const lane = this.#lanes.get(link) ?? { waiting: [], inFlight: 0 };
-    this.#lanes.set(link, lane);
+    const lane = this.#lanes.getOrInsertComputed(link, () => ({ waiting: [], inFlight: 0 }));
     lane.waiting.push(copy);
     this.#advance(link, lane);
   }

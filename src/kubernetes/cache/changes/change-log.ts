@@ -87,11 +87,10 @@ export class ChangeLog {
     // The objects of a namespace that has left this shard vanish without being deleted.
     const hasLeft = raw === null && namespace !== '' && !this.#objects.hasNamespace(namespace);
     if (kind === undefined || hasLeft) return;
-    const remembered: Remembered = this.#namespaces.get(namespace) ?? {
+    const remembered = this.#namespaces.getOrInsert(namespace, {
       snapshots: new Map(),
       reads: new Map(),
-    };
-    this.#namespaces.set(namespace, remembered);
+    });
     const { snapshots, reads } = remembered;
     const [object, atMs] = [{ kind, namespace, name }, this.#observation.nowMs()];
     const key = keyOf(object);

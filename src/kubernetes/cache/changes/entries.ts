@@ -61,12 +61,11 @@ export class Entries {
 
   add(entry: Entry): void {
     const { namespace, name } = entry.change.object;
-    const share: Share = this.#shares.get(namespace) ?? {
+    const share = this.#shares.getOrInsert(namespace, {
       entries: new Map(),
       droppedMs: new Map(),
       bytes: 0,
-    };
-    this.#shares.set(namespace, share);
+    });
     const bytes = 512 + 3 * JSON.stringify(entry).length;
     share.entries.set(entry, bytes);
     share.bytes += bytes;

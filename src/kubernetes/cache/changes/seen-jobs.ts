@@ -24,8 +24,7 @@ export class SeenJobs {
   }
 
   #add(namespace: string, job: SeenJob): void {
-    const jobs = this.#byNamespace.get(namespace) ?? new Map<string, SeenJob>();
-    this.#byNamespace.set(namespace, jobs);
+    const jobs = this.#byNamespace.getOrInsert(namespace, new Map());
     // The many Jobs of a work queue differ in a suffix, and must not push out a migration.
     const key = `${job.name.replace(/-[^-]*\d[^-]*$|-[^-aeiou]{5}$/, '')} ${job.images}`;
     if (job.createdMs >= (jobs.get(key)?.createdMs ?? 0)) setNewest(jobs, key, job, MAX_JOBS);

@@ -17,8 +17,7 @@ export class RequestSlots {
 
   /** Runs a request in a slot of its group; without one if the signal aborts first, so that it can fail at once. */
   async run<T>(key: string, signal: AbortSignal, request: () => Promise<T>): Promise<T> {
-    const group = this.#groups.get(key) ?? { taken: 0, waiting: new Set() };
-    this.#groups.set(key, group);
+    const group = this.#groups.getOrInsertComputed(key, () => ({ taken: 0, waiting: new Set() }));
     if (group.taken < SLOTS) group.taken += 1;
     else if (!(await this.#wait(group, signal))) return request();
     try {

@@ -190,9 +190,7 @@ export class ObjectStore<T extends KubeObject = KubeObject> implements ObjectCac
   #joinNamespace(key: string, object: T): void {
     const { namespace } = object.metadata;
     if (namespace === undefined) return;
-    const keys = this.#keysByNamespace.get(namespace);
-    if (keys === undefined) this.#keysByNamespace.set(namespace, new Set([key]));
-    else keys.add(key);
+    this.#keysByNamespace.getOrInsert(namespace, new Set()).add(key);
   }
 
   #leaveNamespace(key: string, object: T | undefined): void {

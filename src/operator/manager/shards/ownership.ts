@@ -164,8 +164,7 @@ export class ShardOwnership implements Shard {
       counts[phase] += 1;
       // The lists are read during the wait.
       if (!this.#tenures.has(namespace)) watches.add(namespace);
-      const tenure = this.#tenures.get(namespace) ?? { id };
-      this.#tenures.set(namespace, tenure);
+      const tenure = this.#tenures.getOrInsert(namespace, { id });
       if (phase !== 'Owned' || tenure.shown !== undefined) continue;
       tenure.shown = watches.show(namespace);
       log.info('this shard now owns a namespace', { entity: namespace });

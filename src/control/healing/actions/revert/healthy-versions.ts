@@ -195,8 +195,7 @@ export class HealthyVersions {
   /** Adopts the versions that an earlier leader has saved, where they are older than those of this process. */
   recall(namespace: string, saved: readonly KnownVersions[], savedMs: UnixMs): void {
     const { state, clock } = this.#ports;
-    const followed = this.#followed.get(namespace) ?? new Map<string, Followed>();
-    this.#followed.set(namespace, followed);
+    const followed = this.#followed.getOrInsert(namespace, new Map());
     for (const { object, versions, read } of saved) {
       const key = keyOf(object);
       const tracked: Followed = followed.get(key) ?? {
@@ -309,8 +308,7 @@ export class HealthyVersions {
   #follow(namespace: string, policies: readonly WatchedPolicy[]): readonly Followed[] {
     const { state, clock } = this.#ports;
     const nowMs = clock.wallMs();
-    const followed = this.#followed.get(namespace) ?? new Map<string, Followed>();
-    this.#followed.set(namespace, followed);
+    const followed = this.#followed.getOrInsert(namespace, new Map());
     // A suspect never counts as healthy, even if its own workload looks fine: with a bad Service or flag server, the
     // fault shows only in the callers. So below, a suspect is observed as if no workload used it.
     const suspects = state

@@ -113,13 +113,12 @@ export class ReadQueue {
     read: () => Promise<Read<T>>,
   ): Read<T> {
     const nowMs = this.#clock.monoMs();
-    const tenant: Tenant = this.#tenants.get(namespace) ?? {
+    const tenant = this.#tenants.getOrInsertComputed(namespace, () => ({
       allowance: new Allowance(this.#limits.namespace),
       entries: new Map(),
       due: new Set(),
       turn: 0,
-    };
-    this.#tenants.set(namespace, tenant);
+    }));
     let entry = tenant.entries.get(key);
     if (entry === undefined) {
       // The cache is full. Nothing is queued, and the caller will ask again.

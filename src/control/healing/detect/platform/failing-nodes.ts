@@ -212,10 +212,9 @@ export const failingNodes = (view: View): readonly PlatformFinding[] => {
     for (const pod of pods) {
       const { nodeName, ready, uid } = pod.facts;
       if (nodeName === null || pod.trouble?.state === 'NodeLost') continue;
-      const count = counts.get(nodeName) ?? { failing: 0, ready: 0 };
+      const count = counts.getOrInsert(nodeName, { failing: 0, ready: 0 });
       if (isTroubled(pod) || finding?.pods?.some((each) => each.uid === uid)) count.failing += 1;
       else count.ready += Number(ready);
-      counts.set(nodeName, count);
     }
   const workingNodes = [...counts]
     .filter(([, { failing, ready }]) => ready > failing)

@@ -54,11 +54,9 @@ export class Opener {
   /** Returns the name of the Incident; `null` if it could not be created. */
   open(opening: Opening, policy: HealingPolicy): Promise<string | null> {
     const key = problemKey(opening.symptoms[0]);
-    const pendingName =
-      this.#inFlight.get(key) ??
-      this.#open(opening, policy).finally(() => this.#inFlight.delete(key));
-    this.#inFlight.set(key, pendingName);
-    return pendingName;
+    return this.#inFlight.getOrInsertComputed(key, () =>
+      this.#open(opening, policy).finally(() => this.#inFlight.delete(key)),
+    );
   }
 
   reopen(incident: Incident, fault: Fault): Promise<void> {

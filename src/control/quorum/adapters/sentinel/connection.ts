@@ -83,8 +83,7 @@ const contexts = new WeakMap<object, SecureContext>();
 
 const open = ({ host, port, serverName }: MemberAddress, tls: GroupAccess['tls']): Socket => {
   if (tls === undefined) return connect({ host, port });
-  const secureContext = contexts.get(tls) ?? createSecureContext(tls);
-  contexts.set(tls, secureContext);
+  const secureContext = contexts.getOrInsertComputed(tls, () => createSecureContext(tls));
   return connectTls({
     host,
     port,
