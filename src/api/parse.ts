@@ -4,6 +4,7 @@
  * with it, each with its place and a sentence. The verdict is that of `kubectl apply`: nulls are
  * dropped first, and an unknown field is a mistake.
  */
+import { oncePer } from '../base/domain/runtime/once-per.ts';
 import { z } from 'zod';
 import { isRecord } from '../base/domain/runtime/json.ts';
 import { structuralSchema } from './crd-schema.ts';
@@ -86,11 +87,10 @@ const withoutNulls = (value: unknown): unknown => {
   );
 };
 
-const structures = new WeakMap<z.ZodType, StructuralSchema>();
-
 /** The fields of a schema; worked out once. */
-const structureOf = (schema: z.ZodType): StructuralSchema =>
-  structures.getOrInsertComputed(schema, () => structuralSchema(schema, 'spec'));
+const structureOf = oncePer(
+  (schema: z.ZodType): StructuralSchema => structuralSchema(schema, 'spec'),
+);
 
 /** What to write instead, where an unknown field usually asks for something that the object cannot do. */
 const INSTEAD: Readonly<Record<string, string>> = {

@@ -129,8 +129,9 @@ export class CoverageStore {
     this.listen(nowMs);
     const sums = new Map<string, WorkloadTotals>();
     for (const pod of this.#pods.values()) {
-      if (pod.workload === null) continue;
-      const sum = sums.getOrInsertComputed(pod.workload.uid, () => emptyTotals(pod.workload));
+      const { workload } = pod;
+      if (workload === null) continue;
+      const sum = sums.getOrInsertComputed(workload.uid, () => emptyTotals(workload));
       sum.pods += 1;
       sum.isObservedLongEnough ||= nowMs - pod.sinceMs >= LISTEN_MS;
       for (const [signal, heard] of pod.heard) {

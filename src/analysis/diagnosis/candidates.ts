@@ -106,7 +106,7 @@ export const candidatesOf = (
   );
   const callersOf = new Map<Party, Party[]>();
   for (const [caller, all] of situation.calls)
-    for (const callee of all) callersOf.set(callee, [...(callersOf.get(callee) ?? []), caller]);
+    for (const callee of all) callersOf.getOrInsert(callee, []).push(caller);
   const lines = new Map(
     affected.map(({ party }) => [
       party,

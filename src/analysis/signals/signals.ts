@@ -295,9 +295,8 @@ export class Operation {
       firstMs: undefined,
       start: undefined,
     };
-    const ofCallee: ByName<Map<Measure, Signal>> = this.#byTopic.get(idOf(callee)) ?? new Map();
-    const ofStep = ofCallee.get(step) ?? new Map<Measure, Signal>();
-    this.#byTopic.set(idOf(callee), ofCallee.set(step, ofStep.set(measure, signal)));
+    const ofStep = this.#byTopic.getOrInsert(idOf(callee), new Map()).getOrInsert(step, new Map());
+    ofStep.set(measure, signal);
     this.signals.push(signal);
     if (measure === 'unexpected') oppose(signal, ofStep.get('missing'));
     return signal;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import { OPEN_BUCKETS, type WindowSpec } from '../core/bucket-frame.ts';
@@ -32,17 +33,14 @@ const openBuckets = (specs: WindowSpecs, resolutionMs: number): number => {
   return Math.min(2 * OPEN_BUCKETS, Math.ceil(openMs / resolutionMs) + 1);
 };
 
-const layouts = new WeakMap<WindowSpecs, readonly WindowLayout[]>();
-
 /** The windows as a list, shared by all containers with the same specs. */
-const layoutOf = (specs: WindowSpecs): readonly WindowLayout[] =>
-  layouts.getOrInsertComputed(specs, () =>
-    [...specs].map(([resolutionMs, windowBuckets]) => ({
-      resolutionMs,
-      windowBuckets,
-      open: openBuckets(specs, resolutionMs),
-    })),
-  );
+const layoutOf = oncePer((specs: WindowSpecs): readonly WindowLayout[] =>
+  [...specs].map(([resolutionMs, windowBuckets]) => ({
+    resolutionMs,
+    windowBuckets,
+    open: openBuckets(specs, resolutionMs),
+  })),
+);
 
 /** The start of a window of `buckets` buckets whose newest covers `timeMs`. */
 const startOf = (buckets: number, resolutionMs: number, timeMs: UnixMs): UnixMs =>

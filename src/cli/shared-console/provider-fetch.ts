@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { readLimited } from '../../base/domain/runtime/read-limited.ts';
 import type { ProviderSettings } from '../../console/shared/provider.ts';
 import { buildDispatcher } from '../../kubernetes/client/transport/dispatcher.ts';
 import { type Environment, proxyFor } from '../../kubernetes/client/transport/proxy-variables.ts';
@@ -25,11 +26,8 @@ export const providerFetch =
         body: body ? String(body) : null,
         signal: signal ?? null,
       });
-      let bytes = Buffer.alloc(0);
-      for await (const chunk of response.body) {
-        bytes = Buffer.concat([bytes, chunk]);
-        if (bytes.length > MAX_RESPONSE_BYTES) throw new Error('the response is too long');
-      }
+      const bytes = await readLimited(response.body, MAX_RESPONSE_BYTES);
+      if (bytes === null) throw new Error('the response is too long');
       return new Response(bytes.length === 0 ? null : bytes, {
         status: response.statusCode,
         headers: { 'content-type': String(response.headers['content-type'] ?? '') },

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { ended } from './decide/member-changes.ts';
 import {
   groupCharge,
   maybeSent,
@@ -43,18 +44,6 @@ import {
 
 /** Nothing is sent on an older probe. */
 const SEND_MS = 5_000;
-
-const ended = (
-  entry: Withdrawal,
-  outcome: Withdrawal['outcome'],
-  why: string,
-  { nowMs }: GroupFacts,
-): Withdrawal => ({
-  ...entry,
-  outcome: entry.outcome === 'Simulated' ? entry.outcome : outcome,
-  endedAt: new Date(nowMs).toISOString(),
-  message: why.slice(0, 1024),
-});
 
 const begun = (
   pod: PodFacts,
@@ -161,7 +150,7 @@ export class ClientSteering {
   async #follow(entry: Withdrawal, view: GroupView, facts: GroupFacts): Promise<Withdrawal> {
     if (entry.endedAt !== undefined) return entry;
     const pod = facts.pods.find(({ uid }) => uid === entry.podUid);
-    if (pod === undefined) return ended(entry, 'Returned', 'its pod is gone', facts);
+    if (pod === undefined) return ended(entry, 'Returned', 'its pod is gone', facts.nowMs);
     const isSimulated = entry.outcome === 'Simulated';
     if (!isSimulated && pod.labels[SERVING] !== WITHDRAWN)
       return await this.#missed(entry, pod, view, facts);
@@ -175,7 +164,7 @@ export class ClientSteering {
     if (why === null) return isSimulated ? entry : { ...entry, outcome: 'Withdrawn' };
     const reply = isSimulated ? null : await this.#ports.cluster.send(returning(pod));
     return reply === null || reply.kind === 'ok'
-      ? ended(entry, 'Returned', why, facts)
+      ? ended(entry, 'Returned', why, facts.nowMs)
       : {
           ...entry,
           message: `the pod could not be returned to the Service yet: ${reply.message}`.slice(
@@ -195,10 +184,10 @@ export class ClientSteering {
     const label = await readLabel(this.#ports, pod);
     if (label === null || label === WITHDRAWN) return entry;
     if (entry.outcome === 'Pending')
-      return ended(entry, 'NotDone', 'its label was not changed', facts);
+      return ended(entry, 'NotDone', 'its label was not changed', facts.nowMs);
     return view.servesSinceMs.has(pod.name)
-      ? ended(entry, 'Returned', 'the member is serving again', facts)
-      : ended(entry, 'Overruled', 'somebody else has set its label', facts);
+      ? ended(entry, 'Returned', 'the member is serving again', facts.nowMs)
+      : ended(entry, 'Overruled', 'somebody else has set its label', facts.nowMs);
   }
 
   async #read({ pod, group: { workload, pods } }: SteerFacts): Promise<SteerReads> {
@@ -279,6 +268,7 @@ export class ClientSteering {
       confirm: () => staleProbe(ports.clock, view, SEND_MS),
       send: () => ports.cluster.send(withdrawing(pod)),
     });
-    if (sent.kind === 'refused') await write(ended(entry, 'NotDone', sent.refusal.message, facts));
+    if (sent.kind === 'refused')
+      await write(ended(entry, 'NotDone', sent.refusal.message, facts.nowMs));
   }
 }

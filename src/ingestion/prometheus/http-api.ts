@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Requests to Prometheus or Alertmanager: with credentials, and bounded in time and size. */
+import { readLimited } from '../../base/domain/runtime/read-limited.ts';
 import { join } from 'node:path';
 import { createSecureContext, getCACertificates } from 'node:tls';
 import { Agent, fetch } from 'undici';
@@ -113,15 +114,9 @@ const authorization = ({ token, username, password = '' }: Access): Record<strin
 };
 
 const readBody = async (body: AsyncIterable<Uint8Array> | null): Promise<string> => {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of body ?? []) {
-    bytes += chunk.length;
-    if (bytes > MAX_BODY_BYTES)
-      throw new ApiFailure(`the response exceeds ${MAX_BODY_BYTES / 2 ** 20} MiB`, true);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString();
+  const bytes = await readLimited(body, MAX_BODY_BYTES);
+  if (bytes !== null) return bytes.toString();
+  throw new ApiFailure(`the response exceeds ${MAX_BODY_BYTES / 2 ** 20} MiB`, true);
 };
 
 const failureOf = (error: unknown, timeoutMs: number, secrets: readonly string[]): ApiFailure => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A pod keeps no trace of its earlier limits. The HealingAction of a resize does, and is kept as long as the pod. */
+import { parseJson } from '../../base/domain/runtime/json.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { isStopgapRecord, phaseOf } from './healing-action.ts';
@@ -17,14 +18,6 @@ export interface Resize {
   readonly raisesRequest: boolean;
 }
 
-const parsed = (body = ''): unknown => {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return undefined;
-  }
-};
-
 /** Before that, a pod with the same limit has it from somebody else. */
 const mayBeSent = (record: HealingAction): boolean =>
   record.spec.mode !== 'DryRun' &&
@@ -33,7 +26,7 @@ const mayBeSent = (record: HealingAction): boolean =>
 /** Reads the resize of a HealingAction, which may not have been applied; `undefined` if it has sent none. */
 export const resizeIn = (record: HealingAction): Resize | undefined => {
   if (!isStopgapRecord(record) || !mayBeSent(record)) return undefined;
-  const change = parsed(record.spec.intents[0]?.body);
+  const change = parseJson(record.spec.intents[0]?.body);
   const [from, to] = [textAt(change, 'from'), textAt(change, 'to')];
   const [fromBytes, toBytes] = [parseQuantity(from), parseQuantity(to)];
   if (!fromBytes || !toBytes) return undefined;

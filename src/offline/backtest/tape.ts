@@ -157,10 +157,9 @@ export class Tape {
   }
 
   #note({ type, resource, object }: ModelChange, atMs: UnixMs): void {
-    const byName = this.#versions.get(resource) ?? new Map<string, Version[]>();
+    const byName = this.#versions.getOrInsert(resource, new Map());
     const key = `${object.metadata.namespace}/${object.metadata.name}`;
-    const versions = byName.get(key) ?? [];
-    this.#versions.set(resource, byName.set(key, versions));
+    const versions = byName.getOrInsert(key, []);
     // A policy's status changes all the time: a version for each frame is enough.
     const frameOf = (timeMs: UnixMs): number => Math.ceil(timeMs / this.#frameMs);
     const isReplaced =
@@ -170,9 +169,8 @@ export class Tape {
   }
 
   #extend(workload: string, line: Line, first: number): void {
-    const tracks = this.#tracks.get(workload) ?? new Map<string, Track>();
-    const track = tracks.get(lineKey(line)) ?? { line, first, values: [] };
-    this.#tracks.set(workload, tracks.set(lineKey(line), track));
+    const tracks = this.#tracks.getOrInsert(workload, new Map());
+    const track = tracks.getOrInsert(lineKey(line), { line, first, values: [] });
     track.line = line;
     while (track.values.length < first - track.first + line.values.length) track.values.push(null);
     for (const [index, value] of line.values.entries())

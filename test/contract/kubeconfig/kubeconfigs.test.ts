@@ -145,7 +145,7 @@ describe('a process that keeps running', () => {
   it('saves refreshed tokens, and changes nothing else', async () => {
     const { call } = await start({ ...oidc(site), edit: (text) => `# mine\n${text}` });
     const read = async () =>
-      String(await readFile(join(site.folder, 'config'))).replace(/e30\..*/, 'ID');
+      String(await readFile(join(site.folder, 'config'))).replace(/eyJ[^.]*\..*/, 'ID');
     const before = await read();
     await call();
     expect(await read()).toBe(before.replace('first', 'second'));

@@ -5,6 +5,7 @@
  * forms a knot by itself.
  */
 
+import { oncePer } from '../../../base/domain/runtime/once-per.ts';
 import { blockersIn, type Knot, type Vertex } from '../../../theory/wait-for/graph.ts';
 import { STUCK_MS } from '../waits/levels.ts';
 import type { UsualStep } from '../waits/usual-steps.ts';
@@ -186,8 +187,5 @@ const build = (waits: Waits): readonly Wait[] => {
   }));
 };
 
-/** The detectors of all workloads of a namespace read the same graph. */
-const built = new WeakMap<Waits, readonly Wait[]>();
-
-/** Returns what each stuck pod of a namespace waits for. */
-export const waitsIn = (waits: Waits): readonly Wait[] => built.getOrInsertComputed(waits, build);
+/** Returns what each stuck pod of a namespace waits for. The detectors of all its workloads share the result. */
+export const waitsIn = oncePer(build);

@@ -4,6 +4,7 @@
  * generated from here, and the operator compares the installed policy with it before an approval counts. Any
  * difference, even an extra rule, makes approvals invalid.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { MAX_WRITTEN } from '../../../api/revert.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { at, countAt, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
@@ -99,16 +100,6 @@ export type Admission =
 /** API servers load a new or changed policy within seconds; until then they admit without it. */
 export const PROPAGATION_MS = 10_000;
 
-const isEqual = (a: unknown, b: unknown): boolean => {
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b;
-  if (Array.isArray(a) !== Array.isArray(b)) return false;
-  const names = Object.keys(a);
-  return (
-    names.length === Object.keys(b).length &&
-    names.every((name) => Object.hasOwn(b, name) && isEqual(at(a, name), at(b, name)))
-  );
-};
-
 /** When anything but the status of an object was last written; NaN: it was changed at an unknown time. */
 const changedAtMs = (raw: unknown): UnixMs => {
   const created = textAt(raw, 'metadata', 'creationTimestamp');
@@ -135,7 +126,7 @@ export const checkAdmissionPolicy = (
     { kind: 'ValidatingAdmissionPolicy', raw: found.policy, spec: needed.policy },
     { kind: 'ValidatingAdmissionPolicyBinding', raw: found.binding, spec: needed.binding },
   ];
-  const wrong = rows.find(({ raw, spec }) => !isEqual(at(raw, 'spec'), spec));
+  const wrong = rows.find(({ raw, spec }) => !isDeepStrictEqual(at(raw, 'spec'), spec));
   if (wrong !== undefined) {
     const how = wrong.raw === null ? 'is missing' : 'differs from the one that the chart installs';
     return { kind: 'notInForce', problem: `${wrong.kind} ${place.name} ${how}` };

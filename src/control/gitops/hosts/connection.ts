@@ -3,6 +3,7 @@
  * JSON over HTTP to one repository of a Git host: bounded in time and size, and silent for a while after a failure.
  * Each namespace has its own connection, so that its failures pause no other.
  */
+import { readLimited } from '../../../base/domain/runtime/read-limited.ts';
 import { backoffMs } from '../../../base/domain/runtime/backoff.ts';
 import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { redactFields } from '../../../base/domain/text/redact.ts';
@@ -40,16 +41,8 @@ export interface ConnectionOptions {
   readonly share?: { readonly limit: RateLimit; readonly namespace: string };
 }
 
-const readText = async ({ body }: Response, maxBytes: number): Promise<string | null> => {
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of body ?? []) {
-    size += chunk.length;
-    if (size > maxBytes) return null;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString();
-};
+const readText = async ({ body }: Response, maxBytes: number): Promise<string | null> =>
+  (await readLimited(body, maxBytes))?.toString() ?? null;
 
 /** The message of a foreign error may quote the request or the response, so only its code is used. */
 const failureOf = (error: unknown): GitHostError => {

@@ -80,10 +80,7 @@ export const editsBetween = (before: string, after: string): readonly EditedDocu
       text.split(/^---[ \t]*(?:#.*)?\r?$/m).map((each) => each.trimEnd().replace(/^\r?\n/, '')),
     );
   const [old, now] = [split(before), split(after)];
-  const [removed, added] = [
-    [...old].filter((each) => !now.has(each)),
-    [...now].filter((each) => !old.has(each)),
-  ];
+  const [removed, added] = [[...old.difference(now)], [...now.difference(old)]];
   if (removed.join('').length + added.join('').length > MAX_CHARACTERS) return null;
   const all = [
     ...removed.map((text) => ({ ...documentOf(text), isAdded: false })),

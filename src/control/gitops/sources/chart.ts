@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a Helm chart makes a workload from. Templates are not rendered, so what may concern the workload counts. */
+import { isRecord } from '../../../base/domain/runtime/json.ts';
 import type { GitDeploy } from '../../../api/incident-source.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
-import { isMap, merge } from './patches.ts';
+import { merge } from './patches.ts';
 import { resolvePath, type SourceTree } from './tree.ts';
 
 /** A workload, and the names of the others that its application deploys. */
@@ -18,7 +19,7 @@ const REPLICA_COUNT = /^(min|max)?_?replica(s|_?count)$/i;
 const CONFIGURATION = ['ConfigMap', 'Secret', 'SealedSecret', 'ExternalSecret'];
 
 const withoutReplicas = (values: unknown): unknown =>
-  isMap(values)
+  isRecord(values)
     ? Object.fromEntries(
         Object.entries(values).map(([key, each]) => [
           key,
@@ -34,7 +35,7 @@ export const ownValues = (
 ): unknown => {
   const isNamedAfter = (workload: string, key: string): boolean =>
     `-${workload}`.endsWith(`-${key}`);
-  const own = Object.entries(isMap(values) ? values : {}).filter(
+  const own = Object.entries(isRecord(values) ? values : {}).filter(
     ([key]) => name.includes(key) || !neighbours.some((each) => isNamedAfter(each, key)),
   );
   const kept = Object.fromEntries(own);
@@ -90,7 +91,7 @@ const usedValues = (values: unknown, templates: string, hasSubcharts: boolean): 
   const keys = [...templates.matchAll(/\bValues\b(?:\.(\w+))?/g)].map(([, key]) => key);
   if (hasSubcharts || keys.includes(undefined) || /\btpl\b/.test(templates)) return values;
   // A parameter may set an item of a list, as in `env[0].value`.
-  const all = Object.entries(isMap(values) ? values : {});
+  const all = Object.entries(isRecord(values) ? values : {});
   return Object.fromEntries(all.filter(([key]) => keys.includes(key.split('[')[0])));
 };
 

@@ -3,8 +3,9 @@
  * Builds a directory as Kustomize does, as far as pod templates and configuration depend on it. What it does not carry
  * out, such as a replacement or a transformer, is attached to the objects that it may change, so that an edit shows.
  */
+import { isRecord } from '../../../base/domain/runtime/json.ts';
 import { at, listAt, textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
-import { applyOperations, isMap, merge } from './patches.ts';
+import { applyOperations, merge } from './patches.ts';
 import { parseDocuments, resolvePath, type SourceTree, UnreadableSources } from './tree.ts';
 
 /** An object of the sources. */
@@ -86,7 +87,7 @@ const patchedBy = (all: Manifests, patch: unknown, selector: unknown): Manifests
     if (!isSelected(target, each)) return each.raw;
     if (Array.isArray(patch)) return applyOperations(each.raw, patch);
     // With a selector, the kind and the name in the patch mean nothing.
-    return merge(each.raw, isMap(patch) ? { ...patch, kind: undefined } : undefined, true);
+    return merge(each.raw, isRecord(patch) ? { ...patch, kind: undefined } : undefined, true);
   });
 };
 

@@ -3,11 +3,9 @@
  * The patches of Kustomize. The result is only compared, never deployed, so a patch that Kustomize would refuse is
  * applied as far as it goes. Pure.
  */
+import { unescapeToken } from 'rfc6902/pointer.js';
+import { isRecord } from '../../../base/domain/runtime/json.ts';
 import { at, textAt } from '../../../kubernetes/objects/raw-json.ts';
-
-/** Returns whether a value is a JSON object. */
-export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** The lists of a pod template that a strategic merge joins, with the field that identifies an item. */
 const MERGE_KEYS: ReadonlyMap<string, string> = new Map([
@@ -38,8 +36,8 @@ const mergeItems = (base: readonly unknown[], patch: readonly unknown[], key: st
 export const merge = (base: unknown, patch: unknown, isStrategic = false): unknown => {
   if (patch === undefined) return base;
   if (patch === null || at(patch, '$patch') === 'delete') return undefined;
-  if (!isMap(patch)) return patch;
-  const kept = isMap(base) && patch['$patch'] !== 'replace' ? base : {};
+  if (!isRecord(patch)) return patch;
+  const kept = isRecord(base) && patch['$patch'] !== 'replace' ? base : {};
   const fields = [...new Set([...Object.keys(kept), ...Object.keys(patch)])].map((field) => {
     const [before, change, key] = [at(kept, field), at(patch, field), MERGE_KEYS.get(field)];
     return isStrategic && key !== undefined && Array.isArray(change)
@@ -52,10 +50,7 @@ export const merge = (base: unknown, patch: unknown, isStrategic = false): unkno
 };
 
 const keysOf = (pointer: string): readonly string[] =>
-  pointer
-    .split('/')
-    .slice(1)
-    .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'));
+  pointer.split('/').slice(1).map(unescapeToken);
 
 const edited = (node: unknown, keys: readonly string[], op: string, value: unknown): unknown => {
   const [key, ...rest] = keys;
@@ -68,7 +63,7 @@ const edited = (node: unknown, keys: readonly string[], op: string, value: unkno
       isLast && op === 'add' ? 0 : 1,
       ...items,
     );
-  const others = Object.entries(isMap(node) ? node : {}).filter(([field]) => field !== key);
+  const others = Object.entries(isRecord(node) ? node : {}).filter(([field]) => field !== key);
   return Object.fromEntries([...others, ...items.map((each) => [key, each])]);
 };
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Picks from the objects of an application what decides how the pods of one workload behave. Pure. */
+import { isRecord } from '../../../base/domain/runtime/json.ts';
 import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { referencesOf } from '../../../kubernetes/objects/template-references.ts';
 import { ownValues } from './chart.ts';
 import type { Manifest } from './kustomize.ts';
-import { isMap, merge } from './patches.ts';
+import { merge } from './patches.ts';
 
 type Name = Pick<WorkloadRef, 'kind' | 'namespace' | 'name'>;
 
@@ -21,7 +22,7 @@ const canonical = (value: unknown, field: string): unknown => {
     const isBefore = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1);
     return UNORDERED.includes(field) ? items.toSorted(isBefore) : items;
   }
-  if (!isMap(value)) return value ?? undefined;
+  if (!isRecord(value)) return value ?? undefined;
   const fields = Object.keys(value)
     .toSorted()
     .map((key) => [key, canonical(value[key], key)])

@@ -41,12 +41,12 @@ export const isOpenFence = ({ action, endedAt }: Entry): boolean =>
   action === 'Fence' && endedAt === undefined;
 
 /** Ends an entry. One that was simulated stays so. */
-export const ended = (
-  entry: Entry,
-  outcome: Entry['outcome'],
+export const ended = <T extends { readonly outcome: string }>(
+  entry: T,
+  outcome: T['outcome'],
   why: string,
   nowMs: UnixMs,
-): Entry => ({
+): T => ({
   ...entry,
   outcome: entry.outcome === 'Simulated' ? entry.outcome : outcome,
   endedAt: new Date(nowMs).toISOString(),

@@ -6,6 +6,7 @@
  * It speaks the WebSocket protocol `v4.channel.k8s.io` (k8s.io/cri-streaming, portforward/websocket.go): the first byte
  * of a message is its channel, and the first two bytes that the server sends on each channel are the port.
  */
+import { readLimited } from '../../../base/domain/runtime/read-limited.ts';
 import { type IncomingMessage, request } from 'node:http';
 import { Duplex } from 'node:stream';
 import { type Dispatcher, WebSocket } from 'undici';
@@ -123,16 +124,9 @@ const openTunnel = (url: string, connection: Connection): Duplex => {
 };
 
 const bodyOf = async (response: IncomingMessage): Promise<string> => {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > MAX_RESPONSE_BYTES) {
-      throw new Error(`the response is longer than ${MAX_RESPONSE_BYTES} bytes`);
-    }
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString();
+  const bytes = await readLimited(response, MAX_RESPONSE_BYTES);
+  if (bytes !== null) return bytes.toString();
+  throw new Error(`the response is longer than ${MAX_RESPONSE_BYTES} bytes`);
 };
 
 /**

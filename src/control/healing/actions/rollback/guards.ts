@@ -1,29 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
 import type { Action } from '../../execute/action.ts';
 
 /** How `rollback` answers each guard. */
 export const guards: Action['guards'] = {
-  leader: 'applies',
-  notPaused: 'applies',
-  notRejected: 'applies',
-  protected: 'applies',
+  ...ALL_GUARDS,
   othersWishes: { exempt: 'because it starts a rollout, and rollouts ignore these annotations' },
-  maintenanceWindow: 'applies',
-  sameTarget: 'applies',
-  fresh: 'applies',
-  warmedUp: 'applies',
-  corroborated: 'applies',
-  notInhibited: 'applies',
-  confident: 'applies',
-  noStorm: 'applies',
-  minHealthy: 'applies',
-  breaker: 'applies',
-  recurrence: 'applies',
-  cooldown: 'applies',
-  budget: 'applies',
-  ownership: 'applies',
-  conflict: 'applies',
-  invariants: 'applies',
-  quorum: 'applies',
-  rehearsalAccepted: 'applies',
 };

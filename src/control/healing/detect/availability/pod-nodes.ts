@@ -67,7 +67,7 @@ export const withNodes = (
     ),
   );
   // The nodes explain nothing if the template works nowhere, or also works on a node where it fails.
-  if (working.size === 0 || [...failing].some((name) => working.has(name))) return finding;
+  if (working.size === 0 || !failing.isDisjointFrom(working)) return finding;
   const failingPlatforms = platformsOf(failing, evaluation);
   const workingPlatforms = platformsOf(working, evaluation);
   const place = `node ${someOf([...failing].sort())}`;

@@ -180,10 +180,7 @@ const isOnlyRest = (
   const podsNow = errors.flatMap(({ pods }) => pods);
   const hasEnded = ({ workload, line, pods }: (typeof stored)[number]): boolean =>
     !now.has(`${workload} ${line}`) && !pods.some((pod) => podsNow.includes(pod));
-  return (
-    [...now].every((each) => before.has(each)) &&
-    stored.some((row) => row.continues && hasEnded(row))
-  );
+  return now.isSubsetOf(before) && stored.some((row) => row.continues && hasEnded(row));
 };
 
 /** Picks the workloads to investigate, the Incident's subject first. */

@@ -53,7 +53,7 @@ const unrelatedTo = (
   // loop also visits the uids that it adds, so it follows the calls to any depth.
   const reached = new Set([undefined, ...affected]);
   for (const uid of reached) for (const callee of calledBy(uid)) reached.add(callee);
-  return new Set([...called].filter((uid) => !reached.has(uid)));
+  return called.difference(reached);
 };
 
 const uidsByRole = (

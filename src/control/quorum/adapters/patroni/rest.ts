@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests to Patroni's REST API. Each uses a new connection, so a failure to connect proves that nothing was sent.
+import { readLimited } from '../../../../base/domain/runtime/read-limited.ts';
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { checkServerIdentity } from 'node:tls';
@@ -54,15 +55,9 @@ const failureOf = (error: unknown): Answer<never> => {
 };
 
 const responseOf = async (message: IncomingMessage): Promise<Answer<Response>> => {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of message as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > MAX_ANSWER_BYTES)
-      return { kind: 'failed', reason: `the response is too long: ${WRONG_PORT}` };
-    chunks.push(chunk);
-  }
-  const text = Buffer.concat(chunks).toString();
+  const text = (await readLimited(message, MAX_ANSWER_BYTES))?.toString();
+  if (text === undefined)
+    return { kind: 'failed', reason: `the response is too long: ${WRONG_PORT}` };
   const clockMs = Date.parse(message.headers.date ?? '');
   return { kind: 'ok', value: { status: message.statusCode ?? 0, text, clockMs } };
 };
