@@ -112,11 +112,13 @@ const fromYaml = (file: string, text: string): readonly unknown[] => {
       throw failure(
         `is nested more than ${MAX_DEPTH} levels deep, which is the limit: ${HOW_TO_SAVE}`,
       );
+    // An alias or a tag that the parser quotes may be a secret.
+    const why = error.reason.replace(/ ["!].*/s, '');
     const [fault] = damaged?.faults ?? [];
     throw fault
       ? failure(fault.message, fault.line)
       : failure(
-          `is not valid YAML: ${error.reason}; correct it, or save it again`,
+          `is not valid YAML: ${why}; correct it, or save it again`,
           (error.mark?.line ?? 0) + 1,
         );
   }

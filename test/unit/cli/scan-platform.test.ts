@@ -391,6 +391,9 @@ describe('a file', () => {
     ['nested JSON', '['.repeat(100_000) + ']'.repeat(100_000), /100 levels/],
     ['nested YAML', `a: ${'['.repeat(500)}${']'.repeat(500)}`, /100 levels/],
     ['aliases of aliases', ['a0: &a0 1', ...aliases].join('\n'), /aliases/],
+    ['a comma too many', '{\n"a": "b",\n}', /:3 is not valid JSON/],
+    ['a secret without quotes', '{"a": hunter2}', /^(?!.*hunter).*not valid JSON/s],
+    ['a secret that reads as an alias', 'a: *hunter2', /^(?!.*hunter).*not valid YAML/s],
     ['a missing comma', '{\n"a": "b"\n"c": 1\n}', /:3 is not valid JSON/],
     [
       'a pasted quote around a kind',
@@ -400,6 +403,11 @@ describe('a file', () => {
   ])('with %s is refused', (_, text, message) => {
     expect(() => parseSaved('file', text)).toThrow(message);
   });
+
+  it.each(['{a: 1}\n---\n{a: 1}', '{"a": 1}\n---\n{"a": 1}', '{"a": 1}\n{"a": 1}'])(
+    'may be JSON, or YAML that begins like it: %j',
+    (text) => expect(parseSaved('file', text).documents).toEqual([{ a: 1 }, { a: 1 }]),
+  );
 
   it('may have any character in a value', () => {
     expect(

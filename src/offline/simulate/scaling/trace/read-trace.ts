@@ -42,12 +42,13 @@ const splitTable = (text: string, delimiter: string, isSample: boolean): TableRo
   try {
     return parse(text, {
       delimiter,
-      trim: true,
+      // `rtrim` would refuse a header with PromQL's own quotes in it, so the end of a cell is trimmed below.
+      ltrim: true,
       relax_quotes: true,
       relax_column_count: true,
       skip_records_with_empty_values: true,
       skip_records_with_error: isSample,
-    }).map((cells) => cells.map((cell) => cell.trim()));
+    }).map((cells) => cells.map((cell) => cell.trim().replace(/^"(.*)"$/s, '$1')));
   } catch (error) {
     if (!(error instanceof CsvError)) throw error;
     throw new TraceError(

@@ -47,6 +47,8 @@ Time,Requests
 
 2024-03-11 00:10,90
 Total,1510.5`,
+  'with the quotes of PromQL in a quoted name': VALID.replace('requests', '"rate{job="api"}"'),
+  'with spaces around a quoted cell': VALID.replace('1300', ' "1300" '),
   'newest first': `rate,time
 90,2024-03-11 00:10
 1300,2024-03-11 00:05
@@ -137,6 +139,7 @@ describe('readTrace', () => {
     ['', '0 such rows were found'],
     ['time,requests\n', '0 such rows were found'],
     ['time;n\n0;1.234\n60;1.500\n120;2.250', 'ambiguous between a thousand and a fraction'],
+    ['time,n\n0,1\n60,2\n120,3\n"180,4\n240,5', 'Quote Not Closed'],
     ['time,n\n0,1\n60,2\n9000000,3', 'the times span 104 days'],
     ['time,s,n\n0,a,1\n0,b,2\n60,a,3\n60,b,4', 'the same times occur more than once'],
   ])('refuses what leaves something open: %j', (text, message) => {
