@@ -164,9 +164,7 @@ export class RolloutWatch implements Watch {
   }
 
   #healthOf(hash: string): TemplateHealth {
-    const health = this.#healthByTemplate.get(hash) ?? new TemplateHealth();
-    this.#healthByTemplate.set(hash, health);
-    return health;
+    return this.#healthByTemplate.getOrInsertComputed(hash, () => new TemplateHealth());
   }
 
   #follow(containers: readonly ContainerFacts[], nowMs: UnixMs): void {

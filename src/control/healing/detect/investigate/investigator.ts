@@ -115,9 +115,7 @@ export class Investigator {
     try {
       const { results, ...tenant } = this.#tenant(workload.namespace);
       const key = `${workload.uid} ${onsetMs}`;
-      const result = results.get(key) ?? this.#investigate(tenant, workload, onsetMs);
-      results.set(key, result);
-      return result;
+      return results.getOrInsertComputed(key, () => this.#investigate(tenant, workload, onsetMs));
     } catch (error) {
       // One failed investigation must not stop the pass, which all namespaces share.
       const entity = `${workload.namespace}/${workload.name}`;
@@ -157,13 +155,12 @@ export class Investigator {
   ): Investigation {
     const { state, clock } = this.#ports;
     const nowMs = clock.monoMs();
-    const entry: Followed = followed.get(workload.uid) ?? {
+    const entry = followed.getOrInsertComputed(workload.uid, () => ({
       workload,
       baselines: new Map(),
       firstMs: nowMs,
       askedMs: nowMs,
-    };
-    followed.set(workload.uid, entry);
+    }));
     entry.askedMs = nowMs;
     // The reader below sets this again if a read is still missing, but only during the first `PENDING_MS`.
     entry.pendingOnsetMs = undefined;
