@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The query routes of the operator, read through the API server, which decides who may read them.
+ * The query routes of the operator, read through a port-forward, so that the API server decides who may read them.
  * Every replica is asked, as each remembers what happened since its own start. With shards, a query about one namespace
  * goes to its owner, and any other to all shards.
  */
@@ -11,7 +11,7 @@ import { BUILT_IN, type KubeObject, objectPath } from '../kubernetes/client/reso
 import { textAt } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, whoAmI } from './cluster.ts';
 import { mergePages } from './merge-pages.ts';
-import { isReady, queryListenerOf, settingOf } from './operator-pod.ts';
+import { isReady, queryPortOf, settingOf } from './operator-pod.ts';
 import { installationOfPod, readClaims, shardNamesOf } from './shards.ts';
 
 /** Where the chart installs the operator. */
@@ -80,74 +80,23 @@ const forbidden = async (
   };
 };
 
-/** The request for one replica. */
-interface PodQuery {
-  readonly namespace: string;
-  readonly name: string;
-  readonly port: number;
-  readonly path: string;
-}
-
-const throughProxy = async (cluster: Cluster, asked: PodQuery): Promise<PodReply> => {
-  const { namespace, name, port, path } = asked;
-  const [route = '', query] = path.split('?');
-  const proxy = objectPath(BUILT_IN.pods, { namespace, name: `${name}:${port}` }, `proxy${route}`);
-  const page = await cluster.request({
-    method: 'GET',
-    path: proxy,
-    deadlineMs: DEADLINE_MS,
-    retries: 0,
-    query: Object.fromEntries(new URLSearchParams(query)),
-  });
-  return { page };
-};
-
-const throughPortForward = async (cluster: Cluster, asked: PodQuery): Promise<PodReply> => {
-  const { namespace, name, port, path: target } = asked;
-  const path = objectPath(BUILT_IN.pods, { namespace, name }, 'portforward');
-  const request = { path, port, target, ...requestFor(target, FORWARD_DEADLINE_MS) };
-  const { status, body } = await cluster.transport.forward(request);
-  if (status !== 200) return { problem: `pod ${name} returned ${status}: ${body.trim()}` };
-  try {
-    return { page: JSON.parse(body) };
-  } catch {
-    return { problem: `the response of pod ${name} is not JSON` };
-  }
-};
-
-/** Ways to reach a pod, in the order in which they are tried. */
-type Ways = readonly (typeof throughProxy)[];
-
-const askPod = async (
-  cluster: Cluster,
-  pod: KubeObject,
-  path: string,
-  preferred: Ways,
-): Promise<PodReply> => {
+const askPod = async (cluster: Cluster, pod: KubeObject, target: string): Promise<PodReply> => {
   const { namespace = '', name } = pod.metadata;
-  const { port, isRestricted } = queryListenerOf(pod);
-  // Users of an open installation may have either permission, and a NetworkPolicy may block the proxy.
-  const isForwardedOnly = isRestricted || /^\/(?:series|requests|notifications)\b/.test(path);
-  const ways = isForwardedOnly ? [throughPortForward] : preferred;
-  const problems: string[] = [];
-  let refusal = '';
-  for (const way of ways) {
-    try {
-      return await way(cluster, { namespace, name, port, path });
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      if (error.code === 403) refusal = error.message;
-      else problems.push(`pod ${name}: ${error.message}`);
-    }
+  try {
+    const { status, body } = await cluster.transport.forward({
+      path: objectPath(BUILT_IN.pods, { namespace, name }, 'portforward'),
+      port: queryPortOf(pod),
+      target,
+      ...requestFor(target, FORWARD_DEADLINE_MS),
+    });
+    if (status !== 200) return { problem: `pod ${name} returned ${status}: ${body.trim()}` };
+    return { page: JSON.parse(body) };
+  } catch (error) {
+    if (error instanceof SyntaxError) return { problem: `the response of pod ${name} is not JSON` };
+    if (!(error instanceof ApiError)) throw error;
+    if (error.code !== 403) return { problem: `pod ${name}: ${error.message}` };
+    return forbidden(cluster, error.message, namespace, installationOfPod(pod) || DEFAULT_NAME);
   }
-  if (refusal === '') return { problem: problems.join('; ') };
-  const { problem, grant } = await forbidden(
-    cluster,
-    refusal,
-    namespace,
-    installationOfPod(pod) || DEFAULT_NAME,
-  );
-  return { problem: [...problems, problem].join('; '), grant };
 };
 
 /** Chooses the shards to ask, or says why none can be. */
@@ -174,7 +123,7 @@ const shardsToAsk = async (
 const ask = async (
   cluster: Cluster,
   place: string,
-  { path, ways }: { readonly path: string; readonly ways: Ways },
+  path: string,
   choose: (running: readonly KubeObject[]) => readonly KubeObject[],
 ): Promise<readonly PodReply[]> => {
   if (/^https?:\/\//.test(place)) return [await fromAddress(place, path)];
@@ -188,7 +137,7 @@ const ask = async (
   if (running.length === 0)
     return [{ problem: `no operator pod is running in namespace ${place}` }];
   const askAmong = (pods: readonly KubeObject[]) =>
-    Promise.all(choose(pods).map((pod) => askPod(cluster, pod, path, ways)));
+    Promise.all(choose(pods).map((pod) => askPod(cluster, pod, path)));
   if (shardNamesOf(items).length === 0) return askAmong(running);
   const shards = await shardsToAsk(cluster, { place, path }, items);
   if (!('length' in shards)) return [shards];
@@ -213,8 +162,7 @@ export const askOperator = async (
   place: string,
   path: string,
 ): Promise<OperatorReply> => {
-  const ways = [throughProxy, throughPortForward];
-  const replies = await ask(cluster, place, { path, ways }, (running) => running);
+  const replies = await ask(cluster, place, path, (running) => running);
   const failed = replies.find(({ problem }) => problem !== undefined);
   return {
     pages: replies.flatMap((reply) => ('page' in reply ? [reply.page] : [])),
@@ -222,17 +170,13 @@ export const askOperator = async (
   };
 };
 
-/**
- * Asks one replica of each shard, since all have the same telemetry: the pod named `leader` if it runs, else a Ready one.
- * The console calls this every few seconds, so the port-forward comes first:
- * where a NetworkPolicy blocks the proxy, that fails only by timing out.
- */
+/** Asks one replica of each shard, since all have the same telemetry: the pod named `leader` if it runs, else a Ready one. */
 export const askEachShard = (
   cluster: Cluster,
   place: string,
   { path, leader }: { readonly path: string; readonly leader: string | readonly string[] },
 ): Promise<readonly PodReply[]> =>
-  ask(cluster, place, { path, ways: [throughPortForward, throughProxy] }, (running) =>
+  ask(cluster, place, path, (running) =>
     [
       ...running.filter(({ metadata }) => [leader].flat().includes(metadata.name)),
       ...running.filter(isReady),

@@ -40,19 +40,10 @@ export const isReady = (pod: unknown): boolean =>
     (each) => textAt(each, 'type') === 'Ready' && textAt(each, 'status') === 'True',
   );
 
-/** Where a pod serves the query routes. */
-export interface QueryListener {
-  readonly port: number;
-  /** It listens on a loopback address: only a port-forward reaches it. */
-  readonly isRestricted: boolean;
-}
-
-/** Finds where a pod serves the query routes. */
-export const queryListenerOf = (pod: unknown): QueryListener => {
-  const [, host = '', port] = /^(.*):([0-9]+)$/.exec(settingOf(pod, 'query-address')) ?? [];
-  if (port !== undefined) {
-    return { port: Number(port), isRestricted: /^(localhost|127\.[0-9.]+|\[::1\])$/.test(host) };
-  }
+/** Finds the port on which a pod serves the query routes. */
+export const queryPortOf = (pod: unknown): number => {
+  const port = /:([0-9]+)$/.exec(settingOf(pod, 'query-address'))?.[1];
+  if (port !== undefined) return Number(port);
   const http = inContainers(pod, 'ports').find((each) => textAt(each, 'name') === 'http');
-  return { port: countAt(http, HTTP_PORT, 'containerPort'), isRestricted: false };
+  return countAt(http, HTTP_PORT, 'containerPort');
 };

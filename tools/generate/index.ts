@@ -22,6 +22,7 @@ import { referenceErrors } from './reference-errors.ts';
 import { referenceEvents } from './reference-events.ts';
 import { referenceGuards } from './reference-guards.ts';
 import { referenceMetrics } from './reference-metrics.ts';
+import { referenceNoEffect } from './reference-no-effect.ts';
 import { specDocs } from './spec-docs.ts';
 
 /** Every generator, sorted by id. */
@@ -48,5 +49,6 @@ export const generators = [
   referenceEvents,
   referenceGuards,
   referenceMetrics,
+  referenceNoEffect,
   specDocs,
 ] as const satisfies readonly Generator[];

@@ -20,6 +20,7 @@ import { leader } from './leader.ts';
 import { leftoverScaling } from './leftover-scaling.ts';
 import { metricsServer } from './metrics-server.ts';
 import { nextStep } from './next-step.ts';
+import { noEffect } from './no-effect.ts';
 import { permissions } from './permissions.ts';
 import { podOwners } from './pod-owners.ts';
 import { prometheus } from './prometheus.ts';
@@ -70,5 +71,6 @@ export const checks: readonly Check[] = [
   leftoverScaling,
   gitops,
   unlistedRepositories,
+  noEffect,
   nextStep,
 ];

@@ -91,7 +91,8 @@ export const withPodless = (
     .map(({ metadata, spec }) => ({ ...spec.subject.workload, namespace: metadata.namespace }))
     .filter(({ uid }) => !listed.has(uid) && listed.add(uid));
   const signals = { traces: NO_SIGNAL, red: NO_SIGNAL, resources: NO_SIGNAL, logs: NO_SIGNAL };
-  return [...rows, ...podless.map((workload) => ({ workload, pods: 0, signals }))];
+  const triggers = { total: 0, evaluated: 0, findings: [] };
+  return [...rows, ...podless.map((workload) => ({ workload, pods: 0, signals, triggers }))];
 };
 
 /** Describes a workload for a list. */

@@ -18,7 +18,13 @@ import { sourcesWith } from './sources.ts';
 const SETTLE_MS = 3_000;
 /** How often Prometheus is asked which sources it has. The others are not queried. */
 const SURVEY_MS = 60_000;
-const NOT_READ: SourceReading = { series: 0, problem: null, oversized: [], untrusted: [] };
+const NOT_READ: SourceReading = {
+  series: 0,
+  problem: null,
+  oversized: [],
+  withoutBuckets: [],
+  untrusted: [],
+};
 
 type Task = SourceReader | 'survey' | 'queues';
 

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // `kubectl homeostat` as a plugin of the real kubectl on a real API server: every command of its page works, and so do
 // the commands that `doctor` names.
-import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { EventMemory } from '../../../src/kubernetes/cache/event-memory.ts';
 import { listAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { serveHistory } from '../../../src/operator/serve/history.ts';
 import { codeBlocks, ROOT, textOf } from '../../docs/markdown.ts';
 import { healingAction } from '../../fixtures/api/records.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
@@ -91,37 +86,6 @@ afterAll(async () => {
   }
 });
 
-/** An address of this machine that the API server may proxy to; `null`: it has none but its own. */
-const reachableAddress = (): string | null =>
-  Object.values(networkInterfaces())
-    .flatMap((each) => each ?? [])
-    .find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? null;
-
-/** A pod of the operator that answers, as far as `/history` goes. */
-const startReplica = async (podIP: string, memory: EventMemory): Promise<Server> => {
-  const server = createServer((request, response) => {
-    const { status, body } = serveHistory(memory, new URL(request.url ?? '', 'http://pod'));
-    response.writeHead(status, { 'content-type': 'application/json' }).end(body);
-  });
-  await new Promise<void>((resolve) => server.listen(0, podIP, resolve));
-  const { port } = server.address() as AddressInfo;
-  const labels = { 'app.kubernetes.io/name': 'homeostat' };
-  const ports = [{ name: 'http', containerPort: port }];
-  await apply(cluster, [
-    {
-      apiVersion: 'v1',
-      kind: 'Pod',
-      metadata: { name: 'homeostat-0', namespace: OPERATOR, labels },
-      spec: { schedulerName: 'nobody', containers: [{ name: 'homeostat', image: 'a', ports }] },
-    },
-  ]);
-  const path = `/api/v1/namespaces/${OPERATOR}/pods/homeostat-0/status`;
-  await cluster.request('PATCH', path, {
-    status: { phase: 'Running', podIP, podIPs: [{ ip: podIP }] },
-  });
-  return server;
-};
-
 /** What each ends with where no operator runs; the others with 0. */
 const FINDINGS = /homeostat (status|doctor)/;
 
@@ -192,39 +156,6 @@ describe('kubectl homeostat', () => {
       expect(await run('resume --force')).toMatchObject({ code: 0 });
       expect(await entries()).toEqual([]);
     });
-  });
-
-  it('asks every replica of the operator for what the cluster has forgotten', async () => {
-    const address = reachableAddress();
-    if (address === null) return;
-    const yesterdayMs = Date.now() - 20 * 3_600_000;
-    const memory = new EventMemory();
-    memory.remember({
-      id: '1',
-      namespace: SHOP,
-      kind: 'Deployment',
-      name: 'web',
-      by: 'deployment-controller',
-      reason: 'ScalingReplicaSet',
-      message: 'Scaled up replica set web-1 from 2 to 3',
-      firstMs: yesterdayMs,
-      lastMs: yesterdayMs,
-      count: 1,
-    });
-    const replica = await startReplica(address, memory);
-    const { stdout } = await type(`kubectl homeostat why web -n ${SHOP} -o json`);
-    expect(JSON.parse(stdout)).toMatchObject({ missing: [] });
-    expect(stdout).toContain('"did": "scaled from 2 to 3"');
-    replica.close();
-    await cluster.kubectl([
-      'delete',
-      'pod',
-      'homeostat-0',
-      '-n',
-      OPERATOR,
-      '--grace-period=0',
-      '--force',
-    ]);
   });
 
   it('mends by the commands of `doctor` what can be mended without the internet', async () => {

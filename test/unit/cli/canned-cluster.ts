@@ -4,6 +4,7 @@ import { type Cluster, Cluster as RealCluster } from '../../../src/cli/cluster.t
 import { commands } from '../../../src/cli/commands/index.ts';
 import { runCommandLine, type Surroundings } from '../../../src/cli/program.ts';
 import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
+import type { ForwardedRequest } from '../../../src/kubernetes/client/transport/port-forward.ts';
 import type {
   ApiRequest,
   ApiResponse,
@@ -84,6 +85,12 @@ export class CannedTransport implements Pick<Transport, 'request' | 'close'> {
     if (one !== undefined) return answer(one);
     const message = `${plural} "${name}" not found`;
     throw new ApiError({ code: 404, reason: 'NotFound', message, sent: 'yes' });
+  }
+
+  /** Answers a query of the operator from `pages`, by its route. */
+  async forward({ target }: ForwardedRequest): Promise<{ status: number; body: string }> {
+    const page = this.#pages[target.split('?')[0] ?? ''];
+    return { status: page === undefined ? 404 : 200, body: JSON.stringify(page) ?? '' };
   }
 
   async close(): Promise<void> {}

@@ -9,7 +9,7 @@ import { CannedTransport } from './canned-cluster.ts';
 
 const namespace = 'homeostat-system';
 const SOURCE = { id: 'traefik', exporter: 'Traefik', provides: 'requests', hasBuckets: true };
-const READ = { series: 5, problem: null, oversized: [], untrusted: [] };
+const READ = { series: 5, problem: null, oversized: [], withoutBuckets: [], untrusted: [] };
 const STORE = { isSurveyed: true, problem: null, sources: [{ ...SOURCE, ...READ }] };
 
 const HOLD = {

@@ -17,7 +17,7 @@ import { type Canned, CannedTransport, say } from './canned-cluster.ts';
 const RECOMMENDED = healingPolicySpecSchema.parse(
   parse(
     readFileSync(new URL('../../../examples/policies/recommended.yaml', import.meta.url), 'utf8'),
-  ),
+  ).spec,
 );
 const WITHOUT_REVERT = { ...RECOMMENDED, actions: [{ name: 'restart', restart: {} }] };
 const COPY = { name: 'recommended', namespace: 'shop' };

@@ -106,8 +106,8 @@ describe('why', () => {
       status: { phase: 'Running' },
     };
     const out = await run('why web', [{ in: 'pods', object: operator }], {
-      '/api/v1/namespaces/homeostat-system/pods/a%3A8080/proxy/decisions': { decisions: [row] },
-      '/api/v1/namespaces/homeostat-system/pods/a%3A8080/proxy/history': {},
+      '/decisions': { decisions: [row] },
+      '/history': {},
     });
     expect(out.includes(summary)).toBe(is);
   });

@@ -196,7 +196,7 @@ describe('a shard without a leader', () => {
     workload: { ...id(namespace), uid: namespace },
     pods: 1,
     signals: { traces: signal, red: signal, resources: signal, logs: signal },
-    triggers: { total: 1, evaluated: 1 },
+    triggers: { total: 1, evaluated: 1, findings: [] },
   });
   // Shard `b` has a pod that responds but holds no Lease, and `c` is scaled to zero.
   const stopped = {
