@@ -172,8 +172,11 @@ describe.skipIf(skip !== undefined)('outages without telemetry', () => {
     const { code, stderr } = await cluster.kubectl([...command.split(' '), '-n', SHOP]);
     expect(code, stderr).toBe(0);
   };
+  /** Those of workloads. The claim that stays Pending gets its own, as a fault of the platform. */
   const incidents = async () =>
-    (await ourObjects(cluster, 'incidents', SHOP)) as unknown as readonly Incident[];
+    ((await ourObjects(cluster, 'incidents', SHOP)) as unknown as readonly Incident[]).filter(
+      ({ spec }) => !('objectRef' in spec),
+    );
   const about = async (name: string) =>
     (await incidents()).filter(({ spec }) => spec.subject.workload.name === name);
 
@@ -253,7 +256,13 @@ describe.skipIf(skip !== undefined)('outages without telemetry', () => {
   it('opens one Incident for each, none for ordinary changes, and takes no action', async () => {
     const names = (await incidents()).map(({ spec }) => spec.subject.workload.name);
     expect(names.sort()).toEqual(OUTAGES.map(([, , { metadata }]) => metadata.name).sort());
-    expect(await ourObjects(cluster, 'healingactions', SHOP)).toEqual([]);
+    // The workload that is OOM-killed may get a request for a higher limit.
+    const actions = await ourObjects(cluster, 'healingactions', SHOP);
+    expect(
+      actions.filter(
+        ({ spec }) => !(spec['mode'] === 'Approve' && 'raiseLimit' in Object(spec['action'])),
+      ),
+    ).toEqual([]);
   });
 
   it('shows the reason in `status` and `why`', async () => {
