@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { Driver } from '../../demo/driver.ts';
 import { Narrator } from '../../demo/narrator.ts';
 import { OPERATOR_NAMESPACE, type Stage, setStage } from '../../demo/stage.ts';
@@ -135,8 +136,13 @@ const setUp = async (): Promise<readonly Store[]> => {
   const cluster = stage.cluster as RealNodeCluster;
   await startNodeCollector(cluster);
   await apply(cluster, [namespaceObject(SHOP)]);
-  const policy = await readFile(POLICY, 'utf8');
-  await kubectl(['apply', '-f', '-'], policy.replace('mode: DryRun', 'mode: Auto'));
+  const policy = parse(await readFile(POLICY, 'utf8'));
+  // Without higher limits, as on a full node, the trend alone must tell a store that fills from a leak.
+  const actions = policy.spec.actions.filter(
+    (step: object) => !('resize' in step || 'raiseLimit' in step),
+  );
+  const spec = { ...policy.spec, mode: 'Auto', actions };
+  await kubectl(['apply', '-f', '-'], JSON.stringify({ ...policy, spec }));
   target = await startTarget(cluster.hostIp);
   const stores = storesOf(programs, target);
   const objects = await Promise.all(stores.map((store) => storeObjects(SHOP, store, folder)));

@@ -381,7 +381,7 @@ export interface Action<Id extends string = string, Params = unknown>
    */
   readonly requires?: { readonly resource: string; readonly kubernetes: string };
   /** Objects to read in addition to the common facts; a place without a name is listed. */
-  reads?(workload: WorkloadFacts, params?: Params): Readonly<Record<string, Place>>;
+  reads?(workload: WorkloadFacts): Readonly<Record<string, Place>>;
   /** Objects to look up once {@link Action.reads} is answered. The permission to read them is optional. */
   dependencies?(facts: ActionFacts<Params>): Readonly<Record<string, Place>>;
   /** The node whose free memory it takes; see node-turns.ts. */

@@ -78,7 +78,7 @@ const diagnosisOf = (
     sampleIntervalMs: 0,
     samples: 1,
     summary: '',
-    measures: { lower80TimeToOomMs: 1, horizonMs: 60_000 },
+    measures: { lower80TimeToOomMs: 1, horizonMs: 60_000, needsRoom: 1 },
   };
   const fault: Diagnosis['fault'] =
     kind === 'symptom' ? { kind: 'Code', podUid: pod.uid } : { kind: 'Rollout', podUid: null };

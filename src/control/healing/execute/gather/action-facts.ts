@@ -151,7 +151,7 @@ export const withOwnReads = async (
   input: Fact<ActionFacts>,
 ): Promise<Fact<ActionFacts>> => {
   if (input.kind === 'unknown' || action?.reads === undefined) return input;
-  const objects = await readEach(action.reads(input.value.workload, input.value.params), (place) =>
+  const objects = await readEach(action.reads(input.value.workload), (place) =>
     place.name === undefined ? readList(ports, place) : readObject(ports, place),
   );
   let facts: Fact<ActionFacts> = bothFacts(input, objects, (value, read) => ({ ...value, read }));
