@@ -292,7 +292,7 @@ const ROWS: readonly Row[] = [
       other: { actions: [{ name: 'back', rollback: { [name]: value } }] },
       ends: (each) =>
         objectionTo({
-          ...exiting(released({ manager: 'argocd-controller' })),
+          ...(name === 'startupGrace' ? exiting() : released({ manager: 'argocd-controller' })),
           params: actionOf(each.spec.actions[0]!).params ?? {},
         }),
     }),

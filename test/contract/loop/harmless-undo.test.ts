@@ -12,7 +12,7 @@ const rolling = (maxUnavailable: number) => ({
   type: 'RollingUpdate',
   rollingUpdate: { maxSurge: 1, maxUnavailable },
 });
-const ROLLBACK = { name: 'back', rollback: {} };
+const ROLLBACK = { name: 'back', rollback: { startupGrace: '1s' } };
 const ACTIONS = [
   ROLLBACK,
   { name: 'undo', revert: { healthyFor: '20s' } },
