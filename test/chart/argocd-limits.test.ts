@@ -10,11 +10,11 @@ import { APPLICATION_SETS, restoredByParent } from '../../src/control/gitops/par
 import { noteFor, placeOf, suspendPatch } from '../../src/control/gitops/suspension.ts';
 import { readApplicationHolds } from '../../src/control/healing/suspension/holds.ts';
 import { resume } from '../../src/control/healing/suspension/resume.ts';
-import { seeToSuspensions } from '../../src/operator/uninstall/suspensions.ts';
 import { at } from '../../src/kubernetes/objects/raw-json.ts';
 import { refuse } from '../../src/offline/simulate/answers.ts';
 import { readConfig } from '../../src/operator/config.ts';
 import { HubConnection } from '../../src/operator/hub-connection.ts';
+import { seeToSuspensions } from '../../src/operator/uninstall/suspensions.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { applicationPath } from '../rig/gitops/argo-cd.ts';

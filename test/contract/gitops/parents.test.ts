@@ -2,8 +2,8 @@
 // Argo CD with an ApplicationSet, with an app of apps, and in another cluster. The oracle is what it has deployed.
 import { describe, expect, it } from 'vitest';
 import { tolerantParent } from '../../../src/control/gitops/parent.ts';
-import { seeToSuspensions } from '../../../src/operator/uninstall/suspensions.ts';
 import { refuse } from '../../../src/offline/simulate/answers.ts';
+import { seeToSuspensions } from '../../../src/operator/uninstall/suspensions.ts';
 import { ofLength } from '../../length.ts';
 import { AUTOMATED, BAD, GitOpsWorld, GOOD } from '../../model/gitops-world.ts';
 import { say } from '../../model/people.ts';

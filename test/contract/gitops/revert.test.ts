@@ -2,8 +2,8 @@
 // `revert` beside a tool that heals drift. The oracle is what that tool has written: each bad value once.
 
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { seeToSuspensions } from '../../../src/operator/uninstall/suspensions.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { seeToSuspensions } from '../../../src/operator/uninstall/suspensions.ts';
 import { type Json, noteWrite } from '../../soak/cluster/objects.ts';
 import { BAD, GOOD, MAPS, ours, RevertStage, SERVICES } from '../loop/revert-stage.ts';
 import { type Change, GitTool } from './git-tool.ts';

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // `rollback.git: Suspend` beside a tool that heals drift. The oracle is what that tool has deployed: the bad tag once.
 import { describe, expect, it } from 'vitest';
+import { STILL_SUSPENDED } from '../../../src/base/domain/cluster/marks.ts';
+import type { Log } from '../../../src/base/instrumentation/log.ts';
 import { expire } from '../../../src/control/incidents/retention.ts';
 import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
 import { at } from '../../../src/kubernetes/objects/raw-json.ts';
 import { refuse } from '../../../src/offline/simulate/answers.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
-import { STILL_SUSPENDED } from '../../../src/base/domain/cluster/marks.ts';
-import type { Log } from '../../../src/base/instrumentation/log.ts';
 import { finish } from '../../../src/operator/uninstall/finish.ts';
 import { ofLength } from '../../length.ts';
 import { type Call, isWrite } from '../../model/fault-port.ts';
@@ -63,13 +63,13 @@ const suspendByHand = (world: GitOpsWorld): void =>
 /** Returns what the Job reports as left. */
 const uninstall = async (world: GitOpsWorld, namespaces: readonly string[] = []) => {
   world.operator.kill();
-  let left = '';
-  const log: Log = { ...silentLog, error: (_, keys) => void (left += keys?.detail) };
+  const left: unknown[] = [];
+  const log: Log = { ...silentLog, error: (_, keys) => left.push(keys?.detail) };
   const ports = { cluster: world.server.portFor('finish'), clock: world.clock, log };
   await finish(ports, { namespace: 'a', name: 'b' }, namespaces, {
     argocdSuspendable: ['argocd/shop'],
   });
-  return left;
+  return left.join();
 };
 
 const noteOf = (world: GitOpsWorld): string | undefined =>
