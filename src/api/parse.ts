@@ -4,9 +4,10 @@
  * with it, each with its place and a sentence. The verdict is that of `kubectl apply`: nulls are
  * dropped first, and an unknown field is a mistake.
  */
-import { oncePer } from '../base/domain/runtime/once-per.ts';
+
 import { z } from 'zod';
 import { isRecord } from '../base/domain/runtime/json.ts';
+import { oncePer } from '../base/domain/runtime/once-per.ts';
 import { structuralSchema } from './crd-schema.ts';
 import { type HealingPolicy, healingPolicyStatusSchema } from './healing-policy.ts';
 import { API_VERSION, type ObjectMeta, objectNameSchema } from './scalars.ts';

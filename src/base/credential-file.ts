@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+
 import { readFile } from 'node:fs/promises';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
 /**
  * Reads a password, token, key or certificate without what editors and shells add: a byte order mark, UTF-16, CRLF and

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { oncePer } from '../../base/domain/runtime/once-per.ts';
+
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import { OPEN_BUCKETS, type WindowSpec } from '../core/bucket-frame.ts';
 import type { GaugeView } from '../core/gauge-view.ts';

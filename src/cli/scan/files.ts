@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { stat } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { EXIT, Failure } from '../exit.ts';
 import { bytesOf, filesOf } from '../verify/documents.ts';
 import type { KubectlError } from './kubectl-lines.ts';

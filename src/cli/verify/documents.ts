@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads files of manifests, and remembers where everything stands in them. */
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { type Document, LineCounter, parseAllDocuments, type Tags } from 'yaml';
 import { firstPasteFault } from '../../api/pasted-text.ts';
 import { firstYamlFault, withLineFeeds } from '../../api/yaml-document.ts';

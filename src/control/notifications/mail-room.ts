@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+
 import type { LookupAddress } from 'node:dns';
 import { readFile } from 'node:fs/promises';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { redact, secretsOfHeader } from '../../base/domain/text/redact.ts';
 import type { NotificationFormat, Post, PostReply } from './notification.ts';
 import { NO_RECEIVERS, parseReceivers, type Receivers } from './receivers.ts';

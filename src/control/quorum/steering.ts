@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { ended } from './decide/member-changes.ts';
 import {
   groupCharge,
   maybeSent,
@@ -21,6 +20,7 @@ import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
 import type { DryRunResult } from '../safety/change-facts.ts';
 import { staleProbe } from './deadline.ts';
 import type { GroupFacts } from './decide/facts.ts';
+import { ended } from './decide/member-changes.ts';
 import {
   type ClientService,
   type SteerFacts,

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Requests to Prometheus or Alertmanager: with credentials, and bounded in time and size. */
-import { readLimited } from '../../base/domain/runtime/read-limited.ts';
+
 import { join } from 'node:path';
 import { createSecureContext, getCACertificates } from 'node:tls';
 import { Agent, fetch } from 'undici';
 import { readOptionalCredential } from '../../base/credential-file.ts';
+import { readLimited } from '../../base/domain/runtime/read-limited.ts';
 import { trustOf } from '../../base/domain/runtime/tls-trust.ts';
 import { redact, secretsOfHeader } from '../../base/domain/text/redact.ts';
 

@@ -3,9 +3,10 @@
  * JSON over HTTP to one repository of a Git host: bounded in time and size, and silent for a while after a failure.
  * Each namespace has its own connection, so that its failures pause no other.
  */
-import { readLimited } from '../../../base/domain/runtime/read-limited.ts';
+
 import { backoffMs } from '../../../base/domain/runtime/backoff.ts';
 import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
+import { readLimited } from '../../../base/domain/runtime/read-limited.ts';
 import { redactFields } from '../../../base/domain/text/redact.ts';
 import { GitHostError } from '../git-host.ts';
 import { MAX_WAIT_MS, type RateLimit } from './rate-limit.ts';

@@ -3,8 +3,9 @@
  * The repositories of the administrator's file. A URL from the cluster only selects an entry: requests go to the
  * address in the entry, and nowhere else.
  */
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+
 import { readFile } from 'node:fs/promises';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
 import type { GitHosts, GitRepository, ListedRepository } from '../git-host.ts';
 import { projectOf, repositoryKey, withoutCredentials } from '../repository-url.ts';

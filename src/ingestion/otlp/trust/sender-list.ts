@@ -4,9 +4,10 @@
  * they may speak. A mounted YAML or JSON file; secrets are in files of their own beside it, or given
  * as their SHA-256.
  */
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+
 import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { parseDocument } from 'yaml';
 import type { Fields } from '../../../base/domain/runtime/json.ts';
 import { yamlFaultText } from '../../../base/domain/text/yaml-fault.ts';

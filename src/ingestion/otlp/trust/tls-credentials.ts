@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import type { ReceiverCounters } from '../server/counters.ts';
 import { type Notice, type ReadFile, ReloadedFiles } from './reloaded-files.ts';
 

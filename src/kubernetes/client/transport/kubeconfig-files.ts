@@ -3,11 +3,12 @@
  * Finds a context in the kubeconfig files, by the rules of client-go: of two entries with one name, and of two current
  * contexts, the first counts. Source: client-go tools/clientcmd/loader.go and config.go.
  */
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+
 import { access, constants, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { parseAllDocuments, YAMLParseError } from 'yaml';
 import type { Fields } from '../../../base/domain/runtime/json.ts';
 import { yamlFaultText } from '../../../base/domain/text/yaml-fault.ts';

@@ -6,10 +6,11 @@
  * It speaks the WebSocket protocol `v4.channel.k8s.io` (k8s.io/cri-streaming, portforward/websocket.go): the first byte
  * of a message is its channel, and the first two bytes that the server sends on each channel are the port.
  */
-import { readLimited } from '../../../base/domain/runtime/read-limited.ts';
+
 import { type IncomingMessage, request } from 'node:http';
 import { Duplex } from 'node:stream';
 import { type Dispatcher, WebSocket } from 'undici';
+import { readLimited } from '../../../base/domain/runtime/read-limited.ts';
 import { ApiError, apiErrorFromStatus, redactStatus } from '../api-error.ts';
 import type { Connection } from './credentials.ts';
 import { abortReason } from './http-exchange.ts';

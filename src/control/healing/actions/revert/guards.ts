@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
+
 import { platformRefusal } from '../../../safety/platform-victim.ts';
 import type { Action } from '../../execute/action.ts';
+import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
 
 /** How `revert` answers each guard. */
 export const guards: Action['guards'] = {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
+
 import type { Action } from '../../execute/action.ts';
+import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
 
 /** How `rollback` answers each guard. */
 export const guards: Action['guards'] = {

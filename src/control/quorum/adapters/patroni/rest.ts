@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests to Patroni's REST API. Each uses a new connection, so a failure to connect proves that nothing was sent.
-import { readLimited } from '../../../../base/domain/runtime/read-limited.ts';
+
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { checkServerIdentity } from 'node:tls';
@@ -11,6 +11,7 @@ import type {
   MemberAddress,
 } from '../../../../base/domain/evidence/quorum.ts';
 import { parseJson } from '../../../../base/domain/runtime/json.ts';
+import { readLimited } from '../../../../base/domain/runtime/read-limited.ts';
 import { expectingName } from '../../../../base/domain/runtime/tls-trust.ts';
 
 const MAX_ANSWER_BYTES = 256 * 1024;
