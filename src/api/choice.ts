@@ -27,11 +27,16 @@ export interface Chosen {
 /** Name of the field of a plug-in: `memoryLeak` for `MemoryLeak`. */
 export const fieldOf = (id: string): string => `${id.charAt(0).toLowerCase()}${id.slice(1)}`;
 
+/** Otherwise server-side apply cannot remove the last parameter: it turns `{}` into `null`, which is invalid. */
+const ATOMIC = { 'x-kubernetes-map-type': 'atomic' };
+
 /** Makes the optional fields of a choice. */
 export const choiceFields = (
   choosable: readonly Choosable[],
 ): Readonly<Record<string, z.ZodOptional>> =>
-  Object.fromEntries(choosable.map(({ id, params }) => [fieldOf(id), params.optional()]));
+  Object.fromEntries(
+    choosable.map(({ id, params }) => [fieldOf(id), params.optional().meta(ATOMIC)]),
+  );
 
 const listed = (names: readonly string[]): string => {
   const quoted = names.map((name) => `\`${name}\``);

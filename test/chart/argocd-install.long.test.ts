@@ -13,7 +13,7 @@ import {
   NEW_CRD,
   ROOT,
   SHOP,
-  type SimulatedStage,
+  type Stage,
   startSimulatedStage,
   VALID,
 } from './gitops-stage.ts';
@@ -23,7 +23,7 @@ const CHECKS = join(ROOT, 'integrations/argocd/resource_customizations/homeostat
 const readYaml = async (...path: readonly string[]) => parse(await readFile(join(...path), 'utf8'));
 
 describe('Argo CD', () => {
-  let stage: SimulatedStage;
+  let stage: Stage;
   let argo: ArgoStage;
 
   beforeAll(async () => {
@@ -35,13 +35,11 @@ describe('Argo CD', () => {
 
   const crds = () => stage.kubectl('get', 'crds', '-o', 'name');
 
-  const synced = (revision?: string) =>
-    argo.until('homeostat', (status) =>
-      expect(status.sync).toMatchObject({ status: 'Synced', revision }),
-    );
-
   /** Argo CD may see that a CRD is established only at its next comparison, minutes later. */
   const ready = async (revision?: string) => {
+    await argo.until('homeostat', (status) =>
+      expect(status.sync).toMatchObject({ status: 'Synced', revision }),
+    );
     await stage.cluster.waitFor(
       'the CRDs are healthy',
       async () => (await argo.refresh('homeostat')).health?.status !== 'Degraded',
@@ -52,17 +50,14 @@ describe('Argo CD', () => {
   it('installs and upgrades Homeostat with its CRDs, and stays Synced', async () => {
     const { url, commits } = await chartRepository(argo.gitea);
     const [app] = await exampleObjects('argocd/homeostat.yaml', url);
+    // No operator runs here, so the policy would stay Progressing. test/cluster/gitops/parents.long.test.ts has it.
+    app.spec.source.helm.valuesObject.recommendedPolicy = { enabled: false };
     await applyObjects(stage.cluster, app);
-    await synced(commits[0]);
+    await ready(commits[0]);
     expect(await crds()).not.toContain(NEW_CRD);
     app.spec.source.targetRevision = 'v0.2.0';
     await applyObjects(stage.cluster, app);
-    await synced(commits[1]);
-    // The recommended policy is Progressing until an operator has read it.
-    await stage.startOperator();
     await ready(commits[1]);
-    await stage.stopOperator();
-    expect(await stage.kubectl('get', 'chpol', '-o', 'name')).toContain('homeostat-recommended');
     expect(await crds()).toContain(NEW_CRD);
     expect(await argo.refresh('homeostat')).toMatchObject({
       sync: { status: 'Synced' },

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Containers that near their memory limit on a real node, under version 4 of the recommended policy in mode Auto. Each
+// Containers that near their memory limit on a real node, under the recommended policy in mode Auto. Each
 // workload has a namespace of its own, whose first word names its source of metrics, and all run at once.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Faults of the platform on a real control plane, with the chart's roles and version 4 of its policy. The teams belong
+// Faults of the platform on a real control plane, with the chart's roles and its policy. The teams belong
 // to the second shard, which watches neither the operator's namespace nor that of the webhook.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { SHARD_LABEL } from '../../../src/base/domain/cluster/shards.ts';

@@ -38,7 +38,7 @@ const images = async (): Promise<string[]> => {
   return Promise.all([...builds, databaseImage()]);
 };
 
-/** Installs the operator of a checkout, with the newest version of the recommended policy. */
+/** Installs the operator of a checkout, with the recommended policy. */
 export const startShopStage = (checkout: string, mode: 'Approve' | 'Auto'): Promise<Stage> =>
   startStage({
     checkout,

@@ -50,7 +50,11 @@ describe('kinds', () => {
     const { triggers, actions } = schemaOf(kind).properties?.['spec']?.properties ?? {};
     const { memoryNearLimit, slowQuery } = triggers?.items?.properties ?? {};
     expect(memoryNearLimit?.properties?.['share']?.maximum).toBe(100);
-    expect(slowQuery).toEqual({ type: 'object', description: 'SlowQuery.' });
+    expect(slowQuery).toEqual({
+      type: 'object',
+      description: 'SlowQuery.',
+      'x-kubernetes-map-type': 'atomic',
+    });
     expect(actions?.items?.properties).toMatchObject({ drainNode: {}, restart: {} });
   });
 

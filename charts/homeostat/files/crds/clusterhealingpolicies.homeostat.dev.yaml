@@ -349,6 +349,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!has(self.about) || self.about != 'Target' || (has(self.names) && !has(self.workloadLabel))"
                             message: "must have `names` and no `workloadLabel` for `about: Target`: list the alerts that are about the target"
+                        x-kubernetes-map-type: atomic
                       backlog:
                         type: object
                         properties:
@@ -361,6 +362,7 @@ spec:
                                 message: must be a duration from 30s to 24h, such as 90s or 1h30m
                             description: "Advanced: For how long a queue may keep its messages. Raise it for a consumer that works in batches. Defaults to 50s."
                         description: Watches the queues that a workload names in the annotation `homeostat.dev/queue` or in a KEDA ScaledObject. Needs the chart value `prometheus.url`.
+                        x-kubernetes-map-type: atomic
                       crashLoop:
                         type: object
                         properties:
@@ -371,9 +373,11 @@ spec:
                             maximum: 10
                             description: "Advanced: Number of terminations of one container, each within 15 minutes of the last, that make a crash loop. Defaults to 3."
                         description: Watches for containers that keep crashing.
+                        x-kubernetes-map-type: atomic
                       deadlock:
                         type: object
                         description: Watches for deadlocks, and finds the pods that block the others. It has no settings.
+                        x-kubernetes-map-type: atomic
                       errorRate:
                         type: object
                         properties:
@@ -384,6 +388,7 @@ spec:
                             maximum: 80
                             description: "Advanced: Percentage of requests that may fail above twice the usual error rate. Defaults to 2."
                         description: Watches for workloads whose error rate is higher than usual.
+                        x-kubernetes-map-type: atomic
                       latency:
                         type: object
                         properties:
@@ -400,9 +405,11 @@ spec:
                             maximum: 600000
                             description: "Advanced: A smaller increase never counts as slow. Defaults to 50."
                         description: Watches for workloads that respond more slowly than usual.
+                        x-kubernetes-map-type: atomic
                       livelock:
                         type: object
                         description: Watches for retry storms, for a consumer that processes the same offset again and again, and for two controllers that keep reverting one field. While one lasts, the workload is not restarted for a symptom, and autoscaling is held back.
+                        x-kubernetes-map-type: atomic
                       logText:
                         type: object
                         properties:
@@ -428,6 +435,7 @@ spec:
                         required:
                           - contains
                         description: "Advanced: Watches for a text in OTLP logs. Only a rule acts on it, and always asks for approval."
+                        x-kubernetes-map-type: atomic
                       memoryLeak:
                         type: object
                         properties:
@@ -457,6 +465,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!has(self.resolution) || !(has(self.horizon) ? self.horizon : '30m').matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !self.resolution.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration((has(self.horizon) ? self.horizon : '30m')) >= duration(self.resolution)"
                             message: "`horizon` must be at least `resolution`, or the leak is found too late: lengthen `horizon` or shorten `resolution`"
+                        x-kubernetes-map-type: atomic
                       newLogPattern:
                         type: object
                         properties:
@@ -470,9 +479,11 @@ spec:
                             type: boolean
                             description: Whether new warnings count too. By default, only errors count.
                         description: "Advanced: Watches for log lines with a new pattern. For a known text, use `logText`."
+                        x-kubernetes-map-type: atomic
                       race:
                         type: object
                         description: "Advanced: Watches for lost updates and check-then-act races. No action follows."
+                        x-kubernetes-map-type: atomic
                       requestRate:
                         type: object
                         properties:
@@ -483,6 +494,7 @@ spec:
                             maximum: 100
                             description: Factor above the usual request rate that counts as a surge, or below it as a drop. Defaults to 3.
                         description: "Advanced: Watches for workloads that get far more or far fewer requests than usual."
+                        x-kubernetes-map-type: atomic
                       rolloutRegression:
                         type: object
                         properties:
@@ -503,6 +515,7 @@ spec:
                                 message: must be a duration from 5s to 24h, such as 90s or 1h30m
                             description: "Advanced: Time from creation within which the first new pod must be Ready. Defaults to three times what previous pods took, between 1m and 10m, counted from its start; 2m more if it does not start. While previous pods serve, also at least what its startup probe allows, or 10m for init containers and scheduling."
                         description: Watches for rollouts whose pods perform worse than those of the previous template.
+                        x-kubernetes-map-type: atomic
                       slowQuery:
                         type: object
                         properties:
@@ -519,6 +532,7 @@ spec:
                             maximum: 100000
                             description: "Advanced: Number of executions of one statement in one trace that counts as an N+1. Defaults to 10."
                         description: Watches for slow and repeated database statements, and for exhausted pools.
+                        x-kubernetes-map-type: atomic
                       staleRead:
                         type: object
                         properties:
@@ -529,6 +543,7 @@ spec:
                             maximum: 86400
                             description: The lag that a replica may have even if no stale read is seen. Defaults to 30.
                         description: "Advanced: Watches for reads from a PostgreSQL replica that lags. No action follows."
+                        x-kubernetes-map-type: atomic
                       volumeFilling:
                         type: object
                         properties:
@@ -550,15 +565,19 @@ spec:
                             type: boolean
                             description: If true, a volume only opens a warning, which is merged into any other Incident of its workload. No diagnosis or action depends on it, not even a rule. A workload without volume metrics is left out. Defaults to false.
                         description: Watches for volumes that run out of space or inodes.
+                        x-kubernetes-map-type: atomic
                       quorumLoss:
                         type: object
                         description: "Advanced: A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused. Also if no etcd member serves for a minute, for an unknown reason."
+                        x-kubernetes-map-type: atomic
                       networkPartition:
                         type: object
                         description: "Advanced: Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, NoMajority among running members, or TwoPrimaries that cannot reach each other. Also if an etcd member does not serve for a minute, for an unknown reason."
+                        x-kubernetes-map-type: atomic
                       replicationFailure:
                         type: object
                         description: "Advanced: A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, DataLost, NotReplicating, Lagging or CannotFailOver."
+                        x-kubernetes-map-type: atomic
                       invariantViolated:
                         type: object
                         properties:
@@ -571,6 +590,7 @@ spec:
                         required:
                           - name
                         description: "Advanced: Fires while an InvariantSpec does not hold for a target, once its `for` has passed."
+                        x-kubernetes-map-type: atomic
                       unavailable:
                         type: object
                         properties:
@@ -605,6 +625,7 @@ spec:
                             type: boolean
                             description: "Advanced: No effect. Shifts to 3xx or 4xx are always reported."
                         description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It also reports faults of the platform, and good responses that turn into 3xx or 4xx. Most of this needs no telemetry. It leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.
+                        x-kubernetes-map-type: atomic
                       detector:
                         type: object
                         properties:
@@ -642,6 +663,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: "!has(self.resolution) || !(has(self.horizon) ? self.horizon : '30m').matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !self.resolution.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration((has(self.horizon) ? self.horizon : '30m')) >= duration(self.resolution)"
                                 message: "`horizon` must be at least `resolution`, or the leak is found too late: lengthen `horizon` or shorten `resolution`"
+                            x-kubernetes-map-type: atomic
                         required:
                           - type
                         description: "Advanced: Another way to write `memoryLeak`."
@@ -699,6 +721,7 @@ spec:
                               - Template
                             description: "Advanced: InPlace: resizes one pod, and the others if that helps. Template: changes the pod template, which needs the chart value `rbac.rollback`. By default InPlace, and Template where that cannot work."
                         description: Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It waits for approval, except as a rule or with the waiver `RaisesMemory`.
+                        x-kubernetes-map-type: atomic
                       resize:
                         type: object
                         properties:
@@ -720,6 +743,7 @@ spec:
                             pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
                             description: Maximum memory limit, such as 2Gi. If omitted, `byPercent` and the free memory of the node are the ceilings.
                         description: "Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until its resident memory passes the original limit, so a cache that levels off stays."
+                        x-kubernetes-map-type: atomic
                       restart:
                         type: object
                         properties:
@@ -754,6 +778,7 @@ spec:
                               - Allow
                             description: "What mode Auto does with a pod of an Argo Rollout. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like a pod of a Deployment."
                         description: Evicts the pod through the API server, after its replacement is Ready where possible.
+                        x-kubernetes-map-type: atomic
                       restartWorkload:
                         type: object
                         properties:
@@ -770,6 +795,7 @@ spec:
                               - Refuse
                             description: "Advanced: No effect. A trial that has to stop the only pod always asks."
                         description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.
+                        x-kubernetes-map-type: atomic
                       revert:
                         type: object
                         properties:
@@ -827,6 +853,7 @@ spec:
                             type: boolean
                             description: "Advanced: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false."
                         description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval unless the step waives that. It does nothing without the chart value `revert.enabled`.
+                        x-kubernetes-map-type: atomic
                       rollback:
                         type: object
                         properties:
@@ -898,6 +925,7 @@ spec:
                             type: boolean
                             description: "Advanced: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false."
                         description: Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.
+                        x-kubernetes-map-type: atomic
                       runbook:
                         type: object
                         properties:
@@ -913,6 +941,7 @@ spec:
                         required:
                           - cronJob
                         description: "Advanced: Runs one Job from the template of a CronJob, for at most the step's `timeout`. Needs `triggers`, and in Approve and Auto the chart value `runbooks.namespaces`."
+                        x-kubernetes-map-type: atomic
                       addReplicas:
                         type: object
                         properties:
@@ -939,6 +968,7 @@ spec:
                         required:
                           - maxReplicas
                         description: "Advanced: Adds replicas while one of the `triggers` of the step fires, and removes them when all have ended. With an HPA or ScaledObject, it raises the minimum of that. To keep replicas, scale with a `runbook` instead."
+                        x-kubernetes-map-type: atomic
                       autoscale:
                         type: object
                         properties:
@@ -1115,6 +1145,7 @@ spec:
                           - rule: "!has(self.surgeCostLimit) || has(self.surge)"
                             message: "`surgeCostLimit` limits only surges: add `surge: true`, or remove it"
                         description: "Advanced: Scales the workload ahead of forecast demand, through its HPA or ScaledObject if it has one. Needs no trigger."
+                        x-kubernetes-map-type: atomic
                       moveLeader:
                         type: object
                         properties:
@@ -1127,6 +1158,7 @@ spec:
                                 message: must be a duration from 10s to 8760h, such as 90s or 1h30m
                             description: Minimum time between two leader transfers in one group. A handover before a restart does not delay the transfer for a partition. Defaults to 15m.
                         description: "Advanced: Transfers leadership of a `quorum` target to a member that has caught up: when a follower is partitioned from the leader only, and before the leader’s pod is restarted. Asynchronous Patroni always needs approval, and Redis is left to you. Needs no trigger."
+                        x-kubernetes-map-type: atomic
                       steer:
                         type: object
                         properties:
@@ -1145,6 +1177,7 @@ spec:
                             type: boolean
                             description: Also evicts an etcd member that is `Isolated` and withdrawn, which ends the connections that clients keep. At most once for each partition, and only if its pod starts etcd without a script, and its data and membership outlast the pod. Defaults to false.
                         description: 'Advanced: Removes a member of a `quorum` target that cannot serve from the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.'
+                        x-kubernetes-map-type: atomic
                       fence:
                         type: object
                         properties:
@@ -1152,6 +1185,7 @@ spec:
                             type: boolean
                             description: Also ends the connections that clients keep to that primary, and tells the Sentinel beside it which primary the majority has chosen, unless a sidecar could act on that. Defaults to false.
                         description: "Advanced: Makes a Redis or Valkey primary refuse writes once a majority of the Sentinels has replaced it, until it is a replica again. Needs no trigger."
+                        x-kubernetes-map-type: atomic
                       reload:
                         type: object
                         properties:
@@ -1159,6 +1193,7 @@ spec:
                             type: boolean
                             description: Whether to restart PostgreSQL on a `Stuck` replica if the reload did not help. Defaults to true.
                         description: "Advanced: Reloads a Patroni replica that has stopped replicating although it reaches its store and is not cut from its primary. Needs no trigger."
+                        x-kubernetes-map-type: atomic
                       replaceMember:
                         type: object
                         properties:
@@ -1171,6 +1206,7 @@ spec:
                                 message: must be a duration from 10s to 8760h, such as 90s or 1h30m
                             description: How long the failure must last before a repair is proposed. Defaults to 10m.
                         description: "Advanced: Prepares to replace a member of a `quorum` target that stays crashed or isolated with a new one on an empty volume. Runs only after approval, even in Auto mode."
+                        x-kubernetes-map-type: atomic
                       recoverQuorum:
                         type: object
                         properties:
@@ -1183,6 +1219,7 @@ spec:
                                 message: must be a duration from 10s to 8760h, such as 90s or 1h30m
                             description: How long the failure must last before a repair is proposed. Defaults to 10m.
                         description: "Advanced: Prepares to rebuild a `quorum` target that has lost its majority from the survivor with the newest log. Writes can be lost. Runs only after approval, even in Auto mode."
+                        x-kubernetes-map-type: atomic
                       triggers:
                         type: array
                         items:

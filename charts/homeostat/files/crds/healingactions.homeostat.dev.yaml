@@ -405,7 +405,7 @@ spec:
                   required:
                     - reasons
                     - clauses
-                  description: "`approvalReason` as fields. Missing in the HealingActions of earlier releases."
+                  description: "`approvalReason` as fields."
                 cause:
                   type: object
                   properties:
@@ -1364,6 +1364,7 @@ spec:
                             - Template
                           description: "InPlace: resizes one pod, and the others if that helps. Template: changes the pod template, which needs the chart value `rbac.rollback`. By default InPlace, and Template where that cannot work."
                       description: Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It waits for approval, except as a rule or with the waiver `RaisesMemory`.
+                      x-kubernetes-map-type: atomic
                     resize:
                       type: object
                       properties:
@@ -1385,6 +1386,7 @@ spec:
                           pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
                           description: Maximum memory limit, such as 2Gi. If omitted, `byPercent` and the free memory of the node are the ceilings.
                       description: "Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until its resident memory passes the original limit, so a cache that levels off stays."
+                      x-kubernetes-map-type: atomic
                     restart:
                       type: object
                       properties:
@@ -1419,6 +1421,7 @@ spec:
                             - Allow
                           description: "What mode Auto does with a pod of an Argo Rollout. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like a pod of a Deployment."
                       description: Evicts the pod through the API server, after its replacement is Ready where possible.
+                      x-kubernetes-map-type: atomic
                     restartWorkload:
                       type: object
                       properties:
@@ -1435,6 +1438,7 @@ spec:
                             - Refuse
                           description: No effect. A trial that has to stop the only pod always asks.
                       description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.
+                      x-kubernetes-map-type: atomic
                     revert:
                       type: object
                       properties:
@@ -1492,6 +1496,7 @@ spec:
                           type: boolean
                           description: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false.
                       description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval unless the step waives that. It does nothing without the chart value `revert.enabled`.
+                      x-kubernetes-map-type: atomic
                     rollback:
                       type: object
                       properties:
@@ -1563,6 +1568,7 @@ spec:
                           type: boolean
                           description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
                       description: Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.
+                      x-kubernetes-map-type: atomic
                     runbook:
                       type: object
                       properties:
@@ -1578,6 +1584,7 @@ spec:
                       required:
                         - cronJob
                       description: Runs one Job from the template of a CronJob, for at most the step's `timeout`. Needs `triggers`, and in Approve and Auto the chart value `runbooks.namespaces`.
+                      x-kubernetes-map-type: atomic
                   x-kubernetes-validations:
                     - rule: "[has(self.raiseLimit), has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback), has(self.runbook)].filter(isSet, isSet).size() == 1"
                       message: "must have exactly one action: `raiseLimit`, `resize`, `restart`, `restartWorkload`, `revert`, `rollback` or `runbook`; without settings write `raiseLimit: {}`"

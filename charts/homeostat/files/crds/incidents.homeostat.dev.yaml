@@ -2978,7 +2978,7 @@ spec:
                                 - warning
                                 - error
                                 - critical
-                              description: "With `onePage`: its label."
+                              description: Its label.
                           required:
                             - alert
                             - time
@@ -3000,7 +3000,7 @@ spec:
                           - warning
                           - error
                           - critical
-                        description: "With `severityFrom: impact`: the highest severity sent to the receiver."
+                        description: The highest severity sent to the receiver.
                       alertSeverity:
                         type: string
                         enum:
@@ -3008,19 +3008,19 @@ spec:
                           - warning
                           - error
                           - critical
-                        description: "With `onePage`: the label of `firing`."
+                        description: "Alertmanager only: the label of `firing`."
                       pagedAt:
                         type: string
                         maxLength: 40
                         pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                         format: date-time
-                        description: "With `onePage`: when the current alert was opened."
+                        description: When the current alert was opened.
                       recovery:
                         type: string
                         enum:
                           - Recovered
                           - Relapsed
-                        description: "With `onePage`: what the receiver last heard about a recovery."
+                        description: What the receiver last heard about a recovery.
                       kills:
                         type: integer
                         format: int32

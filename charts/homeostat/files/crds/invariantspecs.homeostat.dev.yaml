@@ -209,9 +209,11 @@ spec:
                 noSingleNode:
                   type: object
                   description: "Advanced: The ready replicas are not all on one node."
+                  x-kubernetes-map-type: atomic
                 noSingleZone:
                   type: object
                   description: "Advanced: The ready replicas are not all in one zone, by the label topology.kubernetes.io/zone of their nodes."
+                  x-kubernetes-map-type: atomic
                 minReady:
                   type: object
                   properties:
@@ -228,6 +230,7 @@ spec:
                   required:
                     - replicas
                   description: At least this many replicas are Ready.
+                  x-kubernetes-map-type: atomic
                 replicasWithin:
                   type: object
                   properties:
@@ -249,6 +252,7 @@ spec:
                     - rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
                       message: "`min` must not be above `max`, or no number is allowed: swap them"
                   description: "Advanced: The desired replicas of the workload, `spec.replicas`, are within these bounds."
+                  x-kubernetes-map-type: atomic
                 maxErrorRate:
                   type: object
                   properties:
@@ -263,6 +267,7 @@ spec:
                   required:
                     - rate
                   description: The error rate of the requests that the workload served in the last five minutes is within this limit.
+                  x-kubernetes-map-type: atomic
                 latencySLO:
                   type: object
                   properties:
@@ -294,6 +299,7 @@ spec:
                     - rule: has(self.p50) || has(self.p95) || has(self.p99)
                       message: "must have at least one of `p50`, `p95` and `p99`, such as `p99: 300ms`"
                   description: The latency of the requests that the workload served in the last five minutes is within these limits.
+                  x-kubernetes-map-type: atomic
                 cel:
                   type: object
                   properties:
@@ -479,6 +485,7 @@ spec:
                   required:
                     - expression
                   description: "Advanced: A custom CEL expression is true."
+                  x-kubernetes-map-type: atomic
                 quorumMaintained:
                   type: object
                   properties:
@@ -489,6 +496,7 @@ spec:
                       maximum: 4
                       description: Voters that must serve in addition to those. Defaults to 0.
                   description: "Advanced: A majority of the voters serves; for a primary with replicas, as many members as it needs to serve and to keep the votes for a failover. A policy must name the StatefulSet as a `quorum` target."
+                  x-kubernetes-map-type: atomic
                 votersSpread:
                   type: object
                   properties:
@@ -498,6 +506,7 @@ spec:
                       maxLength: 317
                       description: Node label that defines a failure domain, such as topology.kubernetes.io/zone. By default each node is its own domain.
                   description: "Advanced: A majority of the voters is left when any one node, or zone, is lost; for a primary with replicas, as many members as it needs. Without a `quorum` target every replica counts as a voter."
+                  x-kubernetes-map-type: atomic
                 temporal:
                   type: object
                   properties:
@@ -754,6 +763,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       description: Test cases for the rule. While one fails, the rule is Unknown.
                   description: "Advanced: A rule over time, in one of the forms `whenever`, `never`, `atMost` and `formula`. Its conditions read the variables of `cel`. Never blocks an action."
+                  x-kubernetes-map-type: atomic
                 recoversWithin:
                   type: object
                   properties:
@@ -773,6 +783,7 @@ spec:
                   required:
                     - duration
                   description: "Advanced: Whenever the workload is unhealthy, it recovers within this time. Never blocks an action."
+                  x-kubernetes-map-type: atomic
                 availabilitySLO:
                   type: object
                   properties:
@@ -821,6 +832,7 @@ spec:
                   required:
                     - objective
                   description: "Advanced: The workload does not burn the error budget of this availability objective too fast. Never blocks an action."
+                  x-kubernetes-map-type: atomic
               required:
                 - target
               x-kubernetes-validations:
