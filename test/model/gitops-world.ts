@@ -111,10 +111,10 @@ export class GitOpsWorld extends CauseWorld {
     return this.#head;
   }
 
-  /** Commits the bad tag, after the good one has run for a while. */
+  /** Commits a bad tag, after the good one has run for a while. Workloads with the same one would go back together. */
   async release(...names: readonly string[]): Promise<void> {
     await this.clock.advance(120_000);
-    this.commit(Object.fromEntries(names.map((name) => [name, BAD])));
+    this.commit(Object.fromEntries(names.map((name, index) => [name, BAD + (index || '')])));
     this.#reconcile();
     await this.clock.advance(10_000);
   }
