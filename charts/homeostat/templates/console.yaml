@@ -26,7 +26,7 @@ spec:
       {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      automountServiceAccountToken: {{ $console.impersonation.enabled }}
+      automountServiceAccountToken: {{ $console.impersonation.enabled | default false }}
       terminationGracePeriodSeconds: 30
       {{- include "homeostat.pod" . | nindent 6 }}
       containers:
@@ -114,7 +114,7 @@ spec:
                   items: [{ path: namespace, fieldRef: { apiVersion: v1, fieldPath: metadata.namespace } }]
         {{- end }}
       {{- /* Rules about other pods are meant for the operator. */}}
-      {{- with .Values.affinity.nodeAffinity }}
+      {{- with (.Values.affinity).nodeAffinity }}
       affinity:
         nodeAffinity: {{- toYaml . | nindent 10 }}
       {{- end }}
