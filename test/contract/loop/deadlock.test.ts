@@ -207,21 +207,6 @@ describe('a pod that only waits', () => {
     expect(world.outcomes()).toEqual(['Approve Blocked NotConfident', 'Approve AwaitingApproval']);
     expect(world.evicted()).toEqual([]);
   });
-
-  it("keeps such a request through a new leader's first diagnoses, but not for good", async () => {
-    const world = await DeadlockWorld.start({ mode: 'Approve' });
-    world.lock('LockHolder', first(world));
-    await world.pass(6);
-    world.unlock();
-    world.lock('LockHolder', world.pods('stock').slice(1));
-    world.restart();
-    say(world.server, world.records()[0]!);
-    await world.pass(8);
-    expect(world.outcomes()[0]).toBe('Approve AwaitingApproval');
-    await world.pass(70);
-    expect(world.outcomes()[0]).toBe('Approve Blocked NotConfident');
-    expect(world.evicted()).toEqual([]);
-  });
 });
 
 describe('when all replicas are stuck', () => {

@@ -97,9 +97,6 @@ const needsTelemetry = (verdict: Verdict): boolean =>
   verdict.kind === 'Refuse' &&
   ['StaleData', 'NotCorroborated', 'NotConfident'].includes(verdict.reason);
 
-/** A new leader may see a crash before it sees the bad release behind it, so its first diagnoses end no request. */
-const FIRST_DIAGNOSES_MS = 60_000;
-
 const signalCleared = ({ summary }: Evidence): Verdict => ({
   kind: 'Refuse',
   reason: 'SignalCleared',
@@ -229,8 +226,6 @@ export class Executor {
     const place = admissionPlace(this.#options.operatorNamespace, installation);
     const changes = () => this.#ports.changes?.in(namespace, 0) ?? [];
     const triggerEvidence = () => this.#triggerEvidence(record);
-    const isInherited = record.spec.fencing.epoch !== epoch;
-    const settledAtMs = clock.monoMs() + (isInherited ? FIRST_DIAGNOSES_MS : 0);
     return {
       ...shared,
       observer,
@@ -250,15 +245,8 @@ export class Executor {
         readApprovalDecision(this.#ports, requestOf('healingaction', current), place),
       decide: async (current, admission) => {
         const { gathered, ...decision } = await this.#decideAgain(current, action);
-        const { verdict } = decision;
-        const isDoubted = verdict.kind === 'Refuse' && verdict.reason === 'NotConfident';
-        if (isDoubted && isAwaitingApproval(current) && clock.monoMs() < settledAtMs)
-          return {
-            ...decision,
-            verdict: unknownVerdict('the root cause: the leader has just changed'),
-          };
         // `admission` is the status write that admits an approved record. It is sent only if the guards still pass.
-        if (admission === undefined || verdict.kind !== 'Pass') return decision;
+        if (admission === undefined || decision.verdict.kind !== 'Pass') return decision;
         const admitted = await this.#admitApproved(gathered, action, () => cluster.send(admission));
         return { ...decision, ...admitted };
       },
