@@ -134,6 +134,7 @@ describe('the lists', () => {
         {
           state: 'Resolved',
           reason: 'Effective',
+          outcome: 'Healed',
           actions: [],
           closedAt: `2027-01-01T14:${minute}:41Z`,
         },

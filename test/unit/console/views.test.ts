@@ -130,7 +130,7 @@ describe('the overview', () => {
     ];
     const { broken, healed, workloads } = await view('overview', fixedReader(objects, WATCHED));
     expect(broken.value?.rows.map(({ name }) => name)).toEqual(['escalated', 'open', 'mitigating']);
-    expect(healed.value?.rows.map(({ state }) => state.health)).toEqual(['ok', 'neutral']);
+    expect(healed.value?.rows.map(({ state }) => state.health)).toEqual(['ok', 'unknown']);
     expect(workloads.value?.rows[0]?.state).toBe('Recovering');
     const other = await view('overview', fixedReader(objects, WATCHED), { namespace: 'other' });
     expect([other.broken.value?.rows, other.workloads.value?.rows]).toEqual([[], []]);

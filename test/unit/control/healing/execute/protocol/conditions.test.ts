@@ -30,7 +30,7 @@ describe('conditionsFor', () => {
     ],
     [
       'Verifying',
-      { phase: 'Verifying', admittedAt: ADMITTED, actedAt: ACTED },
+      { phase: 'Verifying', admittedAt: ADMITTED, actedAt: ACTED, doneAt: [ACTED] },
       ['True GuardsPassed', 'True EffectKnown', 'Unknown Verifying', 'Unknown Verifying'],
     ],
     [
@@ -40,6 +40,7 @@ describe('conditionsFor', () => {
         reason: 'Effective',
         admittedAt: ADMITTED,
         actedAt: ACTED,
+        doneAt: [ACTED],
         finishedAt: FINISHED,
       },
       ['True GuardsPassed', 'True EffectKnown', 'True Effective', 'True Effective'],
@@ -56,6 +57,7 @@ describe('conditionsFor', () => {
         reason: 'TooFewSamples',
         admittedAt: ADMITTED,
         actedAt: ACTED,
+        doneAt: [ACTED],
         finishedAt: FINISHED,
       },
       ['True GuardsPassed', 'True EffectKnown', 'Unknown TooFewSamples', 'False TooFewSamples'],
@@ -80,6 +82,7 @@ describe('conditionsFor', () => {
       phase: 'Failed',
       admittedAt: ADMITTED,
       actedAt: ACTED,
+      doneAt: [ACTED],
       finishedAt: FINISHED,
     } as const;
     const times = conditionsFor(record(status)).map(({ lastTransitionTime }) => lastTransitionTime);
@@ -94,6 +97,7 @@ describe('conditionsFor', () => {
       message: fc.string(),
       admittedAt: time,
       actedAt: time,
+      doneAt: [time],
       finishedAt: time,
     });
     await fc.assert(
