@@ -95,7 +95,13 @@ export const waitingFor = (policy: HealingPolicy, afterMs: number): string => {
 export const settlingFor = (policy: HealingPolicy, afterMs: number): string => {
   const record: HealingAction = {
     ...recordOf(policy),
-    status: { phase: 'Settling', fence: FENCE, admittedAt: iso(NOW), actedAt: iso(NOW) },
+    status: {
+      phase: 'Settling',
+      fence: FENCE,
+      admittedAt: iso(NOW),
+      actedAt: iso(NOW),
+      doneAt: [iso(NOW)],
+    },
   };
   const begun = begin(record, SELF, now(0));
   const seen = { workload, pods: [], templateHash: null };
@@ -144,6 +150,7 @@ export const verifyingFor = (policy: HealingPolicy, afterMs: number, samples: nu
       fence: FENCE,
       admittedAt: iso(NOW),
       actedAt: iso(NOW),
+      doneAt: [iso(NOW)],
       replacement: { name: 'web-2', uid: 'pod-2', readyAt: iso(NOW + 2 * SECOND) },
       verification: { startedAt: iso(NOW), samples: 0 },
     },

@@ -97,7 +97,7 @@ describe('conditionsFor', () => {
       message: fc.string(),
       admittedAt: time,
       actedAt: time,
-      doneAt: [time],
+      doneAt: fc.subarray([ACTED]),
       finishedAt: time,
     });
     await fc.assert(
