@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what the watch cache does not keep of a pod: its images, its mounts, and the access modes of its claims. */
 import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
-import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { runsDataStore } from '../../kubernetes/objects/local-data.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../gather/reads.ts';
 import type { NewestPod, ScalingFacts } from './decide/facts.ts';
 
