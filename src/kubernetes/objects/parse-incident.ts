@@ -12,19 +12,11 @@ import {
 import { platformIncidentSpecSchema } from '../../api/platform-incident.ts';
 import { groupIncidentSpecSchema } from '../../api/quorum-incident.ts';
 import { completeIncident } from './complete.ts';
-import { parseMeta } from './parse-kinds.ts';
-import { at } from './raw-json.ts';
+import { parseObject } from './parse-kinds.ts';
 
-const parseAs = <S extends z.ZodType>(raw: unknown, specSchema: S) => {
-  const metadata = parseMeta(raw);
-  const spec = specSchema.safeParse(at(raw, 'spec'));
-  if (metadata === null || !spec.success) return null;
-  const rawStatus = at(raw, 'status');
-  if (rawStatus === undefined) return { metadata, spec: spec.data };
-  const status = incidentStatusSchema.safeParse(rawStatus);
-  return status.success
-    ? { metadata, spec: spec.data, status: completeIncident(status.data) }
-    : null;
+const parseAs = <Spec>(raw: unknown, specSchema: z.ZodType<Spec>) => {
+  const incident = parseObject(raw, specSchema, incidentStatusSchema);
+  return incident?.status ? { ...incident, status: completeIncident(incident.status) } : incident;
 };
 
 /** Reads an Incident about a container; `null` when it is none, or of a version with states unknown to us. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Raw objects of our own kinds, checked against the schemas they were admitted by. */
 
+import type { z } from 'zod';
 import {
   type ClusterHealingPolicy,
   clusterPolicyStatusSchema,
@@ -77,17 +78,28 @@ export const parseMeta = (raw: unknown): ObjectMeta | null => {
   return metadata?.namespace === '' ? null : metadata;
 };
 
-/** Reads a HealingAction; `null` when it is none, or of a version with phases unknown to us. */
-export const parseHealingAction = (raw: unknown): HealingAction | null => {
+/** Reads an object of one kind; `null` when its spec, or a status that it has, does not fit. */
+export const parseObject = <Spec, Status>(
+  raw: unknown,
+  specSchema: z.ZodType<Spec>,
+  statusSchema: z.ZodType<Status>,
+) => {
   const metadata = parseMeta(raw);
-  const spec = healingActionSpecSchema.safeParse(at(raw, 'spec'));
-  const status = healingActionStatusSchema.optional().safeParse(at(raw, 'status'));
-  if (metadata === null || !spec.success || !status.success) return null;
-  return completeHealingAction({
+  const spec = specSchema.safeParse(at(raw, 'spec'));
+  if (metadata === null || !spec.success) return null;
+  const object: { metadata: ObjectMeta; spec: Spec; status?: Status } = {
     metadata,
     spec: spec.data,
-    ...(status.data && { status: status.data }),
-  });
+  };
+  if (at(raw, 'status') === undefined) return object;
+  const status = statusSchema.safeParse(at(raw, 'status'));
+  return status.success ? { ...object, status: status.data } : null;
+};
+
+/** Reads a HealingAction; `null` when it is none, or of a version with phases unknown to us. */
+export const parseHealingAction = (raw: unknown): HealingAction | null => {
+  const action = parseObject(raw, healingActionSpecSchema, healingActionStatusSchema);
+  return action && completeHealingAction(action);
 };
 
 /** Reads a HealingApproval; `null` when it is none. */
@@ -152,22 +164,12 @@ export const parseInvariantSpec = (raw: unknown): InvariantSpec | null => {
 };
 
 /** Reads a ReplicaHold; `null` when it is none, or of a version with phases unknown to us. */
-export const parseReplicaHold = (raw: unknown): ReplicaHold | null => {
-  const metadata = parseMeta(raw);
-  const spec = replicaHoldSpecSchema.safeParse(at(raw, 'spec'));
-  const status = replicaHoldStatusSchema.optional().safeParse(at(raw, 'status'));
-  if (metadata === null || !spec.success || !status.success) return null;
-  return { metadata, spec: spec.data, ...(status.data && { status: status.data }) };
-};
+export const parseReplicaHold = (raw: unknown): ReplicaHold | null =>
+  parseObject(raw, replicaHoldSpecSchema, replicaHoldStatusSchema);
 
 /** Reads a QuorumGroup; `null` when it is none, or of a version with words unknown to us. */
-export const parseQuorumGroup = (raw: unknown): QuorumGroup | null => {
-  const metadata = parseMeta(raw);
-  const spec = quorumGroupSpecSchema.safeParse(at(raw, 'spec'));
-  const status = quorumGroupStatusSchema.optional().safeParse(at(raw, 'status'));
-  if (metadata === null || !spec.success || !status.success) return null;
-  return { metadata, spec: spec.data, ...(status.data && { status: status.data }) };
-};
+export const parseQuorumGroup = (raw: unknown): QuorumGroup | null =>
+  parseObject(raw, quorumGroupSpecSchema, quorumGroupStatusSchema);
 
 /** Reads a ReleaseVerdict; `null` when it is none. A status that cannot be read counts as empty. */
 export const parseReleaseVerdict = (raw: unknown): ReleaseVerdict | null => {
