@@ -4,7 +4,6 @@
  * with it, each with its place and a sentence. The verdict is that of `kubectl apply`: nulls are
  * dropped first, and an unknown field is a mistake.
  */
-
 import { z } from 'zod';
 import { isRecord } from '../base/domain/runtime/json.ts';
 import { oncePer } from '../base/domain/runtime/once-per.ts';

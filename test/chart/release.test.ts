@@ -60,6 +60,7 @@ describe('a release', () => {
     expect(await run(process.execPath, [script, 'version'])).toBe(`${version}\n`);
     const paths = (await licenseFiles(version, packages)).map(({ path }) => path);
     expect(paths).toContain('node_modules/commander/LICENSE');
+    expect(paths).toContain('node_modules/rfc6902/README.md');
     for (const name of ['preact', 'uplot', '@dagrejs/dagre', ...MCP_SDK]) {
       expect(paths).toContain(`node_modules/${name}/LICENSE`);
     }

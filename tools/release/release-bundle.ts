@@ -6,6 +6,7 @@ import type { Plugin } from 'esbuild';
 import type { TarEntry } from '../image/tar.ts';
 
 const root = join(import.meta.dirname, '../..');
+const LICENSE = /^((un)?licen[cs]e|notice|copying)/i;
 
 /** Makes the bundled program report this version, in place of the one in src/base/version.ts. */
 export const stampVersion = (version: string): Plugin => ({
@@ -49,11 +50,14 @@ export const licenseFiles = async (
     { path: 'homeostat/LICENSE', from: join(root, 'LICENSE') },
   ];
   for (const folder of folders) {
-    for (const file of await readdir(join(root, folder), { withFileTypes: true })) {
-      if (!file.isFile() || !/^(package\.json$|(un)?licen[cs]e|notice|copying)/i.test(file.name))
-        continue;
-      const path = join(folder.slice(folder.indexOf('node_modules')), file.name);
-      entries.push({ path, from: join(root, folder, file.name) });
+    const names = (await readdir(join(root, folder), { withFileTypes: true }))
+      .filter((file) => file.isFile())
+      .map(({ name }) => name);
+    // Some packages, such as rfc6902, have their copyright notice only in the README.
+    const notice = names.some((name) => LICENSE.test(name)) ? LICENSE : /^readme/i;
+    for (const name of names.filter((each) => each === 'package.json' || notice.test(each))) {
+      const path = join(folder.slice(folder.indexOf('node_modules')), name);
+      entries.push({ path, from: join(root, folder, name) });
     }
   }
   return entries;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { quantile } from '../../theory/series/quantile.ts';

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads files of manifests, and remembers where everything stands in them. */
-
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';

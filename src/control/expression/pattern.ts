@@ -5,7 +5,6 @@
  * The RE2 package only compiles them. Its matcher keeps up to 10,000 states of more than a kilobyte for each pattern,
  * and is slow while it builds them; the one here keeps nothing.
  */
-
 import { RE2JS } from '@bufbuild/re2';
 import { LRUCache } from 'lru-cache';
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Requests to Prometheus or Alertmanager: with credentials, and bounded in time and size. */
-
 import { join } from 'node:path';
 import { createSecureContext, getCACertificates } from 'node:tls';
 import { Agent, fetch } from 'undici';

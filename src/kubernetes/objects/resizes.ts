@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A pod keeps no trace of its earlier limits. The HealingAction of a resize does, and is kept as long as the pod. */
-
 import type { HealingAction } from '../../api/healing-action.ts';
 import { parseJson } from '../../base/domain/runtime/json.ts';
 import { parseQuantity } from '../../base/domain/text/quantity-text.ts';

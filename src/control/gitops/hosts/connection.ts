@@ -3,7 +3,6 @@
  * JSON over HTTP to one repository of a Git host: bounded in time and size, and silent for a while after a failure.
  * Each namespace has its own connection, so that its failures pause no other.
  */
-
 import { backoffMs } from '../../../base/domain/runtime/backoff.ts';
 import type { Clock, MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { readLimited } from '../../../base/domain/runtime/read-limited.ts';

@@ -3,7 +3,6 @@
  * The repositories of the administrator's file. A URL from the cluster only selects an entry: requests go to the
  * address in the entry, and nowhere else.
  */
-
 import { readFile } from 'node:fs/promises';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';

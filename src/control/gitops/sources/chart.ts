@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a Helm chart makes a workload from. Templates are not rendered, so what may concern the workload counts. */
-
 import type { GitDeploy } from '../../../api/incident-source.ts';
 import { isRecord } from '../../../base/domain/runtime/json.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Picks from the objects of an application what decides how the pods of one workload behave. Pure. */
-
 import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import { isRecord } from '../../../base/domain/runtime/json.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';

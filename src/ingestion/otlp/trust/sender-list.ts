@@ -4,7 +4,6 @@
  * they may speak. A mounted YAML or JSON file; secrets are in files of their own beside it, or given
  * as their SHA-256.
  */
-
 import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';

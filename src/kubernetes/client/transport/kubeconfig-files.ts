@@ -3,7 +3,6 @@
  * Finds a context in the kubeconfig files, by the rules of client-go: of two entries with one name, and of two current
  * contexts, the first counts. Source: client-go tools/clientcmd/loader.go and config.go.
  */
-
 import { access, constants, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';

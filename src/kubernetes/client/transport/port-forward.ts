@@ -6,7 +6,6 @@
  * It speaks the WebSocket protocol `v4.channel.k8s.io` (k8s.io/cri-streaming, portforward/websocket.go): the first byte
  * of a message is its channel, and the first two bytes that the server sends on each channel are the port.
  */
-
 import { type IncomingMessage, request } from 'node:http';
 import { Duplex } from 'node:stream';
 import { type Dispatcher, WebSocket } from 'undici';

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests to Patroni's REST API. Each uses a new connection, so a failure to connect proves that nothing was sent.
-
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { checkServerIdentity } from 'node:tls';

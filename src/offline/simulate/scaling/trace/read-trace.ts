@@ -3,7 +3,6 @@
  * Reads the demand of a service from a CSV file, as Grafana, Prometheus or a spreadsheet write it: one column
  * of times and one of requests a second. What a file leaves open is asked, not guessed.
  */
-
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { CsvError, parse } from 'csv-parse/sync';
 import { counted } from '../../../../base/domain/text/format.ts';
