@@ -142,8 +142,8 @@ export const planSuspension = (subject: Suspendable): Suspension | null => {
 };
 
 /**
- * Says why suspending an Application that has a parent needs approval. Earlier versions of Homeostat refused that, so
- * the author of an existing policy has not agreed to it.
+ * Says why suspending an Application that has a parent needs approval. The parent may erase our annotation, or switch
+ * the sync on again.
  */
 export const parentToWeigh = (subject: Suspendable): string | null => {
   const planned = planSuspension(subject);
