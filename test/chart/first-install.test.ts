@@ -114,7 +114,7 @@ it('leaves `doctor` nothing to warn of', async () => {
     return all.some(({ state, says }) => state === 'fine' && says.includes('cAdvisor')) && all;
   });
   expect(found.filter(({ state }) => ['warning', 'problem'].includes(state))).toEqual([]);
-  expect(found.flatMap(({ mend = [] }) => mend)).toEqual([
+  expect(found.flatMap(({ mend = [] }) => mend)).toContainEqual(
     expect.stringMatching(/^helm upgrade .* offerFixes=true$/),
-  ]);
+  );
 });

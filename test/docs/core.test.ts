@@ -103,6 +103,7 @@ describe('the chart', () => {
       ...plain,
       image: { repository: 'homeostat', tag: '1', digest: 'sha256:0' },
       namespace: 'shop',
+      offersFixes: true,
       prometheus: { url: 'http://prometheus', product: 'Prometheus' },
       trustsPrometheus: true,
       trusted: [...TRUSTED_NAMESPACES, 'traefik'],
@@ -116,8 +117,11 @@ describe('the chart', () => {
     const paths = (isCore?: true) =>
       values.filter((each) => each.isCore === isCore).map(({ path }) => path);
     expect(written.filter((path) => paths().includes(path))).toEqual([]);
-    expect(['imagePullSecrets', 'notices.existingSecret', 'rbac.nodePods']).toEqual(
-      expect.arrayContaining(outside(paths(true), written)),
-    );
+    expect([
+      'imagePullSecrets',
+      'notices.existingSecret',
+      'recommendedPolicy.mode',
+      'recommendedPolicy.waive',
+    ]).toEqual(expect.arrayContaining(outside(paths(true), written)));
   });
 });

@@ -37,7 +37,7 @@ export const NO_EFFECT = {
   },
   flag: { 'quote-crash-logs': CRASH_QUOTES },
   value: {
-    'queries.restricted': 'Queries always need a port-forward.',
+    queries: 'Queries always need a port-forward, whatever `queries.restricted` says.',
     quoteCrashLogs: CRASH_QUOTES,
     'recommendedPolicy.version': 'There is one recommended policy.',
   },

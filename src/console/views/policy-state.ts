@@ -112,7 +112,3 @@ export const chartUpgrade = (policy: KubeObject, values: string): string | null 
     ? `helm upgrade ${release} charts/homeostat -n ${place} --reuse-values --set ${values}`
     : null;
 };
-
-/** The same for a value of its recommended policy. */
-export const chartCommand = (policy: KubeObject, setting: string): string | null =>
-  chartUpgrade(policy, `recommendedPolicy.${setting}`);

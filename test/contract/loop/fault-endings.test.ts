@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Incident of a workload's symptoms: what joins it, and how it ends.
-import { expect, it, vi } from 'vitest';
-import type { ApiRequest } from '../../../src/base/domain/cluster/cluster.ts';
+import { expect, it } from 'vitest';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 
 const incidents = ({ state }: CauseWorld) =>

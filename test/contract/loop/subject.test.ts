@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // An Incident that is opened at the cause of another workload's symptom.
 import { expect, it } from 'vitest';
-import { at } from '../../../src/kubernetes/objects/raw-json.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 

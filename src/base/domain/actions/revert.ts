@@ -108,7 +108,7 @@ export interface ObjectDifference {
   readonly name: string;
   /** A unified diff of the YAML, in which `+` marks what is restored. `null` if the user may not read the object. */
   readonly lines: readonly string[] | null;
-  /** The same difference by field, without long values and credentials. Missing if `lines` is `null`, or from an older operator. */
+  /** The same difference by field, without long values and credentials. Missing if `lines` is `null`. */
   readonly fields?: readonly FieldDifference[];
 }
 

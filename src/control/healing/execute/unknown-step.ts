@@ -11,8 +11,8 @@ import { GROUP_ACTIONS } from '../../../api/quorum.ts';
 import { actions } from '../actions/index.ts';
 
 /**
- * Finds a step whose action this version does not have. Policies are parsed leniently, because they may have been
- * written for a later version.
+ * Finds a step whose action this version does not have. Policies are parsed leniently, so that such a step is
+ * reported, and its policy does not vanish.
  */
 export const unknownStep = (
   spec: Pick<HealingPolicySpec, 'actions'>,

@@ -83,7 +83,7 @@ export const whyNoRestart = (restart: RestartVerdict | undefined): string | unde
   return `no restart is proposed${when}: ${restartCheckOf(restart.check)?.description ?? restart.check}`;
 };
 
-/** Names the checks that have decided. A newer operator may have written one that is not known here. */
+/** Names the checks that have decided. A stored Incident may have one that no longer exists. */
 export const checkLines = ({
   check,
   restart,
