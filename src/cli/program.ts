@@ -222,7 +222,7 @@ export const runCommandLine = async (surroundings: Surroundings): Promise<ExitCo
     await program.parseAsync([...argv], { from: 'user' });
     return code;
   } catch (error) {
-    // Help and the version are no mistake; what is one was told already.
+    // Help and the version are no mistake; Commander has already printed any error.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.fine : EXIT.usage;
     const { code: failed, message } = failureOf(error, (await clusters())[0]?.server ?? '');
     complain(`${called}: ${visible(redact(message))}\n`);
