@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads what the watch cache does not keep of a pod: its images, its mounts, and the access modes of its claims. */
+/** Reads what the watch cache does not keep of a pod: its mounts, and the access modes of its claims. */
 import { type Fact, known, unknown } from '../../base/domain/actions/fact.ts';
-import { runsDataStore } from '../../kubernetes/objects/local-data.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../gather/reads.ts';
 import type { NewestPod, ScalingFacts } from './decide/facts.ts';
@@ -39,6 +38,5 @@ export const readNewestPod = async (
     accessModes[name] = listAt(claim.value, 'spec', 'accessModes').map(String);
   }
   const writableHostPath = writableHostPathOf(raw.value);
-  const isDataStore = runsDataStore(raw.value);
-  return known({ pod, accessModes, writableHostPath, isDataStore }, raw.observedAtMs, raw.source);
+  return known({ pod, accessModes, writableHostPath }, raw.observedAtMs, raw.source);
 };

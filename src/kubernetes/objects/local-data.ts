@@ -15,8 +15,7 @@ const SCRATCH_PATHS = [
   /^\/(?:otel-auto-instrumentation|datadog-lib|opt\/datadog)/,
 ];
 
-/** Returns whether a pod has the image of a well-known database, cache or broker. */
-export const runsDataStore = (pod: unknown): boolean =>
+const runsDataStore = (pod: unknown): boolean =>
   listAt(pod, 'spec', 'containers').some((each) => STORE_IMAGE.test(textAt(each, 'image')));
 
 /**

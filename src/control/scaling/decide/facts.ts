@@ -32,7 +32,6 @@ export interface NewestPod {
   readonly pod: PodFacts;
   /** Name of such a volume. Pods on one node would write the same files, and the others would not have them. */
   readonly writableHostPath: string | undefined;
-  readonly isDataStore: boolean;
   readonly accessModes: PodSurroundings['claims'];
 }
 

@@ -30,12 +30,12 @@ const secondPodBlocker = (facts: ScalingFacts, ownReplicas: number): string | nu
   const { newestPod } = facts;
   if (newestPod?.kind !== 'known')
     return `the pod or its claims could not be read: ${newestPod?.missing}`;
-  const { pod, accessModes, writableHostPath, isDataStore } = newestPod.value;
+  const { pod, accessModes, writableHostPath } = newestPod.value;
   return (
     exclusiveResource(pod) ??
     singleNodeClaim(pod, accessModes) ??
     (writableHostPath && `the pods can write to their node through volume ${writableHostPath}`) ??
-    (isDataStore ? 'each pod runs a data store, and would have other data' : null) ??
+    (pod.runsStore ? 'each pod runs a data store, and would have other data' : null) ??
     singleton(facts, ownReplicas)
   );
 };

@@ -180,7 +180,6 @@ const whyNotAlone = (facts: ActionFacts): Clauses => {
       !hasContrast && 'no metric shows that this pod fails while other replicas work',
     ),
     because('ServiceGap', !isReplacementFirst(facts) && 'its replacement cannot start first'),
-    because('DataAtRisk', dataAtRisk(facts) ?? workAtRisk(facts)),
     because('ArgoRollout', workload.argo && 'the pod belongs to an Argo Rollout'),
     ...signalDoubts(evidence, facts),
   ];
