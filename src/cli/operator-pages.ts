@@ -28,6 +28,9 @@ const FORWARD_DEADLINE_MS = 15_000;
 /** Routes that have an effect, and so take a POST. The operator answers them once others have answered it. */
 const POSTED = { paths: /^\/notifications\/test\b/, deadlineMs: 60_000 } as const;
 
+export const operatorPods = (cluster: Cluster, namespace: string) =>
+  cluster.list({ type: BUILT_IN.pods, namespace, labelSelector: OWN_PODS });
+
 /** What the replicas answered. */
 export interface OperatorReply {
   readonly pages: readonly unknown[];
@@ -127,11 +130,7 @@ const ask = async (
   choose: (running: readonly KubeObject[]) => readonly KubeObject[],
 ): Promise<readonly PodReply[]> => {
   if (/^https?:\/\//.test(place)) return [await fromAddress(place, path)];
-  const { items, missing } = await cluster.list({
-    type: BUILT_IN.pods,
-    namespace: place,
-    labelSelector: OWN_PODS,
-  });
+  const { items, missing } = await operatorPods(cluster, place);
   if (missing !== '') return [await forbidden(cluster, missing, place)];
   const running = items.filter((pod) => textAt(pod, 'status', 'phase') === 'Running');
   if (running.length === 0)

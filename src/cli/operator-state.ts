@@ -6,7 +6,7 @@ import { EPOCH_ANNOTATION, readLease } from '../kubernetes/client/lease/lease-re
 import { BUILT_IN, type KubeObject } from '../kubernetes/client/resource.ts';
 import { timeAt } from '../kubernetes/objects/raw-json.ts';
 import type { Cluster } from './cluster.ts';
-import { OWN_PODS } from './operator-pages.ts';
+import { operatorPods } from './operator-pages.ts';
 import { isReady, newestOf } from './operator-pod.ts';
 import { installationOfPod, shardNamesOf } from './shards.ts';
 
@@ -39,7 +39,7 @@ export const operatorState = async (
 ): Promise<OperatorState> => {
   const [leases, pods] = await Promise.all([
     cluster.list({ type: BUILT_IN.leases, namespace }),
-    cluster.list({ type: BUILT_IN.pods, namespace, labelSelector: OWN_PODS }),
+    operatorPods(cluster, namespace),
   ]);
   const used = leases.items.filter(({ metadata }) => metadata.annotations?.[EPOCH_ANNOTATION]);
   const installation = installationOfPod(newestOf(pods.items));

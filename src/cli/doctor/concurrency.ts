@@ -8,10 +8,10 @@ import type {
   Sent,
 } from '../../base/domain/telemetry/concurrency-coverage.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
-import { KINDS } from '../kinds.ts';
 import { askOneReplica } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';
 import { nameList } from './name-list.ts';
+import { allPolicies } from './policies.ts';
 
 const TRIGGERS = ['deadlock', 'livelock', 'race', 'staleRead'];
 /** The tolerated skew. A clock that is slightly ahead cannot be told apart from network delay, so it gets more. */
@@ -149,13 +149,10 @@ const clockFindings = (rows: readonly ConcurrencyCoverage[]): readonly Finding[]
 };
 
 /** Reports nothing unless a policy has a concurrency trigger. */
-export const concurrency: Check = async ({ cluster, operator }) => {
-  const lists = await Promise.all(
-    [KINDS.policies, KINDS.clusterPolicies].map((type) => cluster.list({ type })),
-  );
-  const triggers = lists
-    .flatMap(({ items }) => items)
-    .flatMap((each) => listAt(each, 'spec', 'triggers'));
+export const concurrency: Check = async (context) => {
+  const { cluster, operator } = context;
+  const { policies } = await allPolicies(context);
+  const triggers = policies.flatMap((each) => listAt(each, 'spec', 'triggers'));
   if (!triggers.some((trigger) => TRIGGERS.some((name) => at(trigger, name) !== undefined)))
     return [];
   const { page, problem } = await askOneReplica(cluster, operator, {

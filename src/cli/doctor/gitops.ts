@@ -4,10 +4,9 @@ import { conditionOf } from '../../console/views/policy-state.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
-import { KINDS } from '../kinds.ts';
 import type { Check, Finding } from './check.ts';
 import { CRDS } from './kinds.ts';
-import { nameList } from './name-list.ts';
+import { allPolicies, policyFindings } from './policies.ts';
 
 const FLUX = { tool: 'Flux', minVersion: '2.7' };
 const UNRECOGNIZED = 'releases are not traced to Git, and `git: Suspend` is refused';
@@ -100,24 +99,9 @@ export const gitops: Check = async ({ cluster }) => {
  * Only the operator knows the listed repositories and Applications, so this repeats the conditions that it sets on
  * policies with `git: Suspend`.
  */
-export const unlistedRepositories: Check = async ({ cluster }) => {
-  const lists = await Promise.all(
-    [KINDS.clusterPolicies, KINDS.policies].map((type) => cluster.list({ type })),
+export const unlistedRepositories: Check = async (context) => {
+  const { policies } = await allPolicies(context);
+  return ['FixRecognizable', 'Suspendable'].flatMap((type) =>
+    policyFindings(policies, 'warning', (policy) => textAt(conditionOf(policy, type), 'message')),
   );
-  const warnings = lists
-    .flatMap(({ items }) => items)
-    .flatMap((policy) => {
-      const { namespace, name } = policy.metadata;
-      return ['FixRecognizable', 'Suspendable'].flatMap((type) => {
-        const message = textAt(conditionOf(policy, type), 'message');
-        return message ? { policy: namespace ? `${namespace}/${name}` : name, message } : [];
-      });
-    });
-  return [...Map.groupBy(warnings, ({ message }) => message)].map(([message, group]) => {
-    const policies = nameList(
-      group.map(({ policy }) => policy),
-      1,
-    );
-    return { state: 'warning', says: `policy ${policies}: ${message}` };
-  });
 };

@@ -4,7 +4,7 @@ import { TRUSTED_NAMESPACES } from '../../ingestion/prometheus/settings.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { NAME_LABEL, PROXY_PROGRAMS } from '../discovery/programs.ts';
-import { OWN_PODS } from '../operator-pages.ts';
+import { operatorPods } from '../operator-pages.ts';
 import { newestOf, settingOf } from '../operator-pod.ts';
 import type { Check, Finding } from './check.ts';
 
@@ -23,13 +23,10 @@ const trustedBy = (pod: unknown): readonly string[] => {
 };
 
 export const ingress: Check = async ({ cluster, operator }) => {
-  const type = BUILT_IN.pods;
-  const operatorPod = newestOf(
-    (await cluster.list({ type, namespace: operator, labelSelector: OWN_PODS })).items,
-  );
+  const operatorPod = newestOf((await operatorPods(cluster, operator)).items);
   if (operatorPod === undefined) return [];
   const { items } = await cluster.list({
-    type,
+    type: BUILT_IN.pods,
     labelSelector: `${NAME_LABEL} in (${PROXY_PROGRAMS})`,
   });
   const programByNamespace = new Map<string, string>();

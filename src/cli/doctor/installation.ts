@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads how the operator was installed, so that the checks and their commands fit that installation. */
-import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Installation } from '../manifests/permissions.ts';
-import { DEFAULT_NAME, DEFAULT_PLACE, OWN_PODS } from '../operator-pages.ts';
-import { settingOf } from '../operator-pod.ts';
+import { DEFAULT_NAME, DEFAULT_PLACE, operatorPods } from '../operator-pages.ts';
+import { newestOf, settingOf } from '../operator-pod.ts';
 import { installationOfPod, shardNamesOf } from '../shards.ts';
 import type { CheckContext } from './check.ts';
 
@@ -15,13 +14,8 @@ export const installationOf = async ({
 }: Pick<CheckContext, 'cluster' | 'operator'>): Promise<
   Installation & { readonly revertSecret: string; readonly watchesStores: boolean }
 > => {
-  const { items } = await cluster.list({
-    type: BUILT_IN.pods,
-    namespace: operator,
-    labelSelector: OWN_PODS,
-  });
-  const createdAt = (each: object): string => textAt(each, 'metadata', 'creationTimestamp');
-  const [pod] = items.toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)));
+  const { items } = await operatorPods(cluster, operator);
+  const pod = newestOf(items);
   const flag = (name: string): string => settingOf(pod, name);
   return {
     namespace: operator,

@@ -3,9 +3,8 @@
  * The names that are still accepted, but have no effect, and the check that finds them. `npm run gen` writes the table
  * to docs/reference/no-effect.md.
  */
-import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
-import { OWN_PODS } from '../operator-pages.ts';
+import { operatorPods } from '../operator-pages.ts';
 import { newestOf, settingOf } from '../operator-pod.ts';
 import type { Check, Finding } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
@@ -59,11 +58,8 @@ const messageOf = (name: string, instead: string): string =>
 
 /** Chart values and receivers are kept in Secrets, which `doctor` does not read. Nor does it list all ConfigMaps. */
 export const noEffect: Check = async (context) => {
-  const query = { type: BUILT_IN.pods, namespace: context.operator, labelSelector: OWN_PODS };
-  const [{ policies }, pods] = await Promise.all([
-    allPolicies(context),
-    context.cluster.list(query),
-  ]);
+  const { policies } = await allPolicies(context);
+  const pods = await operatorPods(context.cluster, context.operator);
   const fields = Object.entries(NO_EFFECT.policy).flatMap(([path, instead]) =>
     policyFindings(policies, 'warning', (policy) =>
       isSet(policy, path) ? messageOf(`spec.${path}`, instead) : '',

@@ -10,8 +10,7 @@ import {
   type StoreBuild,
 } from '../../base/domain/telemetry/polled.ts';
 import { isKnownProxy } from '../../base/domain/telemetry/proxy-exporters.ts';
-import { BUILT_IN } from '../../kubernetes/client/resource.ts';
-import { askEachShard, OWN_PODS, type PodReply } from '../operator-pages.ts';
+import { askEachShard, operatorPods, type PodReply } from '../operator-pages.ts';
 import { settingOf } from '../operator-pod.ts';
 import type { Check, Finding } from './check.ts';
 
@@ -202,11 +201,7 @@ const findingsOf = ({ page, problem }: PodReply): readonly Finding[] => {
 
 /** Reports nothing unless the operator has the URL of Prometheus or Alertmanager. */
 export const prometheus: Check = async ({ cluster, operator }) => {
-  const { items } = await cluster.list({
-    type: BUILT_IN.pods,
-    namespace: operator,
-    labelSelector: OWN_PODS,
-  });
+  const { items } = await operatorPods(cluster, operator);
   const flags = ['prometheus-url', 'alertmanager-url'];
   if (!items.some((pod) => flags.some((flag) => settingOf(pod, flag) !== ''))) return [];
   const path = '/telemetry/sources';

@@ -2,7 +2,7 @@
 /** With shards, checks that each namespace is owned by the shard that its label names. */
 import { type Claim, SHARD_LABEL, shardFor } from '../../base/domain/cluster/shards.ts';
 import { BUILT_IN, type ObjectMeta } from '../../kubernetes/client/resource.ts';
-import { OWN_PODS } from '../operator-pages.ts';
+import { OWN_PODS, operatorPods } from '../operator-pages.ts';
 import { readClaims, shardNamesOf } from '../shards.ts';
 import type { Check, Finding } from './check.ts';
 import { nameList } from './name-list.ts';
@@ -45,8 +45,7 @@ const findingsOf = (
 };
 
 export const shards: Check = async ({ cluster, operator }) => {
-  const query = { type: BUILT_IN.pods, namespace: operator, labelSelector: OWN_PODS };
-  const { items: pods } = await cluster.list(query);
+  const { items: pods } = await operatorPods(cluster, operator);
   const shardNames = shardNamesOf(pods);
   if (shardNames.length === 0) return [];
   const [{ items, missing }, claims] = await Promise.all([

@@ -3,10 +3,10 @@
 import type { WatchedCoverage } from '../../base/domain/telemetry/coverage.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
-import { KINDS } from '../kinds.ts';
 import { askOneReplica } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';
 import { nameList } from './name-list.ts';
+import { allPolicies } from './policies.ts';
 
 const TRIGGERS = [
   'errorRate',
@@ -77,11 +77,9 @@ const findingsOf = (rows: readonly Row[], operator: string): readonly Finding[] 
 };
 
 /** Traces are optional: crashes and leaks are found without them. */
-export const traces: Check = async ({ cluster, operator }) => {
-  const lists = await Promise.all(
-    [KINDS.policies, KINDS.clusterPolicies].map((type) => cluster.list({ type })),
-  );
-  const policies = lists.flatMap(({ items }) => items).filter(readsTraces);
+export const traces: Check = async (context) => {
+  const { cluster, operator } = context;
+  const policies = (await allPolicies(context)).policies.filter(readsTraces);
   if (policies.length === 0) return [];
   const { page, problem } = await askOneReplica(cluster, operator, {
     path: '/telemetry/coverage?limit=1000',

@@ -18,7 +18,7 @@ import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { parseHealingAction, parseQuorumGroup } from '../../kubernetes/objects/parse-kinds.ts';
 import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';
-import { OWN_PODS } from '../operator-pages.ts';
+import { operatorPods } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';
 import { installationOf } from './installation.ts';
 
@@ -49,19 +49,19 @@ const leftoversOn = (pod: KubeObject): readonly Unfinished[] => {
  */
 export const unfinished: Check = async (context) => {
   const { cluster, operator } = context;
-  const [{ watched }, operatorPods, groups, actions] = await Promise.all([
+  const [{ watched }, own, groups, actions] = await Promise.all([
     installationOf(context),
-    cluster.list({ type: BUILT_IN.pods, namespace: operator, labelSelector: OWN_PODS }),
+    operatorPods(cluster, operator),
     cluster.list({ type: KINDS.groups }),
     cluster.list({ type: KINDS.actions }),
   ]);
-  const isAllWatched = operatorPods.items.length > 0 && watched.length === 0;
+  const isAllWatched = own.items.length > 0 && watched.length === 0;
   // The selector leaves out the pods of ReplicaSets, which carry none of these labels and annotations.
   const pods = isAllWatched
     ? { items: [], missing: '' }
     : await cluster.list({ type: BUILT_IN.pods, labelSelector: '!pod-template-hash' });
   const isUnwatched = (object: KubeObject): boolean =>
-    operatorPods.missing === '' &&
+    own.missing === '' &&
     !isAllWatched &&
     !watched.includes(textAt(object, 'metadata', 'namespace'));
   const repairs = groups.items.flatMap((raw) => {
@@ -84,9 +84,7 @@ export const unfinished: Check = async (context) => {
   const findings = [...repairs, ...abandoned].map(
     ({ problem, commands }): Finding => ({ state: 'problem', says: problem, mend: commands }),
   );
-  const missing = [operatorPods, groups, actions, pods].find(
-    (each) => each.missing !== '',
-  )?.missing;
+  const missing = [own, groups, actions, pods].find((each) => each.missing !== '')?.missing;
   return missing === undefined
     ? findings
     : [...findings, { state: 'unknown', says: `cannot check for unfinished work: ${missing}` }];

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Checks that the operator has the version of this plugin. Neither is made to work with another version of the other. */
 import { VERSION } from '../../base/version.ts';
-import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
-import { OWN_PODS } from '../operator-pages.ts';
+import { operatorPods } from '../operator-pages.ts';
 import { newestOf } from '../operator-pod.ts';
 import type { Check } from './check.ts';
 
@@ -11,8 +10,7 @@ const LABEL = 'app.kubernetes.io/version';
 
 /** The check `leader` reports an operator without pods. */
 export const version: Check = async ({ cluster, operator }) => {
-  const query = { type: BUILT_IN.pods, namespace: operator, labelSelector: OWN_PODS };
-  const pod = newestOf((await cluster.list(query)).items);
+  const pod = newestOf((await operatorPods(cluster, operator)).items);
   if (pod === undefined) return [];
   const installed = textAt(pod, 'metadata', 'labels', LABEL);
   if (installed === VERSION)
