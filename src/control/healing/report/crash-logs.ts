@@ -106,9 +106,7 @@ export class CrashLogs {
       .flatMap((pod) => crashesOf(pod, sinceMs))
       .sort((a, b) => b.time.localeCompare(a.time));
     if (crash === undefined) return known;
-    // Without an entry, as after a restart of the operator, the log is read again: the stored quote lacks the line's data.
-    const isAlreadyRead = entry && known && crash.time <= known.time;
-    if (!isAlreadyRead) this.#startReading(incident, crash, entry);
+    if (!known || crash.time > known.time) this.#startReading(incident, crash, entry);
     return known;
   }
 
