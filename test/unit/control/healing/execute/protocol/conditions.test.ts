@@ -8,6 +8,7 @@ import { record } from './records.ts';
 
 const ADMITTED = '2026-03-01T12:00:01.000Z';
 const ACTED = '2026-03-01T12:00:02.000Z';
+const DONE = [ACTED];
 const FINISHED = '2026-03-01T12:00:30.000Z';
 const CREATED = '2026-03-01T12:00:00Z';
 
@@ -30,7 +31,7 @@ describe('conditionsFor', () => {
     ],
     [
       'Verifying',
-      { phase: 'Verifying', admittedAt: ADMITTED, actedAt: ACTED, doneAt: [ACTED] },
+      { phase: 'Verifying', admittedAt: ADMITTED, actedAt: ACTED, doneAt: DONE },
       ['True GuardsPassed', 'True EffectKnown', 'Unknown Verifying', 'Unknown Verifying'],
     ],
     [
@@ -40,7 +41,7 @@ describe('conditionsFor', () => {
         reason: 'Effective',
         admittedAt: ADMITTED,
         actedAt: ACTED,
-        doneAt: [ACTED],
+        doneAt: DONE,
         finishedAt: FINISHED,
       },
       ['True GuardsPassed', 'True EffectKnown', 'True Effective', 'True Effective'],
@@ -57,7 +58,7 @@ describe('conditionsFor', () => {
         reason: 'TooFewSamples',
         admittedAt: ADMITTED,
         actedAt: ACTED,
-        doneAt: [ACTED],
+        doneAt: DONE,
         finishedAt: FINISHED,
       },
       ['True GuardsPassed', 'True EffectKnown', 'Unknown TooFewSamples', 'False TooFewSamples'],
@@ -82,7 +83,7 @@ describe('conditionsFor', () => {
       phase: 'Failed',
       admittedAt: ADMITTED,
       actedAt: ACTED,
-      doneAt: [ACTED],
+      doneAt: DONE,
       finishedAt: FINISHED,
     } as const;
     const times = conditionsFor(record(status)).map(({ lastTransitionTime }) => lastTransitionTime);
@@ -97,7 +98,7 @@ describe('conditionsFor', () => {
       message: fc.string(),
       admittedAt: time,
       actedAt: time,
-      doneAt: fc.subarray([ACTED]),
+      doneAt: fc.subarray(DONE),
       finishedAt: time,
     });
     await fc.assert(
