@@ -134,6 +134,8 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
       'kubernetes/client/write-status.ts',
       // It reads one, to verify a revert.
       'control/healing/actions/revert/outcome.ts',
+      // It reads the bad revision of a suspension.
+      'operator/uninstall/suspensions.ts',
       // A trial reads the watched ones.
       'control/healing/diagnose/restart/trial-context.ts',
       // These name a permission.
