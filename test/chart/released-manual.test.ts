@@ -20,18 +20,14 @@ const files = MANUAL_DOCUMENTS.filter(
   return { where, args: ['-f', path, CONSOLE] };
 });
 
-const settings = new Set(
-  manualCommands(/helm (?:upgrade|template)/).flatMap((argv) =>
-    argv.filter((_, index) => argv[index - 1] === '--set'),
-  ),
-);
+const commands = manualCommands(/helm (?:upgrade|template)/)
+  .map((argv) => argv.filter((_, index) => argv[index - 1] === '--set').join(','))
+  .filter((settings) => settings !== '');
 
 it.each(files)('renders the values in $where', async ({ args }) => {
   expect(await template(args)).toMatchObject({ code: 0, stderr: '' });
 });
 
-it('renders all that the commands set, in one installation', async () => {
-  expect(settings).toContain('offerFixes=true,recommendedPolicy.version=4');
-  const args = [...settings].flatMap((each) => ['--set', each]);
-  expect(await template([...args, CONSOLE])).toMatchObject({ code: 0, stderr: '' });
+it.each([...new Set(commands)])('renders --set %s', async (settings) => {
+  expect(await template([CONSOLE, '--set', settings])).toMatchObject({ code: 0, stderr: '' });
 });
