@@ -5,6 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { DEFAULTS } from '../../../src/analysis/leaks/params.ts';
+import { detectorOf, type PolicyTrigger } from '../../../src/api/healing-policy.ts';
 import {
   RELEASES,
   type Release,
@@ -58,6 +60,16 @@ const applyCrds = async (source: string, input = ''): Promise<void> => {
   await kubectl(['wait', '--for=condition=Established', '--timeout=60s', '-f', source], input);
 };
 
+/** A policy's spec with the values that its leak detectors use, whether or not the API server has stored them. */
+const meaningOf = ({ spec }: Answer) => ({
+  ...spec,
+  triggers: (spec['triggers'] as PolicyTrigger[]).map((trigger) => {
+    const { type, params } = detectorOf(trigger);
+    const { minSlopeBytesPerHour = DEFAULTS.minSlopeBytesPerHour, ...times } = Object(params);
+    return { name: trigger.name, type, minSlopeBytesPerHour, times };
+  }),
+});
+
 /** Writes an object as a program does: the object, then its status. */
 const write = async (object: StoredObject): Promise<Answer> => {
   const { apiVersion, kind, spec, status } = object;
@@ -100,16 +112,18 @@ describe('after an upgrade', () => {
       // One without a status is read with the default for it, which the first write stores.
       const status = object.status ?? { observedGeneration: 0 };
       expect([body.spec, body.status]).toEqual([object.spec, status]);
-      const first =
-        object.status === undefined
-          ? (await cluster.request<Answer>('PUT', pathOf(object), body)).body
-          : stored.get(object)!;
-      const { resourceVersion } = first.metadata;
-      const again = { ...body, metadata: { ...body.metadata, resourceVersion } };
+      // The first write may also regroup `managedFields`, where an object has become atomic.
+      const { body: first } = await cluster.request<Answer>('PUT', pathOf(object), body);
+      const { generation } = stored.get(object)!.metadata;
+      expect([first.spec, first.status, first.metadata?.generation]).toEqual([
+        object.spec,
+        status,
+        generation,
+      ]);
       for (const path of [pathOf(object), `${pathOf(object)}/status`]) {
-        const written = await cluster.request<Answer>('PUT', path, again);
+        const written = await cluster.request<Answer>('PUT', path, first);
         expect([written.status, written.body.message]).toEqual([200, undefined]);
-        expect(written.body.metadata.resourceVersion).toBe(resourceVersion);
+        expect(written.body.metadata.resourceVersion).toBe(first.metadata.resourceVersion);
       }
     },
   );
@@ -147,12 +161,11 @@ describe('after an upgrade', () => {
     const file = fileOf(example);
     const before = applied.get(example)!;
     await kubectl(['apply', '-f', file]);
-    const { spec, metadata } = await read(file);
-    expect([spec, metadata.generation]).toEqual([before.spec, before.metadata.generation]);
+    expect(meaningOf(await read(file))).toEqual(meaningOf(before));
     await kubectl(['delete', '-f', file]);
     await kubectl(['apply', '-f', file]);
     // Made anew it says nothing of limits that the file does not name: they go by the cost of an action.
-    expect(before.spec).toMatchObject((await read(file)).spec as object);
+    expect(meaningOf(before)).toMatchObject(meaningOf(await read(file)));
   });
 
   it.each([
