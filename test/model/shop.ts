@@ -137,7 +137,18 @@ export class Shop {
   static async open(options: ShopOptions = {}): Promise<Shop> {
     const shop = new Shop(options);
     await shop.clock.advance(AGE_MS);
+    if (shop.action.id === 'resize') shop.#addNode();
     return shop;
+  }
+
+  /** A resize takes only memory that the node is known to have. */
+  #addNode(): void {
+    const metadata = { name: 'node-1' };
+    const timestamp = new Date(this.clock.wallMs()).toISOString();
+    const status = { allocatable: { memory: '16Gi' } };
+    this.server.put({ group: '', resource: 'nodes' }, { metadata, status });
+    const metrics = { metadata, timestamp, usage: { memory: '2Gi' } };
+    this.server.put({ group: 'metrics.k8s.io', resource: 'nodes' }, metrics);
   }
 
   /** Every record, in order of creation. */
