@@ -58,8 +58,11 @@ export interface ShopOptions {
   readonly replacementSlope?: number;
 }
 
-const paramsOf = ({ id }: Action, { workload }: ShopOptions) =>
-  id === 'restart' && workload?.kind === 'StatefulSet' ? { stateful: 'Allow' } : {};
+const paramsOf = ({ id }: Action, { workload }: ShopOptions) => {
+  // This world has no change log, so no ConfigMap counts as read.
+  if (id === 'rollback') return { unreadConfigMaps: 'Allow' };
+  return id === 'restart' && workload?.kind === 'StatefulSet' ? { stateful: 'Allow' } : {};
+};
 
 const spec = ({ action = restart, ...options }: ShopOptions) =>
   policySpecSchema({ detectors: DETECTORS, actions: [action] }).parse({
