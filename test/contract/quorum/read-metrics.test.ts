@@ -64,6 +64,7 @@ it('reads the start of a long page, and sends no login for it', async () => {
     response.end(`# TYPE etcd_network_active_peers gauge
 etcd_network_active_peers{Local="8e9e",Remote="91bc"} 1
 etcd_network_active_peers{Local="8e9e",Remote="fd42"} 0
+etcd_network_active_peers{Local="8e9e",Remote="def5"} 2
 etcd_network_peer_received_bytes_total{From="0"} 96
 etcd_network_peer_received_bytes_total{From="91bc"} 1.234567e+06
 ${'go_threads 9\n'.repeat(100_000)}`);
@@ -75,6 +76,7 @@ ${'go_threads 9\n'.repeat(100_000)}`);
       peers: [
         { local: '8e9e', remote: '91bc', isUp: true },
         { local: '8e9e', remote: 'fd42', isUp: false },
+        { local: '8e9e', remote: 'def5', isUp: true },
       ],
       received: new Map([
         ['0', 96],

@@ -74,8 +74,9 @@ export const LINEARIZABLE_READ: EtcdCall<CommitProof> = {
   })),
 };
 
+/** The value is above 1 on a member that has received a snapshot: etcd then counts its peers again. */
 const ACTIVE =
-  /^etcd_network_active_peers\{Local="([0-9a-f]{1,16})",Remote="([0-9a-f]{1,16})"\} ([01])\n/gm;
+  /^etcd_network_active_peers\{Local="([0-9a-f]{1,16})",Remote="([0-9a-f]{1,16})"\} (\d{1,3})\n/gm;
 const RECEIVED =
   /^etcd_network_peer_received_bytes_total\{From="([0-9a-f]{1,16})"\} (\d{1,20}(?:\.\d{1,20})?(?:e\+\d\d)?)\n/gm;
 /** A member keeps the series of removed peers until it restarts. */
@@ -90,7 +91,7 @@ export const PEER_METRICS: EtcdCall<PeerMetrics> = {
     peers: seriesIn(text, ACTIVE).map(([, local = '', remote = '', value]) => ({
       local,
       remote,
-      isUp: value === '1',
+      isUp: Number(value) > 0,
     })),
     received: new Map(
       seriesIn(text, RECEIVED).map(([, from = '', bytes]) => [from, Number(bytes)]),
