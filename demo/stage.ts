@@ -154,8 +154,6 @@ export const setRealStage = async (options: StageOptions): Promise<RealStage> =>
       `image.tag=${tag}`,
       'image.pullPolicy=Never',
       'logLevel=info',
-      // Room is given only where the node has memory to spare.
-      `rbac.nodeMetrics=${options.isDemo ?? false}`,
       ...values,
     ]);
     onProgress('both replicas of the operator are Ready');
