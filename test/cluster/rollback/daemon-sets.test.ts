@@ -58,7 +58,7 @@ const policyIn = (namespace: string) =>
     ],
     ...(namespace === RELEASED && {
       triggers: [{ name: 'release', rolloutRegression: { readyWithin: '5s' } }],
-      actions: [{ name: 'back', rollback: {} }],
+      actions: [{ name: 'back', rollback: { startupGrace: '1s' } }],
     }),
   });
 
@@ -166,7 +166,9 @@ it.concurrent('rolls back a release whose pod crashes', async () => {
     async () =>
       (await get(RELEASED, 'pods', '.items[?(@.status.phase=="Pending")].metadata.name')) || false,
   );
-  const terminated = { exitCode: 1, reason: 'Error', finishedAt: new Date().toISOString() };
+  // The exit must follow `startupGrace`.
+  const finishedAt = new Date(Date.now() + 1_000).toISOString();
+  const terminated = { exitCode: 1, reason: 'Error', finishedAt };
   const crashing = {
     name: 'web',
     image: 'web:bad',
