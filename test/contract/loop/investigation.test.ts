@@ -94,7 +94,7 @@ it('shows the line in `why` and `explain`, and only its class over MCP', async (
 });
 
 it('draws the dependency on a map without traces, for its namespace only', () => {
-  const graph: Json = { nodes: [], edges: [], sinceMs: 0, untilMs: 60_000 };
+  const graph: Json = { nodes: [], edges: [], workloads: [], sinceMs: 0, untilMs: 60_000 };
   const edgesIn = (namespace: string) =>
     serviceMap({ graph, incidents: incidents(), namespace, focus: null }).edges;
   expect(edgesIn('shop')).toMatchObject([{ health: 'critical', source: 'setting DB_HOST' }]);

@@ -15,7 +15,6 @@ import {
 import { BAD, GOOD, MAPS, ours, RevertStage, WEB } from './revert-stage.ts';
 
 const ROLLBACK = 'helm rollback shop -n shop';
-const JOBS = { group: 'batch', resource: 'jobs' };
 
 /** `api` and `worker` share their settings, and `blog` has none. */
 const chart = (tag: string, URL: string, adjust?: (parts: Json) => unknown): readonly Json[] => {
@@ -149,11 +148,6 @@ it("keeps the checksum of a Secret, so that the owner's rollback still restarts 
   expect(stage.records[0].spec.approvalReason).toContain('Secret login');
 });
 
-const hook = ({ server }: RevertStage) => {
-  const spec = { template: { spec: { containers: [{ image: 'worker:2' }] } } };
-  server.put(JOBS, { metadata: { ...WEB, name: 'hook' }, spec });
-  server.remove(JOBS, { ...WEB, name: 'hook' });
-};
 const freeze = ({ server }: RevertStage) =>
   server.update(MAPS, { ...WEB, name: 'settings' }, (map) =>
     Object.assign(map, { immutable: true }),
@@ -168,7 +162,6 @@ const withAccount = ({ worker }: Json) =>
   Object.assign(worker.spec.template.spec, { serviceAccountName: 'pruned' });
 
 it.each<[string, Json]>([
-  ['Job hook', { before: hook }],
   ['immutable', { before: freeze, command: 'kubectl delete configmap/settings' }],
   ['ServiceAccount pruned', { good: chart('1', GOOD, withAccount) }],
   ['converted', { good: chart('1', GOOD, withData), bad: chart('2', BAD, withData) }],

@@ -55,7 +55,7 @@ describe('the soak', () => {
   });
 
   it('does not ask to take back a sound revert when other faults began just before it', async () => {
-    const run = await examine(SUITES.changes(1025797445));
+    const run = await examine({ ...SUITES.changes(1025797445), approverS: 8 });
     // The second action restores a Service, whose deletion is one of those faults.
     expect(
       run.recorder.actions.map(({ ends }) => ends.length),

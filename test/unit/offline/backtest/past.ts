@@ -77,12 +77,12 @@ export const memoryLine = (second: number, mebibytes: Readonly<Record<string, nu
       ([key, stringValue]) => ({ key: `k8s.${key}.name`, value: { stringValue } }),
     );
     const point = { timeUnixNano: `${START_MS + 1_000 * second}000000`, asDouble: value * 2 ** 20 };
-    const metric = {
-      name: 'container.memory.working_set',
+    const metrics = ['working_set', 'rss'].map((kind) => ({
+      name: `container.memory.${kind}`,
       unit: 'By',
       gauge: { dataPoints: [point] },
-    };
-    return { resource: { attributes }, scopeMetrics: [{ metrics: [metric] }] };
+    }));
+    return { resource: { attributes }, scopeMetrics: [{ metrics }] };
   });
   return `${JSON.stringify({ resourceMetrics })}\n`;
 };
