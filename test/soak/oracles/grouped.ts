@@ -30,8 +30,8 @@ export const grouped: Oracle = {
   },
 };
 
-/** A problem may be found, worsen, be asked about, escalated, declared to need a fix, recover, and be resolved. */
-const MESSAGES = { once: 7, perHour: 1 } as const;
+/** A problem may be found, asked about, escalated, declared to need a fix, and resolved. */
+const MESSAGES = { once: 5, perHour: 1 } as const;
 
 /** Messages about a problem do not repeat themselves. */
 export const quiet: Oracle = {
