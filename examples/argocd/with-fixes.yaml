@@ -18,7 +18,6 @@ spec:
     helm:
       valuesObject:
         image: { repository: homeostat }
-        actOnAllRequestSources: true
         prometheus: { url: "http://prometheus-operated.monitoring:9090" }
         notices: { existingSecret: homeostat-notices }
         # Every fix waits for approval.

@@ -34,7 +34,6 @@ spec:
   # If you set watchNamespaces, Flux 2.9 and later also need `postRenderStrategy: nohooks`.
   values:
     image: { repository: homeostat }
-    actOnAllRequestSources: true
     prometheus: { url: "http://prometheus-operated.monitoring:9090" }
     notices: { existingSecret: homeostat-notices }
     # Every fix waits for approval.

@@ -177,7 +177,7 @@ export const SETTINGS = {
   actOnAllRequestSources: {
     schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
     default: 'false',
-    help: 'whether requests that Traefik, Envoy, HAProxy, Prometheus client libraries or declared metrics count may lead to automatic actions, scaling, verdicts and invariants',
+    help: 'No effect. Every source of requests is used',
   },
   quoteCrashLogs: {
     schema: z.enum(['true', 'false']).transform((text) => text === 'true'),

@@ -90,7 +90,6 @@ const liveMiB = (): number => {
 const engine = createEngine({
   detectors: DETECTORS,
   trustedNamespaces: ['traefik'],
-  actsOnAllSources: true,
 });
 const emptyMiB = liveMiB();
 engine.apply(

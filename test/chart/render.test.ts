@@ -81,7 +81,8 @@ describe('the chart', () => {
   });
 
   it('accepts the values that have no effect', async () => {
-    const values = 'recommendedPolicy.version=1,queries.restricted=false,quoteCrashLogs=true';
+    const values =
+      'recommendedPolicy.version=1,queries.restricted=false,quoteCrashLogs=true,actOnAllRequestSources=true';
     expect(await objects(['--set', values])).toEqual(await objects([]));
   });
 

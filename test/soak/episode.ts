@@ -57,8 +57,6 @@ export interface EdgeSpec {
   readonly addRoutersLabels: boolean;
   /** A ServiceMonitor sets `service` itself, so Prometheus renames Traefik's label. */
   readonly serviceLabel: 'service' | 'exported_service';
-  /** The chart value `actOnAllRequestSources` is not set. */
-  readonly isAdvisory?: true;
   /** The analysis does not trust Traefik's namespace. */
   readonly isUntrusted?: true;
 }

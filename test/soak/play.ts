@@ -213,7 +213,6 @@ const authenticates = ({ waive, edge }: Episode): boolean =>
 
 const sourcesOf = (episode: Episode) => ({
   trustedNamespaces: episode.edge?.isUntrusted ? [] : [PROXY],
-  actsOnAllSources: !episode.edge?.isAdvisory,
   authenticatesSenders: authenticates(episode),
   trustsSenders: authenticates(episode),
 });

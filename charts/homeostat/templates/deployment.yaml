@@ -95,9 +95,6 @@ spec:
             {{- if .Values.readPodLogs }}
             - --read-pod-logs=true
             {{- end }}
-            {{- if .Values.actOnAllRequestSources }}
-            - --act-on-all-request-sources=true
-            {{- end }}
             {{- if not .Values.singleProcessOOMKill }}
             - --single-process-oom-kill=false
             {{- end }}

@@ -8,9 +8,8 @@ import { readDemand } from './read-demand.ts';
 export const demand: Module = {
   start: (use) => {
     const queues = new QueueStore(use);
-    use(RequestLedger).callers.onPoint = (origin, point, nowMs) => {
-      if (!point.series.isAdvisory) queues.takeCalls(origin, point, nowMs);
-    };
+    use(RequestLedger).callers.onPoint = (origin, point, nowMs) =>
+      queues.takeCalls(origin, point, nowMs);
     return {
       stores: [queues],
       senders: (_, nowMs) => queues.beginSpans(nowMs),

@@ -10,7 +10,6 @@ import {
   type DemandFigure,
   type DemandQuestion,
 } from '../../base/domain/actions/scaling.ts';
-import { ADVISORY_TEXT } from '../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
@@ -255,7 +254,6 @@ export const readDemand = (use: Use, query: DemandQuestion): Fact<DemandFigure> 
     queueSeconds === undefined ? undefined : use(QueueStore).sample(podUids, queueSeconds, nowMs);
   const present = podUids.flatMap((uid) => use(RequestLedger).open(uid) ?? []);
   const workload = present[0]?.facts.ref.workload;
-  if (workload && use(RequestLedger).isAdvisory(workload.uid)) return unknown(ADVISORY_TEXT);
   const groups = [...new Set(present.map(({ group }) => group))];
   for (const group of groups) group.scaledMs = nowMs;
   const gone = groups.flatMap(({ accounts }) =>

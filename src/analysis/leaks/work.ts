@@ -38,9 +38,8 @@ const coresOf = (use: Use, facts: ContainerFacts, nowMs: UnixMs): number | undef
 
 /** Reads the work of the last minute. */
 export const readWork = (use: Use, facts: ContainerFacts, nowMs: UnixMs): Work => {
-  const { pod, workload } = facts.ref;
-  const [cores, ledger] = [coresOf(use, facts, nowMs), use(RequestLedger)];
-  const account = ledger.isAdvisory(workload?.uid ?? '') ? undefined : ledger.find(pod.uid);
+  const cores = coresOf(use, facts, nowMs);
+  const account = use(RequestLedger).find(facts.ref.pod.uid);
   if (!account) return { cores };
   const window = { fromMs: nowMs - WINDOW_MS, toMs: nowMs };
   const recent = servedBy([account], window);

@@ -66,17 +66,8 @@ const ofRoute = (
 };
 
 /** Whether calls have failed lately. Then a workload that sends no telemetry is known to be down. */
-export const failsCallers = (
-  ledger: RequestLedger,
-  workloadUid: string,
-  nowMs: UnixMs,
-  withAdvisory = true,
-): boolean =>
-  (ledger.callers.totalsOf(
-    workloadUid,
-    { fromMs: nowMs - MAX_AGE_MS, toMs: nowMs + 1, withAdvisory },
-    nowMs,
-  )?.unanswered ?? 0) > 0;
+export const failsCallers = (ledger: RequestLedger, workloadUid: string, nowMs: UnixMs): boolean =>
+  (ledger.callers.totals(workloadUid, nowMs - MAX_AGE_MS, nowMs + 1, nowMs)?.unanswered ?? 0) > 0;
 
 const workloadOf = (pods: readonly PodEntities[], use: Use): string | undefined =>
   pods
@@ -91,14 +82,9 @@ const withCallers = (
   use: Use,
 ): ServedRequests | null => {
   const [ledger, uid] = [use(RequestLedger), workloadOf(pods, use)];
-  const all = ledger.callers.totalsOf(
-    uid ?? '',
-    { fromMs, toMs: toMs + 1, withAdvisory: false },
-    toMs,
-  );
-  if (uid === undefined || ledger.isAdvisory(uid) || all === null || own?.errors === null)
-    return own;
-  if (own === null && !failsCallers(ledger, uid, toMs, false)) return null;
+  const all = ledger.callers.totals(uid ?? '', fromMs, toMs + 1, toMs);
+  if (uid === undefined || all === null || own?.errors === null) return own;
+  if (own === null && !failsCallers(ledger, uid, toMs)) return null;
   // The totals include deleted pods, which `own` does not.
   const requests = Math.max(
     0,
@@ -130,19 +116,14 @@ export const served = (
     };
   }
   const uid = workloadOf(selected, use) ?? '';
-  const isAdvisory = store.requests.isAdvisory(uid);
   // A proxy does not know the routes of an application.
-  const isUnknown = isAdvisory
-    ? !coverage.isHeard(podUids, toMs, 'red')
-    : route !== undefined && store.requests.isCountedByProxy(uid);
-  if (isUnknown) return { all: null, others: null };
+  if (route !== undefined && store.requests.isCountedByProxy(uid))
+    return { all: null, others: null };
   const read = (pods: readonly PodEntities[]): ServedRequests | null => {
     const isWhole = pods === selected;
     // Telemetry from the workload does not prove that the remaining pods send any.
     const mayBeIdle = isWhole && heard !== null;
-    const accounts = (isAdvisory ? [] : pods).flatMap(
-      ({ podUid }) => store.requests.find(podUid) ?? [],
-    );
+    const accounts = pods.flatMap(({ podUid }) => store.requests.find(podUid) ?? []);
     const rate = observedRate(isWhole ? withDeleted(accounts) : accounts, window, heard);
     const count = (within: MetricWindow) =>
       route === undefined

@@ -30,7 +30,7 @@ const divided = ({ count, sum, buckets }: Distribution, by: number): Distributio
 
 /** Empty if the Service selects several workloads, or its pods have a better source. */
 const podsBehind = (
-  { claim: { namespace = '', serviceName = '' }, via, isAdvisory }: MetricSeries,
+  { claim: { namespace = '', serviceName = '' }, via }: MetricSeries,
   use: Use,
   nowMs: UnixMs,
 ): readonly ContainerFacts[] => {
@@ -42,9 +42,7 @@ const podsBehind = (
   const isCounted = all.some(({ ref }) => {
     const sources = use(RequestLedger).find(ref.pod.uid)?.sources.get('requests');
     if (sources === undefined) return false;
-    const others = [...sources.metrics()].filter(
-      (counts) => counts.via !== via && (isAdvisory || !counts.isAdvisory),
-    );
+    const others = [...sources.metrics()].filter((counts) => counts.via !== via);
     return (
       nowMs - sources.spans.lastMs < TRACED_MS || others.some((counts) => counts.isFresh(nowMs))
     );

@@ -27,11 +27,9 @@ const ofBackend = (report: Report): Report =>
 
 export class Attribution {
   readonly #use: Use;
-  readonly #isAdvisory: boolean;
 
-  constructor(use: Use, isAdvisory: boolean) {
+  constructor(use: Use) {
     this.#use = use;
-    this.#isAdvisory = isAdvisory;
   }
 
   /** @param reports all with the same `via` */
@@ -56,10 +54,10 @@ export class Attribution {
   }
 
   #ofPods(workloadUid: string, reports: readonly Report[], nowMs: UnixMs): readonly MetricPoint[] {
-    // Counts by pod replace equal shares, but not those on which the operator may act alone if it may not on these.
+    // Counts by pod replace equal shares.
     const isCounted = this.#use(RequestLedger).hasSource(
       workloadUid,
-      ({ isOfProxy, isShare }) => !isOfProxy && (this.#isAdvisory || !isShare),
+      ({ isOfProxy, isShare }) => !isOfProxy && !isShare,
       nowMs,
     );
     return isCounted
@@ -107,7 +105,6 @@ export class Attribution {
         quantity: 'http.server.request.duration',
         attributes: Number.isNaN(status) ? [] : [[STATUS, String(status)]],
         isOfProxy: true,
-        isAdvisory: this.#isAdvisory,
         ...(subject.serviceName && polledBackend && { polledBackend }),
       },
     }));

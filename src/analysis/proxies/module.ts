@@ -7,7 +7,6 @@ import type { Module } from '../core/module.ts';
 import { isRequest } from '../core/span.ts';
 import { PolledStore } from '../polled/polled-store.ts';
 import { OtlpSenders } from '../triggers/otlp-senders.ts';
-import { markAdvisory } from './advisory.ts';
 import { Attribution } from './attribution.ts';
 import { RouteFailures } from './failures/route-failures.ts';
 import { MetricReports } from './metric-reports.ts';
@@ -23,8 +22,6 @@ import { Shifts } from './stops/shifts.ts';
 export interface SourceOptions {
   /** The namespaces whose proxies may report on all others. */
   readonly trustedNamespaces?: readonly string[];
-  /** Otherwise the requests that proxies and client libraries count are advisory: see `MetricSeries.isAdvisory`. */
-  readonly actsOnAllSources?: boolean;
 }
 
 const isProxyMetric = ({ series }: MetricPoint): boolean => series.quantity === PROXY_METRIC;
@@ -44,29 +41,23 @@ const batchOf = (metrics: readonly MetricPoint[], receivedAtMs: UnixMs): Batch =
 
 /** Counts what an ingress controller or gateway reports for a route as the requests of the workload behind it. */
 export const proxies: Module<SourceOptions> = {
-  start: (use, { trustedNamespaces = [], actsOnAllSources = false }) => {
+  start: (use, { trustedNamespaces = [] }) => {
     const [routes, known] = [new RouteTable(), new Proxies(use, trustedNamespaces)];
     const stops = new RouteStops(use, routes, known);
     const spans = new RelayedSpans(use, routes, known, stops);
     const [ofSpans, ofMetrics] = [new SpanReports(), new MetricReports(use, routes, known)];
-    const attribution = new Attribution(use, !actsOnAllSources);
+    const attribution = new Attribution(use);
     const failures = new RouteFailures(use);
     const shifts = new Shifts(use, () => stops.witnesses());
     let batchMs: UnixMs = 0;
     let hasRelayed = false;
-    const marked = (points: readonly MetricPoint[], nowMs: UnixMs) =>
-      actsOnAllSources ? points : markAdvisory(points, use, nowMs);
-    use(PolledStore).admitOfServices = (points, nowMs) =>
-      admitNginx(marked(points, nowMs), use, nowMs);
+    use(PolledStore).admitOfServices = (points, nowMs) => admitNginx(points, use, nowMs);
     const admitPoints = (all: readonly MetricPoint[], nowMs: UnixMs): readonly MetricPoint[] => {
-      let metrics = all;
-      if (metrics.some(isProxyMetric)) {
-        const points = metrics.filter(isProxyMetric);
-        for (const each of points) stops.addPoint(each, nowMs);
-        ofMetrics.add(points, nowMs);
-        metrics = metrics.filter((each) => !isProxyMetric(each));
-      }
-      return marked(metrics, nowMs);
+      if (!all.some(isProxyMetric)) return all;
+      const points = all.filter(isProxyMetric);
+      for (const each of points) stops.addPoint(each, nowMs);
+      ofMetrics.add(points, nowMs);
+      return all.filter((each) => !isProxyMetric(each));
     };
     return {
       stores: [routes, failures, shifts],

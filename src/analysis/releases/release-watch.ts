@@ -15,7 +15,6 @@ import {
 } from '../../base/domain/diagnosis/release.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { Tally } from '../histograms/tally.ts';
-import { RequestLedger } from '../requests/ledger.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { SliceReader } from '../symptoms/slice-reader.ts';
 import type { Finding, WorkloadView } from '../triggers/symptom.ts';
@@ -179,7 +178,6 @@ export class ReleaseWatch {
       finding,
       trial,
       after,
-      isAdvisory: view.use(RequestLedger).isAdvisory(view.workload.uid),
       withinMs: this.#watch.withinMs,
       isServing: reader.seen(nowMs) !== null,
       ranMs: attempt.ranAtMs === null ? null : nowMs - attempt.ranAtMs,

@@ -84,12 +84,7 @@ export class Releases {
   ): AnalysisAnswer<'releases'> {
     const before = this.#followed;
     this.#followed = new Map();
-    const symptoms = Map.groupBy(
-      use(Triggers)
-        .firing()
-        .filter(({ symptom }) => !symptom?.isAdvisory),
-      subjectKey,
-    );
+    const symptoms = Map.groupBy(use(Triggers).firing(), subjectKey);
     const releases = watched.flatMap((each): ComparedRelease[] => {
       const workloadUid = each.workload.uid;
       const params = JSON.stringify(each.params);

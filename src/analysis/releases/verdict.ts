@@ -5,11 +5,9 @@
  */
 
 import type { ReleaseResult } from '../../base/domain/diagnosis/release.ts';
-import { ADVISORY_TEXT } from '../../base/domain/evidence/evidence.ts';
 import { WARM_UP } from '../../base/domain/evidence/warm-up.ts';
 import type { ReleaseReason } from '../../base/domain/reasons/releases.ts';
 import type { Tally } from '../histograms/tally.ts';
-import { showsInRequests } from '../triggers/advisory.ts';
 import type { Finding } from '../triggers/symptom.ts';
 import type { TemplateComparison } from './regression/template-comparison.ts';
 
@@ -45,8 +43,6 @@ export interface ComparisonState {
   /** Time since one of its pods was first seen to work; `null`: none was. */
   readonly ranMs: number | null;
   readonly withinMs: number;
-  /** Its requests must not decide a gate. */
-  readonly isAdvisory?: boolean;
 }
 
 type Verdict = Pick<ReleaseResult, 'verdict' | 'reason' | 'message'>;
@@ -72,14 +68,9 @@ const noWorseText = ({ trial, after }: ComparisonState): string | null => {
   return `errors are no worse than before; latency was not compared, because ${why}`;
 };
 
-const isIgnored = ({ isAdvisory = false, finding }: ComparisonState): boolean =>
-  isAdvisory && showsInRequests(finding.classification);
-
 const blockerOf = (state: ComparisonState): Blocker | null => {
   const { finding, trial, after, isServing } = state;
-  if (finding.state === 'suspect' && !isIgnored(state))
-    return { reason: 'Unclear', message: finding.summary };
-  if (state.isAdvisory) return { reason: 'NoBaseline', message: ADVISORY_TEXT };
+  if (finding.state === 'suspect') return { reason: 'Unclear', message: finding.summary };
   if (trial?.hasOtherFault === true || isFailing(after)) {
     const message = 'requests fail or are slow, but that cannot be attributed to this release';
     return { reason: 'OtherFault', message };
@@ -117,7 +108,7 @@ const timeoutMs = ({ reason }: Blocker, { finding, withinMs }: ComparisonState):
 
 export const verdictOf = (state: ComparisonState): Verdict => {
   const { finding, ranMs, withinMs } = state;
-  if (finding.state === 'firing' && !isIgnored(state)) {
+  if (finding.state === 'firing') {
     const reason = FAULTS[finding.classification ?? ''] ?? 'Errors';
     return { verdict: 'Bad', reason, message: finding.summary };
   }

@@ -59,7 +59,6 @@ export interface CountedCalls extends Totals {
   readonly declined?: number;
   /** They did get a response, which no pod has counted. */
   readonly isErrorResponse?: boolean;
-  readonly isAdvisory?: boolean | undefined;
   readonly isOfProxy?: boolean | undefined;
 }
 
@@ -79,10 +78,7 @@ export class CallerCounts {
   readonly #responses = new Map<string, Ring>();
   readonly #traced = ringOf(5);
   readonly #awaited = new Map<number, { readonly timeMs: UnixMs; readonly weight: number }>();
-  readonly #counted = new Map<
-    string,
-    { readonly ring: Ring; lastMs: UnixMs; lengthMs: number; readonly isAdvisory: boolean }
-  >();
+  readonly #counted = new Map<string, { readonly ring: Ring; lastMs: UnixMs; lengthMs: number }>();
 
   addCall({ endMs, weight, hasHung, served }: UnansweredCall, nowMs: UnixMs): void {
     if (nowMs - endMs > MAX_AGE_MS) return;
@@ -110,12 +106,11 @@ export class CallerCounts {
 
   /** The calls of all callers are summed within one source, but never across sources. */
   addCounted(name: string, calls: CountedCalls): void {
-    const { fromMs, toMs, requests, errors, hung, declined = 0, isAdvisory = false } = calls;
+    const { fromMs, toMs, requests, errors, hung, declined = 0 } = calls;
     const source = this.#counted.get(name) ?? {
       ring: ringOf(4),
       lastMs: 0,
       lengthMs: 0,
-      isAdvisory,
     };
     if (!this.#counted.has(name)) setNewest(this.#counted, name, source, MAX_SOURCES);
     if (calls.isErrorResponse) this.errorResponsesMs = Math.max(this.errorResponsesMs, toMs);
@@ -178,7 +173,6 @@ export class CallerCounts {
     fromMs: UnixMs,
     toMs: UnixMs,
     served: (fromMs: UnixMs, toMs: UnixMs) => Counts,
-    withAdvisory = true,
   ): CallerTotals {
     const sum = (ring: Ring, column: number, marginMs = 0): number =>
       ring.sumOverlapping(fromMs - marginMs, toMs + marginMs, column);
@@ -187,8 +181,7 @@ export class CallerCounts {
     const own = served(fromMs, toMs);
     const known = own.requests + sum(this.#traced, REQUESTS);
     let [requests, more, hung] = [known, 0, sum(this.#traced, HUNG)];
-    for (const { ring, isAdvisory } of this.#counted.values()) {
-      if (isAdvisory && !withAdvisory) continue;
+    for (const { ring } of this.#counted.values()) {
       hung = Math.max(hung, sum(ring, HUNG));
       if (sum(ring, ERRORS) <= 0) continue;
       // An export spreads its failures evenly, so the pods may have reported the same ones a little earlier or later.

@@ -135,7 +135,7 @@ export class Callers {
     const callee = this.#open(caller, workload, nowMs);
     if (callee === null) return;
     this.onReport?.(workload.uid, 'point', nowMs);
-    const { isAdvisory, isOfProxy } = point.series;
+    const { isOfProxy } = point.series;
     this.onPoint?.({ caller, workload, source }, point, nowMs);
     const attributes = new Map(point.series.attributes);
     const end = noResponseOf(attributes);
@@ -165,29 +165,17 @@ export class Callers {
       hung,
       declined: count * Number(isDeclined(attributes)),
       isErrorResponse,
-      isAdvisory,
       isOfProxy,
     });
   }
 
   /** What a workload's pods and callers counted in a time range; `null`: no caller has reported. */
   totals(workloadUid: string, fromMs: UnixMs, toMs: UnixMs, nowMs: UnixMs): CallerTotals | null {
-    return this.totalsOf(workloadUid, { fromMs, toMs, withAdvisory: true }, nowMs);
-  }
-
-  totalsOf(
-    workloadUid: string,
-    { fromMs, toMs, withAdvisory }: { fromMs: UnixMs; toMs: UnixMs; withAdvisory: boolean },
-    nowMs: UnixMs,
-  ): CallerTotals | null {
     const counts = this.find(workloadUid);
     if (counts === undefined) return null;
     const stores = countingStores(this.#accountsOf(workloadUid), nowMs);
-    return counts.totals(
-      fromMs,
-      toMs,
-      (from, to) => stores.reduce((sum, store) => store.sum(from, to, sum), noCounts()),
-      withAdvisory,
+    return counts.totals(fromMs, toMs, (from, to) =>
+      stores.reduce((sum, store) => store.sum(from, to, sum), noCounts()),
     );
   }
 

@@ -125,13 +125,15 @@ export class RequestLedger {
     );
   }
 
+  /** Whether the latest requests of a workload are known only from a proxy. */
   isCountedByProxy(workloadUid: string): boolean {
-    return this.#isLatest(workloadUid, 'isOfProxy');
-  }
-
-  /** See `MetricSeries.isAdvisory`. */
-  isAdvisory(workloadUid: string): boolean {
-    return this.#isLatest(workloadUid, 'isAdvisory');
+    const last = { proxy: 0, own: 0 };
+    for (const { spans, lastMetric } of this.#sourcesOf(workloadUid)) {
+      const which = lastMetric?.isOfProxy ? 'proxy' : 'own';
+      last[which] = Math.max(last[which], lastMetric?.lastMs ?? 0);
+      last.own = Math.max(last.own, spans.lastMs);
+    }
+    return last.proxy > last.own;
   }
 
   withId(id: number): Account | undefined {
@@ -244,8 +246,7 @@ export class RequestLedger {
    * Call it after `takePoints`.
    */
   withoutRepeats(points: readonly MetricPoint[]): readonly MetricPoint[] {
-    const repeats = (point: MetricPoint): boolean =>
-      point.series.isOfProxy || point.series.isAdvisory || this.#repeats(point);
+    const repeats = (point: MetricPoint): boolean => point.series.isOfProxy || this.#repeats(point);
     return points.some(repeats) ? points.filter((point) => !repeats(point)) : points;
   }
 
@@ -261,17 +262,6 @@ export class RequestLedger {
       this.#recent[account.id & (RECENT_IDS - 1)] = undefined;
       this.#leave(account);
     }
-  }
-
-  /** Whether the latest requests of a workload are known only from metrics with a mark. */
-  #isLatest(workloadUid: string, mark: 'isOfProxy' | 'isAdvisory'): boolean {
-    const last = { marked: 0, other: 0 };
-    for (const { spans, lastMetric } of this.#sourcesOf(workloadUid)) {
-      const which = lastMetric?.[mark] ? 'marked' : 'other';
-      last[which] = Math.max(last[which], lastMetric?.lastMs ?? 0);
-      last.other = Math.max(last.other, spans.lastMs);
-    }
-    return last.marked > last.other;
   }
 
   #sourcesOf(workloadUid: string): readonly RequestSources[] {
@@ -296,7 +286,6 @@ export class RequestLedger {
     store.via = first.series.via;
     store.isShare = first.series.isShare === true;
     store.isOfProxy = first.series.isOfProxy === true;
-    store.isAdvisory = first.series.isAdvisory === true;
     store.isPolled = first.series.claim.polled !== undefined;
     // The scrape before the first usable one gave only a total: the pod served an unknown number of requests then.
     if (store.isPolled && store.isEmpty && first.kind === 'distribution')

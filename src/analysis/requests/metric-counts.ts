@@ -33,7 +33,6 @@ export class MetricCounts extends RequestCounts {
   isShare = false;
   /** See `MetricSeries`. */
   isOfProxy = false;
-  isAdvisory = false;
   intervalMs = DEFAULT_INTERVAL_MS;
   /** When the last export arrived. */
   heardMs: UnixMs = Number.NEGATIVE_INFINITY;

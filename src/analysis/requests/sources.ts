@@ -44,12 +44,9 @@ export interface CountedExport {
  */
 type PassOn = (exported: CountedExport, uncounted: number | null, nowMs: UnixMs) => void;
 
-const isStandIn = ({ isOfProxy, isAdvisory }: MetricCounts): boolean => isOfProxy || isAdvisory;
-
-/** Such a metric stops once the other has begun, so waiting for it to go stale would leave a gap. */
+/** A proxy's metric stops once the other has begun, so waiting for it to go stale would leave a gap. */
 const givesWay = (present: MetricCounts, other: MetricCounts): boolean =>
-  (present.isAdvisory && !other.isAdvisory) ||
-  (present.isOfProxy && !other.isShare && (present.isShare || !other.isOfProxy));
+  present.isOfProxy && !other.isShare && (present.isShare || !other.isOfProxy);
 
 /** The sources of one pod's requests, or of its messages. */
 export class RequestSources {
@@ -108,7 +105,7 @@ export class RequestSources {
 
   /** True when a span that ended at `endMs` is passed on; otherwise the detectors get its request from the metric. */
   passesSpan(endMs: UnixMs, nowMs: UnixMs): boolean {
-    if (this.#metric !== null && isStandIn(this.#metric)) this.#isByMetric = false;
+    if (this.#metric?.isOfProxy) this.#isByMetric = false;
     const isAwaited = this.#metric === null && nowMs - this.#sinceMs < FIRST_EXPORT_MS;
     if (this.#isByMetric && (isAwaited || this.metric(nowMs) !== null)) return false;
     if (endMs <= this.#metricUntilMs && this.#metricUntilMs <= nowMs) return false;
@@ -158,7 +155,7 @@ export class RequestSources {
     }
     this.#metric = store;
     // It stops when the pods report themselves, so new pods must not learn to wait for it.
-    if (isStandIn(store)) {
+    if (store.isOfProxy) {
       this.#isByMetric = true;
       this.#pass(exported, nowMs);
       return;

@@ -25,11 +25,9 @@ import { faultSchema } from '../core/saved-schemas.ts';
 import type { Use } from '../core/stores.ts';
 import type { DetectorView } from '../core/view.ts';
 import { CounterFaults } from '../metrics/counter-faults.ts';
-import { RequestLedger } from '../requests/ledger.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
-import { withAdvisoryMark } from './advisory.ts';
 import { CONFIRMATIONS } from './confirmations.ts';
 import { OtlpSenders } from './otlp-senders.ts';
 import { RecalledFaults } from './recalled-faults.ts';
@@ -292,7 +290,7 @@ class BoundWatch implements BoundDetector {
       subject,
       nowMs,
     );
-    return [withAdvisoryMark(evidence, view.use(RequestLedger), nowMs)];
+    return [evidence];
   }
 
   get hasFault(): boolean {

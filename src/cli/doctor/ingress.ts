@@ -44,11 +44,6 @@ export const ingress: Check = async ({ cluster, operator }) => {
         state: 'note',
         says: `${proxy} is not trusted, so its spans and metrics do not count for workloads in other namespaces. If only administrators can deploy there, set the chart value 'prometheus.trustedNamespaces={${[...trusted, namespace]}}'`,
       };
-    return settingOf(operatorPod, 'act-on-all-request-sources') === 'true'
-      ? { state: 'fine', says: `${proxy} is trusted to report the requests of its routes` }
-      : {
-          state: 'warning',
-          says: `${proxy} is trusted, but its reports only open Incidents and ask for approval. For automatic fixes, autoscale, gates and invariants, set the chart value actOnAllRequestSources=true`,
-        };
+    return { state: 'fine', says: `${proxy} is trusted to report the requests of its routes` };
   });
 };

@@ -13,6 +13,7 @@ const AFTER_HOOK = 'An undo always asks after a hook that shows no migration.';
 const UNRECOGNIZABLE =
   'The condition `FixRecognizable` warns if only a plain revert would end a suspension.';
 const CRASH_QUOTES = 'Crashes are quoted if the operator may read the logs of pods.';
+const ALL_SOURCES = 'The requests that proxies and client libraries count are always used.';
 const ONE_PAGE = 'Every receiver gets one alert for a fault, with the severity of its impact.';
 
 /** What happens instead, by the place and the name. The fields of a policy are below `spec`. */
@@ -34,8 +35,9 @@ export const NO_EFFECT = {
     'actions[].steer.stoppedReplicas':
       'A Patroni replica whose PostgreSQL stays down is always withdrawn.',
   },
-  flag: { 'quote-crash-logs': CRASH_QUOTES },
+  flag: { 'act-on-all-request-sources': ALL_SOURCES, 'quote-crash-logs': CRASH_QUOTES },
   value: {
+    actOnAllRequestSources: ALL_SOURCES,
     queries: 'Queries always need a port-forward, whatever `queries.restricted` says.',
     quoteCrashLogs: CRASH_QUOTES,
     'recommendedPolicy.version': 'There is one recommended policy.',

@@ -51,7 +51,7 @@ const pollingFindings = (status: SurgePollingStatus): readonly Finding[] => {
   if (proxies.length === 0)
     return [
       warning(
-        `${VALUE} has no effect: no proxy has lately counted requests of a workload with \`surge\`. Check prometheus.trustedNamespaces and actOnAllRequestSources`,
+        `${VALUE} has no effect: no proxy has lately counted requests of a workload with \`surge\`. Check prometheus.trustedNamespaces`,
       ),
     ];
   if (leftOut > 0)

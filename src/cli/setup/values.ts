@@ -59,7 +59,6 @@ const rowsOf = (chosen: Installation): readonly Row[] => {
       readsLogs || undefined,
       'It may read the logs of pods, and quote masked errors.',
     ],
-    ['actOnAllRequestSources', true, 'Also act on what proxies and client libraries count.'],
     ...ofMonitoring(chosen),
     ['gitops.argocd.namespace', argoCdNamespace],
     ['rbac.podOwners', ownsPods || undefined, 'Lets a replacement start first on OpenShift.'],

@@ -3,7 +3,7 @@
 
 import { because, type Clause, present } from '../../base/domain/actions/approval-case.ts';
 import { ALERT } from '../../base/domain/evidence/alert.ts';
-import { ADVISORY_TEXT, type Evidence, LOG_TEXT } from '../../base/domain/evidence/evidence.ts';
+import { type Evidence, LOG_TEXT } from '../../base/domain/evidence/evidence.ts';
 import { restsOnResponses, UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
 import { BACKLOG } from '../../base/domain/telemetry/queue.ts';
 
@@ -66,7 +66,4 @@ const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
 
 /** Returns a clause for each reason to ask. */
 export const signalDoubts = (signal: Signal, trust: TrustFacts): readonly Clause[] =>
-  present([
-    whyUntrusted(signal, trust),
-    because('UntrustedSignal', signal.symptom?.isAdvisory && ADVISORY_TEXT),
-  ]);
+  present([whyUntrusted(signal, trust)]);

@@ -110,7 +110,7 @@ export class Replay {
     fromMs: UnixMs,
     { trustedNamespaces = [], declaredMetrics }: DeclaredOptions = {},
   ) {
-    this.engine = createEngine({ detectors: DETECTORS, trustedNamespaces, actsOnAllSources: true });
+    this.engine = createEngine({ detectors: DETECTORS, trustedNamespaces });
     const clock = new VirtualClock(fromMs - ROUND_MS);
     const cluster = new PastCluster(clock, changes);
     const analysis = inProcessAnalysis(this.engine, clock);

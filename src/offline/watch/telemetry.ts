@@ -59,7 +59,6 @@ export class Telemetry {
     const engine = createEngine({
       detectors: DETECTORS,
       trustedNamespaces,
-      actsOnAllSources: true,
     });
     const own = { wallMs: () => this.nowMs() };
     [this.#sources, this.#clock, this.#pods] = [sources, clock, engine.use(PodDirectory)];

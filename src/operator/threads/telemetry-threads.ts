@@ -358,7 +358,6 @@ export const startTelemetry = ({
     security: securityOf(config),
     sources: {
       trustedNamespaces: config.prometheusTrustedNamespaces,
-      actsOnAllSources: config.actOnAllRequestSources,
     },
     onNotice: ({ level, message }) => log[level](message, { component: 'receiver' }),
     ...(peerKeys !== null && {

@@ -105,9 +105,7 @@ it('proposes only what counts served requests and is not read', async () => {
 });
 
 it('counts a trusted proxy of this cluster for the workload behind it', async () => {
-  const world = new PolledWorld(api, START_MS, {}, true)
-    .deploy('monitoring/ours')
-    .deploy('team/web');
+  const world = new PolledWorld(api, START_MS).deploy('monitoring/ours').deploy('team/web');
   expect((await world.run(200)).served('team/web')).toMatchObject({
     requests: 1_200,
     errors: 1_200,

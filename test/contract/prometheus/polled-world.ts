@@ -21,9 +21,9 @@ export class PolledWorld {
   readonly #pods = new Map<string, string[]>();
   nowMs: number;
 
-  constructor(api: JsonApi, startMs: number, matchLabels = {}, actsOnAllSources = false) {
+  constructor(api: JsonApi, startMs: number, matchLabels = {}) {
     const trustedNamespaces = ['monitoring', 'ingress-nginx'];
-    this.engine = createEngine({ detectors: DETECTORS, trustedNamespaces, actsOnAllSources });
+    this.engine = createEngine({ detectors: DETECTORS, trustedNamespaces });
     this.nowMs = startMs;
     const ingest = new Ingest({
       normaliser: new Normaliser({ isContainer: (claim) => this.engine.isContainer(claim) }),

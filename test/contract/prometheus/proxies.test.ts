@@ -25,7 +25,7 @@ const proxyPod = (at = 0) => ({
 });
 const BACKEND = { proxy: 'shop_svc_web_80', code: '5xx' };
 const worldOf = (api: JsonApi) =>
-  new PolledWorld(api, START_MS, {}, true).deploy('shop/web').watch(['ErrorRate', 'shop/web']);
+  new PolledWorld(api, START_MS).deploy('shop/web').watch(['ErrorRate', 'shop/web']);
 
 // haproxytech/kubernetes-ingress#452
 it.each([

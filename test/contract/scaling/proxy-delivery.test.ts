@@ -49,7 +49,6 @@ interface Setup {
   readonly scrapePhases?: readonly number[];
   readonly pollPhase?: number;
   readonly surgePhase?: number;
-  readonly actsOnAllSources?: boolean;
   /** Each scrape is stored once with each of these. */
   readonly copies?: readonly Labels[];
 }
@@ -57,14 +56,14 @@ interface Setup {
 /** `web` has `surge`, and `batch` has not. */
 const stage = (setup: Setup = {}) => {
   const { proxy = 'Traefik', scrapeSeconds = 5, scrapePhases = [0], copies = [{}] } = setup;
-  const { pollPhase = 0, surgePhase = 0, actsOnAllSources = true } = setup;
+  const { pollPhase = 0, surgePhase = 0 } = setup;
   const store = new ModelPrometheus();
   const queries: string[] = [];
   const json: JsonApi['json'] = (path, form) => {
     queries.push(`${form?.['query']}`);
     return store.json(path, form);
   };
-  const world = new PolledWorld(store, START_MS, {}, actsOnAllSources);
+  const world = new PolledWorld(store, START_MS);
   const { engine } = world.deploy('shop/web', ['v1', 'v1']).deploy('shop/batch');
   const poller = new SurgePoller({ json }, FILTER, 5_000);
   const scrape = (second: number, pod: number): void => {
@@ -173,7 +172,6 @@ it('adds nothing to the requests that triggers and the forecast count', async ()
 });
 
 it.each<[string, Setup]>([
-  ['the proxy is only advisory', { actsOnAllSources: false }],
   ['it is scraped too seldom to help', { scrapeSeconds: 30 }],
   ['its namespace is not trusted', { copies: [{ namespace: 'other' }] }],
 ])('polls no counters if %s', async (_, setup) => {

@@ -156,31 +156,22 @@ describe('the world behind a shared ingress', () => {
 });
 
 describe('an application that reports nothing itself', () => {
-  const play = (fault: Event, edge?: { isAdvisory: true }) => {
-    const episode = episodeOf([{ ...fault, atS: 150, forS: 100 }], {
-      telemetry: 'none',
-      calls: [DATABASE.name],
-    });
-    return examine({ ...episode, edge: { ...episode.edge!, ...edge } });
-  };
+  const play = (fault: Event) =>
+    examine(
+      episodeOf([{ ...fault, atS: 150, forS: 100 }], { telemetry: 'none', calls: [DATABASE.name] }),
+    );
 
-  it.each([
-    [undefined, true],
-    [{ isAdvisory: true } as const, false],
-  ])(
-    'with %j has a bad release rolled back, and judged Bad, without approval: %s',
-    async (edge, isAutomatic) => {
-      const run = await play(event('failing-image', ''), edge);
-      expect(fixesOf(run), storyOf(run)).toMatchObject([
-        { type: 'rollback', service: 'wiki', isAutomatic },
-      ]);
-      const verdicts = run.world.cluster.server.all({
-        group: 'homeostat.dev',
-        resource: 'releaseverdicts',
-      });
-      expect(JSON.stringify(verdicts).includes('"reason":"Errors"')).toBe(isAutomatic);
-    },
-  );
+  it('has a bad release rolled back, and judged Bad, without approval', async () => {
+    const run = await play(event('failing-image', ''));
+    expect(fixesOf(run), storyOf(run)).toMatchObject([
+      { type: 'rollback', service: 'wiki', isAutomatic: true },
+    ]);
+    const verdicts = run.world.cluster.server.all({
+      group: 'homeostat.dev',
+      resource: 'releaseverdicts',
+    });
+    expect(JSON.stringify(verdicts)).toContain('"reason":"Errors"');
+  });
 
   it('gets no request or page for a sound Recreate while it is slow', async () => {
     const run = await examine({ ...drawEdge(64), seconds: 400 });

@@ -12,8 +12,7 @@ it.each([
   [[], 'note', 'ingress-nginx,beyla,edge}'],
   [[`${TRUST}=`], 'note', 'prometheus.trustedNamespaces={edge}'],
   [[`${TRUST}=metrics`], 'note', 'prometheus.trustedNamespaces={metrics,edge}'],
-  [[`${TRUST}=edge`], 'warning', 'actOnAllRequestSources=true'],
-  [[`${TRUST}=edge`, '--act-on-all-request-sources=true'], 'fine', 'edge'],
+  [[`${TRUST}=edge`], 'fine', 'edge'],
 ])('with %j, doctor gives an ingress a %s with %s', async (args, state, value) => {
   const list = async ({ namespace }: { namespace?: string }) => ({
     items: namespace ? [{ spec: { containers: [{ args }] } }] : [TRAEFIK, TRAEFIK],

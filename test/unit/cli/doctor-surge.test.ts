@@ -79,7 +79,7 @@ test.for<[string, string, Partial<PrometheusStatus>]>([
   ['unknown', 'Traefik', polling({ scrapeSeconds: null })],
   ['warning', 'durations', polling({ hasDurations: false })],
   ['warning', 'HTTP 500', polling({ problem: 'HTTP 500' })],
-  ['warning', 'actOnAllRequestSources', { surge: { ...polling({}).surge, proxies: [] } }],
+  ['warning', 'prometheus.trustedNamespaces', { surge: { ...polling({}).surge, proxies: [] } }],
 ])('the polling is %s, naming %s', async ([state, named, status]) => {
   expect(await findings(status, 'NoQueue')).toEqual([
     { state, says: expect.stringContaining(named) },

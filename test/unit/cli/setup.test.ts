@@ -135,7 +135,6 @@ it('writes what it found, and grants and waives nothing unasked', async () => {
   });
   expect(values).toEqual({
     image: { repository: 'registry.example:5000/team/homeostat', tag: '1.10' },
-    actOnAllRequestSources: true,
     prometheus: { url: 'http://m-prometheus-server.monitoring:80' },
     alertmanager: { url: 'http://m-alertmanager.monitoring:9093' },
   });

@@ -44,8 +44,6 @@ export interface Symptom {
   readonly ignoredAlerts?: readonly IgnoredAlert[];
   /** An earlier operator process found the fault. The detector finds nothing now, but has not seen the fault end. */
   readonly isRecalled?: true;
-  /** The symptom rests on a source of requests that needs `actOnAllRequestSources`. That is not set, so every fix needs approval. */
-  readonly isAdvisory?: true;
 }
 
 /**
@@ -96,9 +94,6 @@ export interface Evidence {
 
 /** The detector that searches logs for a given text. Clients can write into logs, so a fix that rests on it alone needs approval. */
 export const LOG_TEXT = 'LogText';
-
-export const ADVISORY_TEXT =
-  'its requests are known only from a proxy or a Prometheus client library, and the chart value actOnAllRequestSources is not set';
 
 /** Returns whether the finding is over. One quiet evaluation is not enough: the count of confirmations must be 0 too. */
 export const hasCleared = ({ firing, classification, measures }: Evidence): boolean =>

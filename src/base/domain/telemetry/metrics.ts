@@ -99,8 +99,6 @@ export interface MetricSeries {
   readonly polledBackend?: ProxyBackend;
   /** A proxy outside the pod counted the series. It is used only until the pod reports its own. */
   readonly isOfProxy?: true;
-  /** The series may open Incidents and lead to approval requests. Scaling, gates and invariants ignore it. */
-  readonly isAdvisory?: boolean;
   /** An opaque id that distinguishes the reporting processes. */
   readonly sender: string;
   /** `service.instance.id`, or empty. */

@@ -156,36 +156,6 @@ it("does not count a route for another namespace's pod that its endpoints name",
   expect(edge.alarms.filter((each) => !each.startsWith('b '))).toEqual([]);
 });
 
-describe('without actOnAllRequestSources', () => {
-  const run = (signals: Signal[], status: number) =>
-    new Edge(signals, { actsOnAllSources: false }).run(60).run(90, failing(status, 'a'));
-  const marks = ({ fired }: Edge) => [...new Set(fired.map(({ symptom }) => symptom?.isAdvisory))];
-
-  it.each(['spans', 'metrics', 'own metrics'] as const)(
-    '%s raise an alarm, but invariants and autoscale see nothing',
-    (signal) => {
-      const edge = run([signal], 500);
-      const { figure } = edge.engine.query({
-        kind: 'demand',
-        podUids: ['a-1'],
-        key: '',
-        namespace: 'a',
-        troubled: [],
-        goal: { seconds: 1, percentile: 95 },
-        nowMs: edge.nowMs,
-      });
-      expect([marks(edge), edge.served('a-1'), figure.kind]).toEqual([[true], null, 'unknown']);
-    },
-  );
-
-  it("a workload's own spans count as they do alone", () => {
-    expect(marks(run(SIGNALS, 500))).toEqual([undefined]);
-    const refused = run(SIGNALS, 502);
-    expect(marks(refused)).toEqual([true]);
-    expect(refused.served('a-1')).toMatchObject({ requests: 60, errors: 0 });
-  });
-});
-
 it('counts the class 5xx as errors, except in the gap of a Recreate', () => {
   const edge = Object.assign(new Edge(['metrics']), { hasClasses: true })
     .run(120)

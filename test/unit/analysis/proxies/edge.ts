@@ -52,7 +52,6 @@ export class Edge {
     this.engine = createEngine({
       detectors: [errorRate],
       trustedNamespaces: ['edge'],
-      actsOnAllSources: true,
       ...options,
     });
     const old = { podCreatedAtMs: NOW_MS - 3_600_000, startedAtMs: NOW_MS - 3_600_000 };

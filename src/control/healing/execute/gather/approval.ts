@@ -17,7 +17,6 @@ import {
   withReasons,
 } from '../../../../base/domain/actions/approval-case.ts';
 import type { Fact } from '../../../../base/domain/actions/fact.ts';
-import { ADVISORY_TEXT } from '../../../../base/domain/evidence/evidence.ts';
 import { isWaivable } from '../../../../base/domain/reasons/approval.ts';
 import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import { mapFact } from '../../../gather/reads.ts';
@@ -104,7 +103,6 @@ export const gatherApproval = async (
   const { plan, action } = request;
   // These reasons do not depend on the action.
   const planClauses = present([
-    because('UntrustedSignal', plan.diagnosis.evidence.symptom?.isAdvisory && ADVISORY_TEXT),
     because('EarlierFix', whyAskedEarly(request, records)),
     because(
       'MayBeIntended',

@@ -66,7 +66,6 @@ const OF_ALL: readonly Risk[] = [
   ['DataAtRisk', ({ facts }) => (facts.target.writableVolume = 'data')],
   ['DataAtRisk', ({ facts }) => (facts.target.runsStore = true)],
   ['ServiceGap', ({ facts }) => (facts.workload.rollout.strategy = 'Recreate')],
-  ['UntrustedSignal', ({ facts }) => (facts.evidence.symptom.isAdvisory = true)],
   ['EarlierFix', ({ facts }) => facts.history.push(recordAged(MINUTE))],
   ['MayBeIntended', ({ plan }) => Object.assign(plan, { askedFor: 'MayBeIntended' })],
 ];
