@@ -57,7 +57,8 @@ export class Ingest {
         this.#columns,
       );
       if (outcome.kind !== 'decoded') return outcome;
-      const batch = normaliser.normalise(outcome.columns, job.receivedAtMs, job.speaksFor);
+      const authority = job.isPolled ? 'polled' : job.speaksFor;
+      const batch = normaliser.normalise(outcome.columns, job.receivedAtMs, authority);
       const offered = await sink.offer(job.isPolled ? { ...batch, isPolled: true } : batch);
       if (offered.kind === 'busy') {
         normaliser.rollback();

@@ -179,7 +179,7 @@ class Survey {
     this.items[signal] += columns.items;
     const speaking = new Set<Heard>();
     for (let row = 0; row < columns.resources.rows; row += 1) {
-      const { claim } = readSource(columns, row);
+      const { claim } = readSource(columns, row, 'polled');
       const {
         namespace = '',
         podName: name = '',

@@ -198,7 +198,7 @@ export class AnalysisLoop {
         resolve(said);
       };
       // The poller has a turn of its own: unlike a Collector, it cannot send again.
-      const sender = ingest === this.#ingest ? (job.speaksFor?.join() ?? '') : '*';
+      const sender = ingest === this.#ingest ? String(job.speaksFor ?? '') : '/poller';
       if (this.#queue.offer({ job, ingest, body: job.body, answer }, sender))
         this.#wake?.abort(WOKEN);
       else answer({ kind: 'busy', retryAfterMs: this.#queue.retryAfterMs() });

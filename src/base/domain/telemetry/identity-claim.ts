@@ -20,10 +20,12 @@ export interface IdentityClaim {
   /** `namespace/name` of the pod that counted for another object, such as an ingress controller. */
   readonly reporter?: string;
   /**
-   * The namespaces that the sender may report on, as it proved when it connected. If missing, it may report on all.
+   * The namespaces that the resource may report on. If missing, it may report on all.
    * The list is compared with an object's namespace according to the API server, never with a claimed namespace.
    */
   readonly speaksFor?: readonly string[];
+  /** Anybody could have sent it, so it must never make an action automatic. `speaksFor` is then missing. */
+  readonly isUnattributed?: true;
 }
 
 /** The resource attribute that carries {@link IdentityClaim.polled}. */

@@ -6,6 +6,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2';
 import type { SecureVersion } from 'node:tls';
 import { type Fields, parseJson } from '../../../base/domain/runtime/json.ts';
+import type { Attribution, SenderName } from '../../../base/domain/telemetry/sender.ts';
 import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import type { ExportJob, OtlpContentType, ReceiverAnswer } from '../server/port-messages.ts';
 
@@ -34,6 +35,9 @@ export const MAX_HEADER_BYTES = 65_536;
 const CALL = 'homeostat-forwarded';
 const SPEAKS_FOR = 'homeostat-speaks-for';
 const EVERY = '*';
+/** {@link SPEAKS_FOR} only limits a sender. Without this header, one that it does not limit is unattributed. */
+const TRUSTED = 'homeostat-trusted';
+const SENDER = 'homeostat-sender';
 /** Leaves room in {@link MAX_HEADER_BYTES} for the other headers. */
 const MAX_SPEAKS_FOR_BYTES = 49_152;
 const PATHS: Readonly<Record<string, SignalKind>> = {
@@ -44,7 +48,10 @@ const PATHS: Readonly<Record<string, SignalKind>> = {
 const MAX_MESSAGE_CHARACTERS = 16_384;
 
 /** What of a request travels in headers. */
-export type PeerRequest = Pick<ExportJob, 'signal' | 'contentType' | 'encoding' | 'speaksFor'>;
+export type PeerRequest = Pick<
+  ExportJob,
+  'signal' | 'contentType' | 'encoding' | keyof Attribution
+>;
 
 /** JSON in printable ASCII, as a header can carry it. */
 const asciiJson = (value: unknown): string =>
@@ -59,7 +66,7 @@ export const writeHeaders = (
   call: PeerCall,
   bytes: number,
 ): OutgoingHttpHeaders | null => {
-  const speaksFor = request.speaksFor === undefined ? EVERY : asciiJson(request.speaksFor);
+  const speaksFor = typeof request.speaksFor === 'object' ? asciiJson(request.speaksFor) : EVERY;
   if (speaksFor.length > MAX_SPEAKS_FOR_BYTES) return null;
   return {
     ':method': 'POST',
@@ -69,6 +76,8 @@ export const writeHeaders = (
     'content-length': bytes,
     [CALL]: call,
     [SPEAKS_FOR]: speaksFor,
+    ...(request.speaksFor === '*' && { [TRUSTED]: 'true' }),
+    ...(request.sender && { [SENDER]: asciiJson(request.sender) }),
   };
 };
 
@@ -76,6 +85,18 @@ const readNamespaces = (text: string): readonly string[] | null => {
   const value = parseJson(text);
   const isList = Array.isArray(value) && value.every((each) => typeof each === 'string');
   return isList ? (value as string[]) : null;
+};
+
+const NAME_FIELDS: ReadonlyMap<unknown, readonly string[]> = new Map([
+  ['credential', ['name']],
+  ['pod', ['namespace', 'serviceAccount', 'pod']],
+  ['address', ['address']],
+]);
+
+const readSender = (text: unknown): Pick<Attribution, 'sender'> => {
+  const value: Fields = Object(typeof text === 'string' && parseJson(text));
+  const isName = NAME_FIELDS.get(value['kind'])?.every((key) => typeof value[key] === 'string');
+  return isName ? { sender: value as SenderName } : {};
 };
 
 /**
@@ -95,8 +116,15 @@ export const readHeaders = (
   if (signal === undefined || encoding === undefined || !Number.isSafeInteger(bytes)) return null;
   if (bytes < 0 || (contentType !== 'protobuf' && contentType !== 'json')) return null;
   if ((call !== 'relay' && call !== 'copy') || typeof speaksFor !== 'string') return null;
-  const request = { signal, contentType, encoding, call, bytes } as const;
-  if (speaksFor === EVERY) return request;
+  const request = {
+    signal,
+    contentType,
+    encoding,
+    call,
+    bytes,
+    ...readSender(headers[SENDER]),
+  } as const;
+  if (speaksFor === EVERY) return headers[TRUSTED] === 'true' ? { ...request, speaksFor } : request;
   const namespaces = readNamespaces(speaksFor);
   return namespaces === null ? null : { ...request, speaksFor: namespaces };
 };

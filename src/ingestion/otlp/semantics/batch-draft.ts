@@ -7,15 +7,21 @@ import type {
   ReportedChange,
 } from '../../../base/domain/telemetry/telemetry.ts';
 import type { Columns } from '../decode/columns.ts';
-import { compactKey, readSource, type Source, type SourceCache } from './identity-claim.ts';
+import {
+  type Authority,
+  compactKey,
+  narrowed,
+  readSource,
+  type Source,
+  type SourceCache,
+} from './identity-claim.ts';
 import { type Rejection, RejectionTally } from './rejections.ts';
 
 /** The batch while it is made: what was found, and what was refused. */
 export class BatchDraft {
   readonly columns: Columns;
   readonly receivedAtMs: UnixMs;
-  /** Namespaces that the sender may speak for; missing: every one. */
-  readonly speaksFor: readonly string[] | undefined;
+  readonly authority: Authority;
   readonly gauges: GaugePoint[] = [];
   readonly rivals: GaugePoint[] = [];
   /** Points of canonical series. */
@@ -28,6 +34,7 @@ export class BatchDraft {
   /** Resources whose claims were dropped, because their sender may not make them. */
   cutOff = 0;
   readonly #cache: SourceCache | undefined;
+  readonly #trustedNamespaces: readonly string[];
   readonly #oldestMs: UnixMs;
   readonly #newestMs: UnixMs;
   readonly #sources: (Source | undefined)[] = [];
@@ -39,14 +46,15 @@ export class BatchDraft {
     bounds: {
       readonly maxAgeMs: number;
       readonly maxFutureMs: number;
-      /** Namespaces that the sender may speak for; missing: every one. */
-      readonly speaksFor?: readonly string[] | undefined;
+      readonly authority?: Authority;
+      readonly trustedNamespaces?: readonly string[] | undefined;
       /** Sources of former batches. */
       readonly sources?: SourceCache;
     },
   ) {
     this.#cache = bounds.sources;
-    this.speaksFor = bounds.speaksFor;
+    this.authority = bounds.authority;
+    this.#trustedNamespaces = bounds.trustedNamespaces ?? [];
     this.columns = columns;
     this.receivedAtMs = receivedAtMs;
     this.#oldestMs = receivedAtMs - bounds.maxAgeMs;
@@ -66,9 +74,13 @@ export class BatchDraft {
   }
 
   #read(resource: number): Source {
+    const authority =
+      this.authority === '*'
+        ? narrowed(this.columns, resource, this.#trustedNamespaces)
+        : this.authority;
     return this.#cache === undefined
-      ? readSource(this.columns, resource, this.speaksFor)
-      : this.#cache.read(this.columns, resource, this.speaksFor);
+      ? readSource(this.columns, resource, authority)
+      : this.#cache.read(this.columns, resource, authority);
   }
 
   /** Gives a text of bounded length that tells a scope row's name from others; made once per scope. */

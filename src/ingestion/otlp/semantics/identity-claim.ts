@@ -15,6 +15,7 @@ import {
   saidByOf,
 } from '../../../base/domain/telemetry/identity-claim.ts';
 import type { MetricSeries } from '../../../base/domain/telemetry/metrics.ts';
+import type { SpeaksFor } from '../../../base/domain/telemetry/sender.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { AttributeKey } from './attribute-key.ts';
 import { ByteTable } from './byte-table.ts';
@@ -28,6 +29,13 @@ const NAME = /^[A-Za-z0-9._:-]*$/;
 const NO_NAME = '?';
 /** The SDK's stand-in when nobody gave the service a name. */
 const UNKNOWN_SERVICE = /^unknown_service(:|$)/;
+
+const NAMESPACE_KEY = 'k8s.namespace.name';
+/** Only the poller may set attributes with this prefix. */
+const OWN_PREFIX = 'homeostat.';
+
+/** What a request may report on. `polled`: the poller has checked each series; `undefined`: it is unattributed. */
+export type Authority = SpeaksFor | 'polled' | undefined;
 
 /** Which name of a metric a source reports for a quantity. */
 export interface ReportedName {
@@ -67,18 +75,19 @@ export const isNameless = ({ isIdentified, claim, names }: Source): boolean =>
   claim.nodeName === undefined &&
   names.size === 0;
 
-const CLAIM_KEYS: Readonly<Record<string, Exclude<keyof IdentityClaim, 'speaksFor' | 'cluster'>>> =
-  {
-    'k8s.pod.uid': 'podUid',
-    'k8s.pod.name': 'podName',
-    'k8s.namespace.name': 'namespace',
-    'k8s.container.name': 'container',
-    'service.name': 'serviceName',
-    'service.namespace': 'serviceNamespace',
-    'k8s.node.name': 'nodeName',
-    [POLLED_ATTRIBUTE]: 'polled',
-    [REPORTER_ATTRIBUTE]: 'reporter',
-  };
+const CLAIM_KEYS: Readonly<
+  Record<string, Exclude<keyof IdentityClaim, 'speaksFor' | 'isUnattributed' | 'cluster'>>
+> = {
+  'k8s.pod.uid': 'podUid',
+  'k8s.pod.name': 'podName',
+  [NAMESPACE_KEY]: 'namespace',
+  'k8s.container.name': 'container',
+  'service.name': 'serviceName',
+  'service.namespace': 'serviceNamespace',
+  'k8s.node.name': 'nodeName',
+  [POLLED_ATTRIBUTE]: 'polled',
+  [REPORTER_ATTRIBUTE]: 'reporter',
+};
 const CLUSTER_KEYS: ReadonlyMap<string, string> = new Map([
   ...[...CLUSTER_LABELS, ADDRESS].map((label) => [LABEL_ATTRIBUTE + label, label] as const),
   ...CLUSTER_ATTRIBUTES.map((key) => [key, key] as const),
@@ -127,12 +136,49 @@ export const compactKey = (text: string): string =>
 export const isKubernetesName = (text: string): boolean =>
   text !== '' && text.length <= MAX_NAME_LENGTH && NAME.test(text);
 
-/** Key of a pod by its name; different for senders with different entitlements. */
-export const podKeyOf = ({ speaksFor, namespace, podName }: IdentityClaim): string =>
-  compactKey(`${ownerOf(speaksFor)}${namespace}/${podName}`);
+/** Key of a pod by its name. */
+export const podKeyOf = (claim: IdentityClaim): string =>
+  compactKey(`${ownerOf(claim)} ${claim.namespace}/${claim.podName}`);
 
-const ownerOf = (speaksFor: readonly string[] | undefined): string =>
-  speaksFor === undefined ? '' : JSON.stringify(speaksFor);
+/**
+ * Whose state a claim may touch. All known senders that may report on a namespace share its state, so that a pod is
+ * one pod by whichever way its telemetry comes. Unattributed senders share none of it.
+ */
+const ownerOf = ({ isUnattributed, namespace, speaksFor }: IdentityClaim): string =>
+  isUnattributed ? '!' : (namespace ?? speaksFor?.join() ?? '*');
+
+/** Different for each authority. */
+export const authorityKey = (authority: Authority): string =>
+  typeof authority === 'object' ? `[${authority.join()}` : (authority ?? '');
+
+/**
+ * The authority of one resource of a trusted sender: that of a pod in the namespace that it names. It stays `*` for a
+ * trusted namespace, and for a resource without a namespace.
+ */
+export const narrowed = (
+  columns: Columns,
+  resource: number,
+  trustedNamespaces: readonly string[],
+): SpeaksFor => {
+  const table = columns.resourceAttributes;
+  const first = columns.resources.firstAttribute[resource]!;
+  // Backwards, since a later duplicate wins.
+  for (let row = first + columns.resources.attributeCount[resource]! - 1; row >= first; row -= 1) {
+    if (table.keyLength[row] !== NAMESPACE_KEY.length) continue;
+    if (columns.text(table.keyOffset[row]!, NAMESPACE_KEY.length) !== NAMESPACE_KEY) continue;
+    const namespace = stringAt(columns, row);
+    if (namespace === undefined) continue;
+    if (trustedNamespaces.includes(namespace)) return '*';
+    return [NAME.test(namespace) ? namespace : NO_NAME];
+  }
+  return '*';
+};
+
+/** The part of a claim that says who vouches for it, for a claim that is derived from it. */
+export const vouchedBy = ({ speaksFor, isUnattributed }: IdentityClaim): IdentityClaim => ({
+  ...(speaksFor && { speaksFor }),
+  ...(isUnattributed && { isUnattributed }),
+});
 
 type Claim = { -readonly [Key in keyof IdentityClaim]: IdentityClaim[Key] };
 
@@ -161,16 +207,38 @@ const cutOff = ({ claim, names }: ReadAttributes, speaksFor: readonly string[]):
   return true;
 };
 
-const readAttributes = (columns: Columns, first: number, count: number): ReadAttributes => {
+/** Limits a claim to its sender's authority. @returns true when something was dropped */
+const restrict = (read: ReadAttributes, authority: Authority): boolean => {
+  const { claim } = read;
+  if (typeof authority === 'object') {
+    claim.speaksFor = authority;
+    return cutOff(read, authority);
+  }
+  // A Collector passes on without a name what it could not match with a pod.
+  const isUnmatched = (claim.namespace ?? claim.podUid ?? claim.nodeName) === undefined;
+  if (authority === undefined || (authority === '*' && isUnmatched)) claim.isUnattributed = true;
+  return false;
+};
+
+const stringAt = (columns: Columns, row: number): string | undefined => {
+  const table = columns.resourceAttributes;
+  return table.kind[row] === VALUE.string
+    ? shortText(columns, table.offset[row]!, table.length[row]!)
+    : undefined;
+};
+
+const readAttributes = (
+  columns: Columns,
+  { first, count }: { first: number; count: number },
+  isPolled: boolean,
+): ReadAttributes => {
   const table = columns.resourceAttributes;
   const found: ReadAttributes = { claim: {}, names: new Map(), instance: '' };
   for (let row = first; row < first + count; row += 1) {
     const key = shortText(columns, table.keyOffset[row]!, table.keyLength[row]!);
-    const value =
-      table.kind[row] === VALUE.string
-        ? shortText(columns, table.offset[row]!, table.length[row]!)
-        : undefined;
+    const value = stringAt(columns, row);
     if (key === undefined || value === undefined) continue;
+    if (!isPolled && key.startsWith(OWN_PREFIX)) continue;
     if (key === 'service.instance.id') found.instance = value;
     if (NAMES.has(key)) found.names.set(key, value);
     const label = CLUSTER_KEYS.get(key);
@@ -187,33 +255,25 @@ const NO_NAMES: Source['names'] = new Map();
 let lastId = 0;
 
 /**
- * Reads the identity of a resource row. A later duplicate of a key wins. All keys differ between
- * senders with different entitlements, so that one cannot touch the state of another's series.
+ * Reads the identity of a resource row. A later duplicate of a key wins.
+ * @param authority of this resource: see {@link narrowed}
  */
-export const readSource = (
-  columns: Columns,
-  resource: number,
-  speaksFor?: readonly string[],
-): Source => {
+export const readSource = (columns: Columns, resource: number, authority?: Authority): Source => {
   const table = columns.resourceAttributes;
   const first = columns.resources.firstAttribute[resource]!;
   const count = columns.resources.attributeCount[resource]!;
-  const read = readAttributes(columns, first, count);
+  const read = readAttributes(columns, { first, count }, authority === 'polled');
   const { claim, names, instance } = read;
   if (claim.serviceName !== undefined && UNKNOWN_SERVICE.test(claim.serviceName)) {
     delete claim.serviceName;
   }
-  let isCutOff = false;
-  const owner = ownerOf(speaksFor);
-  if (speaksFor !== undefined) {
-    isCutOff = cutOff(read, speaksFor);
-    claim.speaksFor = speaksFor;
-  }
+  const isCutOff = restrict(read, authority);
+  const owner = ownerOf(claim);
   const podKeys: string[] = [];
-  if (claim.podUid !== undefined) podKeys.push(compactKey(`${owner}${claim.podUid}`));
+  if (claim.podUid !== undefined) podKeys.push(compactKey(`${owner} ${claim.podUid}`));
   if (claim.podName !== undefined && claim.namespace !== undefined) podKeys.push(podKeyOf(claim));
   // The node and the namespace of a service come with some signals only: the process is the same.
-  const { nodeName: _, serviceNamespace: __, ...process } = claim;
+  const { nodeName: _, serviceNamespace: __, speaksFor: ___, ...process } = claim;
   // So may the cluster, which a uid makes needless.
   if (claim.podUid !== undefined) delete process.cluster;
   lastId += 1;
@@ -221,7 +281,7 @@ export const readSource = (
     id: lastId,
     claim,
     isIdentified: podKeys.length > 0,
-    key: compactKey(JSON.stringify([process, instance])),
+    key: compactKey(JSON.stringify([owner, process, instance])),
     // Made at once: the source outlives the columns' content.
     digest: attributesDigest(columns, table, { first, count, prefix: owner }),
     // A copy has no room to spare.
@@ -249,10 +309,10 @@ export class SourceCache {
   }
 
   /** Gives the source of a resource row. */
-  read(columns: Columns, resource: number, speaksFor?: readonly string[]): Source {
+  read(columns: Columns, resource: number, authority: Authority): Source {
     const key = this.#key;
     key.reset();
-    key.text(ownerOf(speaksFor));
+    key.text(authorityKey(authority));
     key.attributes(columns, columns.resourceAttributes, {
       first: columns.resources.firstAttribute[resource]!,
       count: columns.resources.attributeCount[resource]!,
@@ -260,7 +320,7 @@ export class SourceCache {
     key.finish();
     const known = this.table.get(key.key, key.keyLength);
     if (known !== undefined) return known;
-    const source = readSource(columns, resource, speaksFor);
+    const source = readSource(columns, resource, authority);
     this.table.add(key.key, key.keyLength, source);
     return source;
   }

@@ -7,6 +7,7 @@ import type { DeclaredOptions } from '../../declared/declaration.ts';
 import type { Columns } from '../decode/columns.ts';
 import { BatchDraft } from './batch-draft.ts';
 import { SpanFlags } from './flags.ts';
+import type { Authority } from './identity-claim.ts';
 import { normaliseMetrics } from './metrics/normalise-metrics.ts';
 import { normaliseLogs, normaliseSpanExceptions } from './normalise-logs.ts';
 import { createNormaliserCounters, type NormaliserCounters } from './normaliser-counters.ts';
@@ -68,14 +69,13 @@ export class Normaliser {
   /**
    * Makes the batch and moves the series state on. The batch holds plain objects, but for its
    * spans: those are columns, valid until the next call.
-   * @param speaksFor namespaces that the sender may speak for; missing: every one
    */
-  normalise(columns: Columns, receivedAtMs: UnixMs, speaksFor?: readonly string[]): Batch {
+  normalise(columns: Columns, receivedAtMs: UnixMs, authority?: Authority): Batch {
     this.commit();
     this.#state.begin(receivedAtMs);
     const draft = new BatchDraft(columns, receivedAtMs, {
       ...this.#options,
-      speaksFor,
+      authority,
       sources: this.#state.sources,
     });
     const context = { draft, state: this.#state, counters: this.#counters };

@@ -6,6 +6,7 @@
  */
 import { hash } from 'node:crypto';
 import type { BatchDraft } from './batch-draft.ts';
+import { authorityKey, compactKey } from './identity-claim.ts';
 import type { JournaledLru } from './journaled-lru.ts';
 
 /**
@@ -41,10 +42,8 @@ const timedResources = ({ columns }: BatchDraft): ReadonlySet<number> => {
 };
 
 /** The sender is part of it: nobody can use up what another, with other rights, is about to say. */
-const keyOf = ({ columns, speaksFor }: BatchDraft, resource: number): string => {
+const keyOf = ({ columns, authority }: BatchDraft, resource: number): string => {
   const { offset, length } = columns.resources;
   const digest = hash('sha256', columns.slice(offset[resource]!, length[resource]!), 'base64');
-  return speaksFor === undefined
-    ? digest
-    : hash('sha256', JSON.stringify([digest, speaksFor]), 'base64');
+  return compactKey(digest + authorityKey(authority));
 };

@@ -15,6 +15,7 @@ import {
 } from './export-response.ts';
 import { isExportTarget } from './http-export.ts';
 import { takeHttp2Export } from './http2-export.ts';
+import type { ExportJob } from './port-messages.ts';
 import { isRefused, type ReceiverContext } from './receiver-context.ts';
 import { CODE, cut, encodeStatus, type Refused } from './rpc-status.ts';
 import { askToStopSending } from './stop-sending.ts';
@@ -109,7 +110,7 @@ export class GrpcCall implements Reader {
   sender: string;
   #signal: SignalKind = 'traces';
   #encoding = '';
-  #speaksFor: readonly string[] | undefined;
+  #speaksFor: ExportJob['speaksFor'];
   #deadlineMs = Number.POSITIVE_INFINITY;
   /** Bytes of the prefix that have come. */
   #prefixBytes = 0;

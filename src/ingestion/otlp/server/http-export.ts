@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { IncomingHttpHeaders } from 'node:http';
+import type { Attribution } from '../../../base/domain/telemetry/sender.ts';
 import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { isAcceptedEncoding } from '../decode/decompress.ts';
 import type { PeerSocket } from '../trust/sender-gate.ts';
@@ -28,11 +29,10 @@ export interface HttpExchange extends BodySource {
   refuse(refused: Refused): void;
 }
 
-interface Route {
+interface Route extends Attribution {
   readonly signal: SignalKind;
   readonly contentType: OtlpContentType;
   readonly encoding: string;
-  readonly speaksFor?: readonly string[];
 }
 
 interface Routed {

@@ -12,6 +12,7 @@
  */
 import type { MessagePort } from 'node:worker_threads';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
+import type { Attribution } from '../../../base/domain/telemetry/sender.ts';
 import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import type { PeerCounters } from '../peers/peer-counters.ts';
 import type { PeerView, StateTimes } from '../peers/peer-messages.ts';
@@ -23,7 +24,7 @@ import type { ReceiverCounters } from './counters.ts';
 export type OtlpContentType = 'protobuf' | 'json';
 
 /** One OTLP request as it came off the wire: nothing decompressed, nothing decoded. */
-export interface ExportJob {
+export interface ExportJob extends Attribution {
   readonly signal: SignalKind;
   readonly contentType: OtlpContentType;
   /** Content coding in lower case: ``, `identity`, `gzip` or `zstd`. */
@@ -31,8 +32,6 @@ export interface ExportJob {
   /** The body in an ArrayBuffer of its own, so that it can be moved to another thread. */
   readonly body: ArrayBuffer;
   readonly receivedAtMs: UnixMs;
-  /** Namespaces the sender may speak for, as it proved; missing: every one. */
-  readonly speaksFor?: readonly string[];
   /**
    * Another replica sent it: `relay` for a sender that waits for the leader's answer, `copy` so that
    * this one has it too. Only the channel between replicas sets it; it is never forwarded again.

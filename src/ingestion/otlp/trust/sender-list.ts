@@ -9,6 +9,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { parseDocument } from 'yaml';
 import type { Fields } from '../../../base/domain/runtime/json.ts';
+import type { SpeaksFor } from '../../../base/domain/telemetry/sender.ts';
 import { yamlFaultText } from '../../../base/domain/text/yaml-fault.ts';
 import type { ReadFile } from './reloaded-files.ts';
 import { NAMESPACE } from './service-account-claims.ts';
@@ -17,8 +18,7 @@ import { NAMESPACE } from './service-account-claims.ts';
 export interface Sender {
   /** Name in the list, or `spiffe:namespace/account`, or `serviceAccount:namespace/account`. */
   readonly name: string;
-  /** Namespaces it may speak for; missing: every one. */
-  readonly speaksFor?: readonly string[];
+  readonly speaksFor: SpeaksFor;
 }
 
 /** How a sender proves who it is. */
@@ -184,7 +184,7 @@ const readSender = async (
     throw new Error(`${where} has no credentials: give it one of ${proofs.join(', ')}`);
   }
   return {
-    sender: { name, ...(speaksFor !== undefined && { speaksFor }) },
+    sender: { name, speaksFor: speaksFor ?? '*' },
     proofs: { tokens, ...names },
   };
 };

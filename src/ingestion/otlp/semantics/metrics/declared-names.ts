@@ -4,7 +4,13 @@ import { declaredQuantity, PROXY_METRIC } from '../../../../base/domain/telemetr
 import { withBuiltIn } from '../../../declared/built-in.ts';
 import { type Declaration, histogramOf, namesOf } from '../../../declared/declaration.ts';
 import { declaredAttributes, firstOf } from '../../../declared/labels.ts';
-import { compactKey, isKubernetesName, podKeyOf, type Source } from '../identity-claim.ts';
+import {
+  compactKey,
+  isKubernetesName,
+  podKeyOf,
+  type Source,
+  vouchedBy,
+} from '../identity-claim.ts';
 import { type MetricName, metricName } from './metric-names.ts';
 import { increment, level, type Quantity } from './names/quantity.ts';
 
@@ -73,7 +79,7 @@ const ownerOf = (
   const claim = {
     namespace,
     podName,
-    ...(speaksFor && { speaksFor }),
+    ...vouchedBy(source.claim),
     ...(cluster && { cluster }),
   };
   const key = compactKey(JSON.stringify([claim, source.instance]));

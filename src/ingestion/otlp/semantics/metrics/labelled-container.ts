@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import { compactKey, isKubernetesName, podKeyOf, type Source } from '../identity-claim.ts';
+import {
+  compactKey,
+  isKubernetesName,
+  podKeyOf,
+  type Source,
+  vouchedBy,
+} from '../identity-claim.ts';
 import type { Quantity } from './names/quantity.ts';
 
 /**
@@ -39,7 +45,7 @@ export const labelledContainer = (
     namespace,
     podName,
     container,
-    ...(speaksFor !== undefined && { speaksFor }),
+    ...vouchedBy(source.claim),
     ...(polled !== undefined && { polled }),
     ...(cluster !== undefined && { cluster }),
   };
