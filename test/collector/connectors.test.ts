@@ -64,6 +64,7 @@ const ours = async (): Promise<ConnectorFigures> => {
       signal: 'traces',
       contentType: 'protobuf',
       encoding: '',
+      speaksFor: '*',
       receivedAtMs: NOW_MS,
       body: Uint8Array.from(body).buffer,
     });

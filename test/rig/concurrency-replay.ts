@@ -128,7 +128,7 @@ export class Analysis {
 
   /** Takes a request in now. @throws if it is refused as a whole */
   async send(job: Omit<ExportJob, 'receivedAtMs'>): Promise<void> {
-    const answer = await this.#ingest.accept({ ...job, receivedAtMs: this.nowMs });
+    const answer = await this.#ingest.accept({ speaksFor: '*', ...job, receivedAtMs: this.nowMs });
     if (answer.kind !== 'accepted' && answer.kind !== 'partial')
       throw new Error(JSON.stringify(answer));
   }

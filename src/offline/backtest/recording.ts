@@ -250,7 +250,8 @@ async function* jobsOf({ path, forms, timesMs }: SurveyedFile): AsyncGenerator<E
     const form = forms[read++];
     if (!form) continue;
     const receivedAtMs = timesMs[given++] ?? 0;
-    yield { ...form, encoding, body: new Uint8Array(bytes).buffer, receivedAtMs };
+    // A recording has no sender, and a Collector made it.
+    yield { ...form, encoding, body: new Uint8Array(bytes).buffer, receivedAtMs, speaksFor: '*' };
   }
 }
 

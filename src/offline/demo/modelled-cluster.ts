@@ -139,6 +139,7 @@ export class ModelledCluster {
         signal: 'traces',
         contentType: 'json',
         encoding: '',
+        speaksFor: '*',
         body,
         receivedAtMs,
       });

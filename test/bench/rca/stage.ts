@@ -269,7 +269,7 @@ export class Stage {
       const beganMs = cpuMs();
       for (const body of bodies) {
         const job = { ...body, receivedAtMs: this.nowMs, encoding: '' };
-        const answer = await this.#ingest.accept({ ...job, contentType: 'json' });
+        const answer = await this.#ingest.accept({ ...job, contentType: 'json', speaksFor: '*' });
         if (answer.kind !== 'accepted' && answer.kind !== 'partial')
           throw new Error(JSON.stringify(answer));
       }

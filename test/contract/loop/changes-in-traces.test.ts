@@ -95,6 +95,7 @@ const shop = async (attributes: Record<string, string>) => {
         receivedAtMs,
         encoding: '',
         contentType: 'json',
+        speaksFor: '*',
       });
       await world.run(1);
     }

@@ -78,6 +78,7 @@ const withClient = async (host = '') => {
         receivedAtMs,
         encoding: '',
         contentType: 'json',
+        speaksFor: '*',
       });
       await world.run(1);
     }

@@ -14,6 +14,7 @@ import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts';
 import { START_MS } from '../../soak/episode.ts';
 import { Operator } from '../../soak/operator.ts';
+import { viaCollector } from '../../soak/telemetry/collector.ts';
 
 const TARGETS = parse(
   readFileSync(new URL('../../../examples/policies/recommended.yaml', import.meta.url), 'utf8'),
@@ -117,7 +118,7 @@ export class OutageStage {
     telemetry: () => Parameters<Operator['step']>[0] = () => [],
   ): Promise<this> {
     for (let left = seconds; left > 0; left -= 5) {
-      await this.#operator?.step(telemetry());
+      await this.#operator?.step(telemetry().map(viaCollector));
       await this.clock.advance(5_000);
     }
     return this;

@@ -11,7 +11,7 @@ import { Cluster } from '../../soak/cluster/cluster.ts';
 import { type Json, noteWrite } from '../../soak/cluster/objects.ts';
 import { START_MS } from '../../soak/episode.ts';
 import { type Connect, Operator, type Surroundings } from '../../soak/operator.ts';
-import type { Export } from '../../soak/telemetry/collector.ts';
+import { type Export, viaCollector } from '../../soak/telemetry/collector.ts';
 
 export const WEB = { namespace: 'shop', name: 'web' };
 export const MAPS = { group: '', resource: 'configmaps' };
@@ -191,7 +191,7 @@ export class RevertStage {
     for (let left = seconds; left > 0 && !isDone(); left -= 1) {
       this.cluster.step();
       this.#operator ??= this.#start();
-      await this.#operator.step(this.telemetry());
+      await this.#operator.step(this.telemetry().map(viaCollector));
       await this.clock.advance(1_000);
     }
     return this;

@@ -68,6 +68,7 @@ const play = async (withPolicy: readonly Namespace[], withQuota?: Namespace) => 
         receivedAtMs: clock.wallMs(),
         encoding: '',
         contentType: 'json',
+        speaksFor: '*',
       });
     }
   };

@@ -38,6 +38,7 @@ it.each([
           signal: 'traces',
           contentType: 'json',
           encoding: '',
+          speaksFor: '*',
           receivedAtMs: web.nowMs,
           body: new TextEncoder().encode(body).buffer,
         });

@@ -133,7 +133,7 @@ export class Noise {
   #flush(): void {
     for (const signal of ['traces', 'metrics', 'logs'] as const) {
       const { buffer: body } = this.#writers[signal].take();
-      if (body.byteLength > 0) this.#exports.push({ signal, body });
+      if (body.byteLength > 0) this.#exports.push({ signal, body, speaksFor: [NEIGHBOR] });
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** SDKs and a Collector with the kubeletstats receiver: what the pods did, as OTLP requests. */
 import type { SignalKind } from '../../../src/base/domain/telemetry/telemetry.ts';
+import type { ExportJob } from '../../../src/ingestion/otlp/server/port-messages.ts';
 import { isTraced, namespaceOf, workloadKindOf } from '../episode.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import { SIDECAR_BYTES } from '../world/node-usage.ts';
@@ -15,11 +16,11 @@ const EXPORT_S = 5;
 /** A tail sampler holds each span back for so long, to see the rest of its trace. */
 const DECISION_WAIT_MS = 10_000;
 
-/** One request to the operator. */
-export interface Export {
-  readonly signal: SignalKind;
-  readonly body: ArrayBuffer;
-}
+/** One request to the operator. Without `speaksFor`, its sender is unattributed. */
+export type Export = Pick<ExportJob, 'signal' | 'body' | 'speaksFor'>;
+
+/** As a trusted Collector sends it. A request that has the field `speaksFor` keeps it, even if it is undefined. */
+export const viaCollector = (request: Export): Export => ({ speaksFor: '*', ...request });
 
 const cached = <Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value): Value => {
   if (!cache.has(key)) cache.set(key, make());

@@ -4,7 +4,7 @@ import { Edge } from '../edge/edge.ts';
 import { isScraped, type Service } from '../episode.ts';
 import type { Operation, Outcome, Witness } from '../world/traffic.ts';
 import type { Pod, World } from '../world/world.ts';
-import { Collector, type Export } from './collector.ts';
+import { Collector, type Export, viaCollector } from './collector.ts';
 import { BOUNDS, DEFAULT_BOUNDS, Histograms } from './histograms.ts';
 import { MetricsServer } from './sampling.ts';
 import { Scrapes } from './scrapes.ts';
@@ -41,11 +41,11 @@ export class Telemetry implements Witness {
     this.scrapes?.entered(service, ms, outcome);
   }
 
-  /** Takes the samples that are due in this second, and returns the OTLP requests. */
+  /** Takes the samples that are due in this second, and returns the OTLP requests of a trusted Collector. */
   step(): readonly Export[] {
     this.metricsServer.step();
     this.scrapes?.step();
-    return [...this.#collector.step(), ...(this.edge?.step() ?? [])];
+    return [...this.#collector.step(), ...(this.edge?.step() ?? [])].map(viaCollector);
   }
 
   #histogramsOf(pod: Pod): Histograms {
