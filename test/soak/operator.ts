@@ -114,7 +114,10 @@ export class Operator {
     this.#port = new FaultPort(around.port);
     this.#analysis = inProcessAnalysis(engine, clock);
     const ingest = new Ingest({
-      normaliser: new Normaliser({ isContainer: (claim) => engine.isContainer(claim) }),
+      normaliser: new Normaliser({
+        trustedNamespaces: around.sources?.trustedNamespaces ?? [],
+        isContainer: (claim) => engine.isContainer(claim),
+      }),
       sink: engineSink(engine, clock),
       limitBytes: 2 ** 26,
     });

@@ -45,7 +45,7 @@ export interface Heard {
   origins?: HeardOrigin[];
 }
 
-type Form = Pick<ExportJob, 'signal' | 'contentType'>;
+type Form = Pick<ExportJob, 'signal' | 'contentType' | 'isPolled'>;
 
 interface SurveyedFile {
   readonly path: string;
@@ -122,6 +122,10 @@ const recognise = ({ bytes, encoding }: Stored, columns: Columns): Form | string
   return 'it has no resourceSpans, resourceMetrics or resourceLogs';
 };
 
+/** What was read from Prometheus is replayed as polled. Each of its resources names its exporter. */
+const withOrigin = (form: Form, columns: Columns): Form =>
+  readSource(columns, 0, 'polled').claim.polled === undefined ? form : { ...form, isPolled: true };
+
 /** A file is in the order of arrival: one sender with a wrong clock must not set ours. */
 const arrivals = (claimedMs: readonly UnixMs[]): readonly UnixMs[] =>
   claimedMs.map((ownMs, index) => {
@@ -152,7 +156,7 @@ class Survey {
     try {
       for await (const stored of storedRequests(path)) {
         const form = recognise(stored, this.#columns);
-        forms.push(typeof form === 'string' ? null : form);
+        forms.push(typeof form === 'string' ? null : withOrigin(form, this.#columns));
         if (typeof form === 'string') fault ??= `number ${forms.length}: ${form}`;
         else claimedMs.push(this.#take(form));
         progress(`reading ${path}: ${forms.length} requests`);
