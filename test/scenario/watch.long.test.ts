@@ -112,7 +112,7 @@ describe.skipIf(skip !== undefined)('watch on a real node', () => {
       serviceAccount: { namespace: 'default', name: 'owner' },
     });
     for (const [index, from] of SOURCES.entries())
-      watches[from] = await startWatch(commands[index] ?? '', owner);
+      watches[from] = await startWatch(commands[index] ?? '', owner, '--trust', 'monitoring');
   }, 25 * 60_000);
 
   afterAll(async () => {

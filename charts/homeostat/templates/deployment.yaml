@@ -80,7 +80,7 @@ spec:
             {{- end }}
             {{- /* The flag overrides the environment variable, so the operator's own default is left out. */}}
             {{- $trusted := join "," .Values.prometheus.trustedNamespaces }}
-            {{- if or .Values.prometheus.url .Values.alertmanager.url (ne $trusted "kube-system,monitoring,observability,telemetry,ingress-nginx,beyla") }}
+            {{- if or .Values.prometheus.url .Values.alertmanager.url (ne $trusted "kube-system") }}
             - --prometheus-trusted-namespaces={{ $trusted }}
             {{- end }}
             {{- with .Values.allowedProviderNamespaces }}

@@ -16,6 +16,9 @@ const ARGO_CD = 'argocd-application-controller';
 /** Tenants can create any number of Services, and each would be a request. */
 const MAX_INSPECTED = 20;
 
+/** Where monitoring is usually installed. That makes them worth a search, but not trusted. */
+const USUAL_NAMESPACES = ['monitoring', 'observability', 'telemetry', 'ingress-nginx', 'beyla'];
+
 /** OpenShift puts these behind kube-rbac-proxy, so a plain HTTP address cannot work. */
 const CLOSED_NAMESPACES = ['openshift-monitoring', 'openshift-user-workload-monitoring'];
 
@@ -69,12 +72,12 @@ const installedIn = (pods: readonly KubeObject[], programs: readonly string[]) =
   return [...new Map(all.map((each) => [`${each.namespace}/${each.program}`, each])).values()];
 };
 
-/** @param trusted searched one by one, with the user's own, if the user may not list all @throws ApiError */
+/** @param trusted searched one by one, with the usual ones and the user's own, if the user may not list all @throws ApiError */
 export const discover = async (
   cluster: Cluster,
   trusted: readonly string[],
 ): Promise<Discovery> => {
-  const namespaces = [...new Set([...trusted, cluster.namespace])];
+  const namespaces = [...new Set([...trusted, ...USUAL_NAMESPACES, cluster.namespace])];
   const labelSelector = `${NAME_LABEL} in (${[...PROXIES, ARGO_CD]})`;
   const [services, pods, apis] = await Promise.all([
     search(cluster, { type: BUILT_IN.services }, namespaces),

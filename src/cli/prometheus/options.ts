@@ -20,6 +20,6 @@ export const PROMETHEUS_OPTIONS = [
   ],
   [
     '--prometheus-trusted-namespaces <names>',
-    "namespaces whose exporters may speak for others, separated by commas; the chart's by default",
+    'namespaces whose exporters may speak for others, separated by commas; kube-system by default',
   ],
 ] as const;

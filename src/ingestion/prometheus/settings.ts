@@ -2,15 +2,8 @@
 /** How the operator and the plugin read an address and labels from their flags. */
 import { z } from 'zod';
 
-/** Where monitoring is usually installed. */
-export const TRUSTED_NAMESPACES = [
-  'kube-system',
-  'monitoring',
-  'observability',
-  'telemetry',
-  'ingress-nginx',
-  'beyla',
-] as const;
+/** A tenant may be able to create a namespace of any other name. */
+export const TRUSTED_NAMESPACES: readonly string[] = ['kube-system'];
 
 /** Names of namespaces, separated by commas. */
 export const namespaceNames = z

@@ -87,7 +87,7 @@ const listen = async (server: Server): Promise<number> => {
 };
 
 it('watches the one namespace of a developer, on loopback, and says why it cannot read Prometheus', async () => {
-  const { client, reasons, url } = await start({});
+  const { client, reasons, url } = await start({}, '--trust', 'monitoring');
   const { scope, source } = await client.view('session');
   expect([scope, await reasons()]).toEqual(['shop', []]);
   expect(Object(source).watch.notes.join()).toMatch(/services\/proxy.*--prometheus URL/);

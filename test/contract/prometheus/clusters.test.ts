@@ -8,7 +8,6 @@ import {
   readHistory,
 } from '../../../src/ingestion/prometheus/history.ts';
 import { PART, queryOf } from '../../../src/ingestion/prometheus/promql.ts';
-import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
 import { SOURCES } from '../../../src/ingestion/prometheus/sources.ts';
 import { ModelPrometheus } from '../../soak/telemetry/model-prometheus.ts';
 import type { Labels } from '../../soak/telemetry/time-series.ts';
@@ -235,7 +234,10 @@ describe('a namesake in another cluster', () => {
 });
 
 it('writes queries that VictoriaMetrics accepts by default', async () => {
-  const filter = { matchLabels: { cluster: 'prod' }, trustedNamespaces: TRUSTED_NAMESPACES };
+  const filter = {
+    matchLabels: { cluster: 'prod' },
+    trustedNamespaces: ['monitoring', 'ingress-nginx'],
+  };
   const queries = SOURCES.map((source) => queryOf(source, ['shop'], filter));
   for (const { exporter, series } of REQUEST_SOURCES.filter(({ id }) => id !== 'ingress-nginx')) {
     const json = async (_: string, { query = '' } = {}) => {

@@ -125,6 +125,7 @@ describe('backtest --prometheus', () => {
       listed,
       '--declared-metrics',
       values,
+      '--prometheus-trusted-namespaces=monitoring',
     );
     expect(out, complaint).not.toBe('');
     expect(JSON.parse(out).incidents, out).toMatchObject([{ target: 'quiet/deployment/web' }]);

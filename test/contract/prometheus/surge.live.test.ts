@@ -75,7 +75,12 @@ it('reads each scrape of the wanted backends, and measures the scrape interval',
       return { backends: BACKENDS, queues: [], request: null };
     },
   } as unknown as AnalysisHost;
-  const flags = [`url=${prometheus.url}`, 'interval=1s', 'surge-interval=1s'];
+  const flags = [
+    `url=${prometheus.url}`,
+    'interval=1s',
+    'surge-interval=1s',
+    'trusted-namespaces=monitoring',
+  ];
   const config = readConfig(
     flags.map((each) => `--prometheus-${each}`),
     {},

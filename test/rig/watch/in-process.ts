@@ -4,10 +4,10 @@ import { waitFor } from '../control-plane/wait-for.ts';
 import type { ShopCluster } from './shop.ts';
 
 /** Runs `watch -o json` on a modelled cluster, and resolves when its console is served. */
-export const watchInProcess = async (shop: ShopCluster) => {
+export const watchInProcess = async (shop: ShopCluster, ...flags: readonly string[]) => {
   const printed: Record<string, unknown>[] = [];
   const others = process.listeners('SIGINT');
-  const ended = say(shop, ['watch', '-o', 'json'], {
+  const ended = say(shop, ['watch', '-o', 'json', ...flags], {
     out: (text) => printed.push(JSON.parse(text)),
     now: Date.now,
   });

@@ -36,12 +36,15 @@ export interface Polling {
   status(): PrometheusStatus;
 }
 
+/** As after `setup` on a cluster with the usual monitoring and ingress. */
+export const CONFIRMED_NAMESPACES = [...TRUSTED_NAMESPACES, 'monitoring', 'ingress-nginx'];
+
 const sourceOf = (request: string): string => /"homeostat\.polled".*?\}/.exec(request)?.[0] ?? '';
 
 /** Connects the poller to an engine. */
 export const connectPolling = (parts: PollingParts): Polling => {
   const { prometheus, clock, ingest, engine, intervalMs = 15_000 } = parts;
-  const { matchLabels = {}, trustedNamespaces = TRUSTED_NAMESPACES } = parts;
+  const { matchLabels = {}, trustedNamespaces = CONFIRMED_NAMESPACES } = parts;
   const filter = { matchLabels, trustedNamespaces };
   const read: string[] = [];
   const poller = new PrometheusPoller(prometheus, filter, async (request) => read.push(request));

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Prometheus scrapes: the pods, cAdvisor, ingress-nginx, and series that only seem to be about this cluster. */
-import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
 import { Random } from '../../../src/theory/series/random.ts';
 import type { Process } from '../cluster/kubelet.ts';
 import { isScraped, NAMESPACE, namespaceOf, PROXY, type Service } from '../episode.ts';
@@ -12,6 +11,7 @@ import type { Operation, Outcome } from '../world/traffic.ts';
 import type { Condition, Pod, World } from '../world/world.ts';
 import { BOUNDS, ROUTES, STATUS } from './histograms.ts';
 import { ModelPrometheus, ScrapedHistogram } from './model-prometheus.ts';
+import { CONFIRMED_NAMESPACES } from './polling.ts';
 import { cpuSeconds, isDue, MAPPED_BYTES, residentBytes, workingSet } from './sampling.ts';
 import type { Labels, TimeSeries } from './time-series.ts';
 
@@ -108,7 +108,7 @@ export class Scrapes {
     const namesakes = this.#foreign.filter(({ how }) => how !== 'forged');
     this.#external = namesakes.length > 0 ? { cluster: 'prod' } : {};
     this.matchLabels = namesakes.every(({ how }) => how === 'matched') ? this.#external : {};
-    this.trustedNamespaces = [...TRUSTED_NAMESPACES, ...(world.episode.edge ? [PROXY] : [])];
+    this.trustedNamespaces = [...CONFIRMED_NAMESPACES, ...(world.episode.edge ? [PROXY] : [])];
     this.#controller = world.episode.edge
       ? ''
       : addBystander(server, 'ingress-nginx', 'controller');

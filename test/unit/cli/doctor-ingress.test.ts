@@ -9,7 +9,7 @@ const TRAEFIK = {
 };
 
 it.each([
-  [[], 'note', 'ingress-nginx,beyla,edge}'],
+  [[], 'note', '={kube-system,edge}'],
   [[`${TRUST}=`], 'note', 'prometheus.trustedNamespaces={edge}'],
   [[`${TRUST}=metrics`], 'note', 'prometheus.trustedNamespaces={metrics,edge}'],
   [[`${TRUST}=edge`], 'fine', 'edge'],

@@ -102,6 +102,7 @@ const pod = (namespace: string, program: string): Canned => ({
   object: { metadata: { namespace, name: program, labels: { 'app.kubernetes.io/name': program } } },
 });
 const TENANT = service('prometheus', {}, [['web', 9090]], { namespace: 'team' });
+const MONITORING = ['--trust', 'monitoring'];
 const ANSWER = { status: 'success', data: { result: [] } };
 
 interface World {
@@ -129,13 +130,17 @@ const setup = async (objects: readonly Canned[], flags: readonly string[], world
 };
 
 it('writes what it found, and grants and waives nothing unasked', async () => {
-  const flags = ['--image', 'registry.example:5000/team/homeostat:1.10', '--context', 'prod'];
+  const image = 'registry.example:5000/team/homeostat:1.10';
+  const flags = ['--image', image, '--context', 'prod', ...MONITORING];
   const { values, out, file } = await setup(services(...CHARTS.prometheus), flags, {
     groups: ['security.openshift.io'],
   });
   expect(values).toEqual({
     image: { repository: 'registry.example:5000/team/homeostat', tag: '1.10' },
-    prometheus: { url: 'http://m-prometheus-server.monitoring:80' },
+    prometheus: {
+      url: 'http://m-prometheus-server.monitoring:80',
+      trustedNamespaces: ['kube-system', 'monitoring'],
+    },
     alertmanager: { url: 'http://m-alertmanager.monitoring:9093' },
   });
   expect(JSON.parse(out).command).toBe(
@@ -165,6 +170,22 @@ it.each([undefined, false])('trusts no tenant if the answer is %s', async (answe
   expect([values.prometheus, values.gitops]).toEqual([undefined, undefined]);
   expect(out.match(/--trust \w+/g)).toEqual(['--trust team', '--trust no', '--trust cd']);
 });
+
+it.each(['monitoring', 'observability', 'telemetry', 'ingress-nginx', 'beyla'])(
+  'does not trust namespace %s for its name',
+  async (namespace) => {
+    const store = services(service('prometheus', {}, [['web', 9090]], { namespace }));
+    const { values, out } = await setup(store, []);
+    expect([values.prometheus, out.match(/--trust [\w-]+/g)]).toEqual([
+      undefined,
+      [`--trust ${namespace}`],
+    ]);
+    expect((await setup(store, [], { answer: true })).values.prometheus.trustedNamespaces).toEqual([
+      'kube-system',
+      namespace,
+    ]);
+  },
+);
 
 it('says that a missing terminal answers only the questions that no flag answered', async () => {
   const open = await setup(UNTRUSTED, ['--read-logs']);
@@ -207,7 +228,8 @@ it('takes flags in place of questions', async () => {
 it("chooses the first trusted store that answers, and does not ask about a tenant's", async () => {
   const path = '/api/v1/namespaces/monitoring/services/thanos-query%3A9090/proxy/api/v1/query';
   const all = services(TENANT, ...CHARTS.prometheus, ...CHARTS['kube-thanos']);
-  const { values, questions } = await setup(all, ['--no-read-logs', '--no-trust-prometheus'], {
+  const flags = [...MONITORING, '--no-read-logs', '--no-trust-prometheus'];
+  const { values, questions } = await setup(all, flags, {
     pages: { [path]: ANSWER },
     answer: true,
   });
@@ -226,7 +248,10 @@ it.each([
     metadata: { namespace: 'monitoring', name: 'p' },
     spec: { containers: [{ args }] },
   };
-  const { values } = await setup([...services(...CHARTS[chart]), { in: 'pods', object }], []);
+  const { values } = await setup(
+    [...services(...CHARTS[chart]), { in: 'pods', object }],
+    MONITORING,
+  );
   expect(values.prometheus.url.split('.monitoring')[1]).toBe(end);
 });
 
@@ -251,7 +276,7 @@ it('searches the usual namespaces for a user who may not list all', async () => 
   const refusals = [{ path: /^\/api\/v1\/(services|pods)$/, code: 403, message: 'forbidden' }];
   const shop = { in: 'namespaces', object: { metadata: { name: 'shop' } } };
   const all = [shop, ...services(...CHARTS.prometheus)];
-  const { values } = await setup(all, ['-n', 'shop'], { refusals });
+  const { values } = await setup(all, ['-n', 'shop'], { refusals, answer: true });
   expect(values).toMatchObject({
     watchNamespaces: ['shop'],
     prometheus: { url: expect.any(String) },

@@ -24,7 +24,7 @@ it('finds Prometheus, and reports from its history a fault that is already there
     if (path === '/api/v2/alerts') return [];
     return (await fetch(`${prometheus.url}${path}?${new URLSearchParams(Object(query))}`)).json();
   };
-  const { url, printed, stop } = await watchInProcess(shop);
+  const { url, printed, stop } = await watchInProcess(shop, '--trust', 'monitoring');
 
   const incident = await waitFor('watch prints an Incident', () => printed[1]);
   expect(incident).toMatchObject({ workload: { name: 'web' } });

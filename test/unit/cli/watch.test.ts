@@ -61,7 +61,7 @@ const start = async (namespace: string | undefined, before?: (shop: ShopCluster)
     error: (...all: unknown[]) => errors.push(all),
   };
   const transport = new ReadOnlyCluster(shop, clock);
-  const [cluster, asked] = [new Cluster(transport, PLACE), askedWith({})];
+  const [cluster, asked] = [new Cluster(transport, PLACE), askedWith({ trust: 'monitoring' })];
   const watcher = new Watcher({ transport, clock, log, namespace });
   const policies = await policiesOf(asked, namespace, await watcher.readNamespaces());
   const settings = { ...(await chooseSources(cluster, asked, false)), readsLogs: false };

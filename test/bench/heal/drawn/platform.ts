@@ -41,7 +41,7 @@ export const installation = ({
     setupFlags: [
       '--mode=Approve',
       '--read-logs',
-      '--trust=traefik',
+      '--trust=monitoring,traefik',
       ...(isPolled
         ? [`--prometheus=${PROMETHEUS_URL}`, '--trust-prometheus']
         : ['--no-prometheus']),

@@ -23,6 +23,7 @@ const STATE = {
   pod: 'stack-kube-state-metrics-6b8f7c9d4-bbbbb',
 };
 const KUBELET = { job: 'kubelet', service: 'stack-kubelet' };
+const TRUSTED = ['kube-system', 'monitoring'];
 const RELAYED = { ...STATE, namespace: 'monitoring', exported_namespace: 'shop' };
 const LISTED = { names: ['Failing'] };
 
@@ -41,7 +42,12 @@ const watched = (params = {}): Watched => {
 
 /** Polls every 15 s. */
 const poll = async (web: Watched, seconds: number, alerts: readonly object[], more = {}) => {
-  const byNamespace = await readAlerts({ json: async () => alerts }, ['shop', 'other'], {});
+  const byNamespace = await readAlerts(
+    { json: async () => alerts },
+    ['shop', 'other'],
+    {},
+    TRUSTED,
+  );
   for (let left = seconds; left > 0; left -= 15) {
     const reading = { byNamespace, intervalMs: 15_000, mayLackAlerts: false, ...more };
     web.engine.query({ kind: 'alerts', reading, nowMs: web.nowMs });
