@@ -27,6 +27,7 @@ import {
 import { GIT_SETTINGS } from './git-settings.ts';
 import { POLLING_SETTINGS } from './polling-settings.ts';
 import { QUORUM_SETTINGS } from './quorum-settings.ts';
+import { SENDER_SETTINGS } from './sender-settings.ts';
 import {
   address,
   baseUrl,
@@ -116,11 +117,7 @@ export const SETTINGS = {
     default: '',
     help: 'PEM file with the CAs for client certificates, which every sender must then present',
   },
-  otlpSenders: {
-    schema: file,
-    default: '',
-    help: 'YAML file that lists the allowed senders and their namespaces; empty: anyone may send for any namespace',
-  },
+  ...SENDER_SETTINGS,
   otlpCorsOrigins: {
     schema: origins,
     default: '',

@@ -35,6 +35,7 @@ import type { Checkpointer } from './checkpoint/checkpointer.ts';
 import { createCheckpointer } from './checkpoint/start.ts';
 import { type ClusterAccess, createClusterAccess } from './cluster-access.ts';
 import type { Config } from './config.ts';
+import { AddressFeed } from './manager/address-feed.ts';
 import { LoopWaker } from './manager/alarm.ts';
 import { backOffForbidden } from './manager/forbidden-backoff.ts';
 import { IssuerKeyFeed } from './manager/issuer-key-feed.ts';
@@ -337,6 +338,17 @@ const feedIssuerKeys = ({ log, telemetry }: Parts, { transport }: ClusterAccess)
   return feed;
 };
 
+/** Lets the receiver know senders by their source addresses. */
+const feedAddresses = (
+  { config, log, telemetry }: Parts,
+  { transport, watches }: ClusterAccess,
+): AddressFeed => {
+  const onUpdate = telemetry.setAddresses.bind(telemetry);
+  const feed = new AddressFeed({ config, watches, transport, clock, log, onUpdate });
+  telemetry.addresses = feed;
+  return feed;
+};
+
 /** Starts watching the Events of other controllers; those of a shard follow its namespaces. */
 const followEvents = (
   { config, log, memory }: Parts,
@@ -429,20 +441,18 @@ export const startOperator = async (
   const loop = createLoop(parts, access);
   const directory = createDirectory(parts, access, { identity, keys });
   const checkpointer = createCheckpointer(parts, access, directory);
-  const issuerKeys = feedIssuerKeys(parts, access);
+  const [issuerKeys, addresses] = [feedIssuerKeys(parts, access), feedAddresses(parts, access)];
   const { election, watches, events, notices, news, transport } = access;
   const health = await startListeners(config, probes(parts, access, loop, checkpointer));
   const queries = await serveNamespaces(parts, access, endpoint);
-  events.start();
-  notices.start();
-  news.start();
-  directory?.start();
+  for (const each of [events, notices, news, directory]) each?.start();
   const others = followEvents(parts, access);
   const stopping = new AbortController();
   const alarm = createWaker(parts, access);
   const rounds = async (): Promise<void> => {
     await watches.start();
     await access.shard?.start();
+    void addresses.start();
     log.info('all watches are established');
     while (!stopping.signal.aborted) {
       const round = loop.round();
@@ -467,7 +477,7 @@ export const startOperator = async (
       await Promise.all([directory?.stop(), issuerKeys.stop(), news.stop(), verifier.stop()]);
       await Promise.all([access.shard?.stop(), ...others.map((each) => each.stop())]);
       await Promise.all([watches.stop(), running, telemetry.stop(), health.close()]);
-      await Promise.all([events.stop(), notices.stop(), queries.close()]);
+      await Promise.all([events.stop(), notices.stop(), queries.close(), addresses.stop()]);
       await Promise.all([polling.stop(), tracer.stop()]);
       await Promise.all([transport.close(), access.hub?.close()]);
     },

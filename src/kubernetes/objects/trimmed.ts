@@ -174,7 +174,7 @@ const trimmedStatus = (raw: object, inits: ReadonlySet<string>): Fields => {
     (each) => inits.has(textAt(each, 'name')) || isStuck(each),
   );
   return {
-    ...pick(status, 'phase', 'podIP', 'podIPs'),
+    ...pick(status, 'phase', 'podIP', 'podIPs', 'hostIP'),
     ...reasonOf(status),
     ...limitsOf(status),
     conditions: trimmedConditions(raw),
@@ -208,7 +208,13 @@ const trimmedPod = (raw: object): Fields => {
     ...imagesOf(raw),
     ...localDataOf(raw, [...listAt(spec, 'containers'), ...sidecars]),
     spec: {
-      ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
+      ...pick(
+        spec,
+        'nodeName',
+        'hostNetwork',
+        'serviceAccountName',
+        'terminationGracePeriodSeconds',
+      ),
       ...(runsToCompletion(raw) && pick(spec, 'restartPolicy')),
       ...(readinessGates && { readinessGates }),
       ...trimmedPlacement(raw),

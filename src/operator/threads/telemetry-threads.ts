@@ -25,10 +25,12 @@ import {
   type ReceiverHandle,
   startReceiverThread,
 } from '../../ingestion/otlp/server/receiver-handle.ts';
+import type { AddressUpdate } from '../../ingestion/otlp/trust/address-book.ts';
 import type { IssuerKeys } from '../../ingestion/otlp/trust/issuer-keys.ts';
 import type { ReceiverSecurity } from '../../ingestion/otlp/trust/receiver-security.ts';
 import type { Notice } from '../../ingestion/otlp/trust/reloaded-files.ts';
 import { type Config, flagOf } from '../config.ts';
+import type { AddressFeed } from '../manager/address-feed.ts';
 import { AnalysisHost } from './analysis-host.ts';
 import type { AnalysisWorkerData } from './analysis-messages.ts';
 import { withHeapFloor, withReceiverFloor } from './gc-tuning.ts';
@@ -94,6 +96,10 @@ export interface TelemetryThreads {
   onKeysWanted(tell: () => void): void;
   /** Brings these keys; `null`: they could not be read. */
   setIssuerKeys(keys: IssuerKeys | null): void;
+  /** Brings the receiver the addresses of pods and nodes. */
+  setAddresses(update: AddressUpdate): void;
+  /** Whom the receiver asks about those. */
+  addresses: Pick<AddressFeed, 'resend' | 'prove'> | null;
   /** Counters of both threads as plain numbers by dotted name; what a dead thread counted is missing. */
   counters(): Promise<Readonly<Record<string, number>>>;
   /** Stops receiving, finishes what was received, and ends both threads. */
@@ -114,6 +120,7 @@ const spawnAnalysisWorker = (workerData: AnalysisWorkerData): Worker =>
 class Telemetry implements TelemetryThreads {
   readonly analysis: AnalysisHost;
   state: StateSource = () => Promise.resolve(null);
+  addresses: TelemetryThreads['addresses'] = null;
   readonly #options: TelemetryThreadsOptions;
   readonly #stopping = new AbortController();
   #receiver: ReceiverHandle | null = null;
@@ -189,6 +196,10 @@ class Telemetry implements TelemetryThreads {
     this.#receiver?.setIssuerKeys(keys);
   }
 
+  setAddresses(update: AddressUpdate): void {
+    this.#receiver?.setAddresses(update);
+  }
+
   async counters(): Promise<Readonly<Record<string, number>>> {
     const { counters, stateResets, lostAcknowledged, failures } = this.analysis.status();
     const receiver = await this.#receiver?.counters().catch(() => null);
@@ -252,6 +263,8 @@ class Telemetry implements TelemetryThreads {
     this.#ports = { grpc: grpcPort, http: httpPort, peer: peerPort };
     if (this.#peers !== null) receiver.setPeers(this.#peers);
     if (this.#issuerKeys !== null) receiver.setIssuerKeys(this.#issuerKeys);
+    receiver.onProofWanted((namespace) => void this.addresses?.prove(namespace));
+    this.addresses?.resend();
     this.#join();
     void receiver.ended.then((error) => {
       this.#receiver = null;
@@ -299,6 +312,8 @@ export const startTelemetryThreads = async (
 
 /** Who may connect to the receiver, as the configuration says. */
 const securityOf = (config: Config): ReceiverSecurity => ({
+  trustedSenders: config.otlpTrustedSenders,
+  relays: config.otlpRelays,
   ...(config.otlpTlsCert !== '' && {
     tls: {
       certFile: config.otlpTlsCert,

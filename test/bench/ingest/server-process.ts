@@ -49,6 +49,7 @@ const threads = await startTelemetryThreads({
     budgetBytes: 128 * MIB,
     connections: Number(values.connections),
   },
+  security: { trustedSenders: [LOCAL.host] },
   onIncident: (incident) => process.stderr.write(`${JSON.stringify(incident)}\n`),
   ...((variant === 'wanted' || variant === 'all') && {
     spawnAnalysis: (data) =>

@@ -72,6 +72,9 @@ const parsed = (line: string): readonly LogLine[] => {
   }
 };
 
+/** Tests send from loopback, for any namespace. It is a variable because earlier releases refuse the flag. */
+const TRUSTS_TESTS = { HOMEOSTAT_OTLP_TRUSTED_SENDERS: '127.0.0.1' };
+
 class RunningOperator implements OperatorProcess {
   readonly logFile: string;
   readonly exited: Promise<number>;
@@ -105,7 +108,7 @@ class RunningOperator implements OperatorProcess {
     this.logFile = logFile;
     this.#child = spawn(process.execPath, [...NODE_FLAGS, main, ...flags], {
       stdio: ['ignore', 'ignore', 'pipe'],
-      env: { ...process.env, ...MALLOC_ENV, ...watchdog.environment },
+      env: { ...process.env, ...TRUSTS_TESTS, ...MALLOC_ENV, ...watchdog.environment },
       detached: true,
     });
     const { pid } = this.#child;

@@ -20,4 +20,6 @@ export interface Attribution {
   /** Missing: the request is unattributed. */
   readonly speaksFor?: SpeaksFor;
   readonly sender?: SenderName;
+  /** The sender is unattributed because it is listed as a relay. */
+  readonly isRelay?: true;
 }

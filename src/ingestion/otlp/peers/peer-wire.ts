@@ -37,6 +37,7 @@ const SPEAKS_FOR = 'homeostat-speaks-for';
 const EVERY = '*';
 /** {@link SPEAKS_FOR} only limits a sender. Without this header, one that it does not limit is unattributed. */
 const TRUSTED = 'homeostat-trusted';
+const RELAY = 'homeostat-relay';
 const SENDER = 'homeostat-sender';
 /** Leaves room in {@link MAX_HEADER_BYTES} for the other headers. */
 const MAX_SPEAKS_FOR_BYTES = 49_152;
@@ -77,6 +78,7 @@ export const writeHeaders = (
     [CALL]: call,
     [SPEAKS_FOR]: speaksFor,
     ...(request.speaksFor === '*' && { [TRUSTED]: 'true' }),
+    ...(request.isRelay && { [RELAY]: 'true' }),
     ...(request.sender && { [SENDER]: asciiJson(request.sender) }),
   };
 };
@@ -93,10 +95,14 @@ const NAME_FIELDS: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['address', ['address']],
 ]);
 
-const readSender = (text: unknown): Pick<Attribution, 'sender'> => {
+const readSender = (headers: IncomingHttpHeaders): Omit<Attribution, 'speaksFor'> => {
+  const text = headers[SENDER];
   const value: Fields = Object(typeof text === 'string' && parseJson(text));
   const isName = NAME_FIELDS.get(value['kind'])?.every((key) => typeof value[key] === 'string');
-  return isName ? { sender: value as SenderName } : {};
+  return {
+    ...(isName && { sender: value as SenderName }),
+    ...(headers[RELAY] === 'true' && { isRelay: true }),
+  };
 };
 
 /**
@@ -122,7 +128,7 @@ export const readHeaders = (
     encoding,
     call,
     bytes,
-    ...readSender(headers[SENDER]),
+    ...readSender(headers),
   } as const;
   if (speaksFor === EVERY) return headers[TRUSTED] === 'true' ? { ...request, speaksFor } : request;
   const namespaces = readNamespaces(speaksFor);

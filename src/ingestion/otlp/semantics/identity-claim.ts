@@ -64,6 +64,8 @@ export interface Source {
   readonly reported: Map<string, ReportedName>;
   /** Its `k8s.*` attributes were dropped: the sender may not speak for the namespace they name. */
   readonly isCutOff: boolean;
+  /** A trusted Collector could not match it with a pod, which any pod can bring about. Its labels name no pod. */
+  readonly isUnmatched: boolean;
   /** Canonical series of its log records and exceptions, by quantity and text. */
   logSeries: Map<string, MetricSeries> | null;
 }
@@ -287,6 +289,7 @@ export const readSource = (columns: Columns, resource: number, authority?: Autho
     // A copy has no room to spare.
     podKeys: podKeys.slice(),
     isCutOff,
+    isUnmatched: authority === '*' && claim.isUnattributed === true,
     instance,
     names: names.size === 0 ? NO_NAMES : names,
     reported: new Map(),

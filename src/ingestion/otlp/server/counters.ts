@@ -60,6 +60,8 @@ export const createReceiverCounters = () => ({
     files: noReloads(),
     /** Senders on the list. A level. */
     known: 0,
+    /** Updates of pods that found no room in the address book. */
+    droppedPods: 0,
     /** Those that check ServiceAccount tokens. */
     keys: { known: 0, ...noReloads() },
   },

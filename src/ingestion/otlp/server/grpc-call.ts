@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
+import type { Attribution } from '../../../base/domain/telemetry/sender.ts';
 import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { ACCEPTED_ENCODINGS, isAcceptedEncoding } from '../decode/decompress.ts';
 import type { PeerSocket } from '../trust/sender-gate.ts';
+import { budgetKeyOf } from '../trust/senders.ts';
 import { BodyBuffer } from './body-buffer.ts';
 import type { Reader } from './budget.ts';
 import type { BookedConnection } from './connection-book.ts';
@@ -15,7 +17,6 @@ import {
 } from './export-response.ts';
 import { isExportTarget } from './http-export.ts';
 import { takeHttp2Export } from './http2-export.ts';
-import type { ExportJob } from './port-messages.ts';
 import { isRefused, type ReceiverContext } from './receiver-context.ts';
 import { CODE, cut, encodeStatus, type Refused } from './rpc-status.ts';
 import { askToStopSending } from './stop-sending.ts';
@@ -110,7 +111,7 @@ export class GrpcCall implements Reader {
   sender: string;
   #signal: SignalKind = 'traces';
   #encoding = '';
-  #speaksFor: ExportJob['speaksFor'];
+  #attribution: Attribution = {};
   #deadlineMs = Number.POSITIVE_INFINITY;
   /** Bytes of the prefix that have come. */
   #prefixBytes = 0;
@@ -192,12 +193,11 @@ export class GrpcCall implements Reader {
   }
 
   #identify(headers: IncomingHttpHeaders): Refused | null {
-    const { gate } = this.#context;
-    if (gate === null) return null;
-    const sender = gate.identify(headers.authorization, this.#connection.socket);
-    if (isRefused(sender)) return sender;
-    this.#speaksFor = sender.speaksFor;
-    this.sender = sender.name;
+    const { socket } = this.#connection;
+    const attribution = this.#context.senders.identify(headers.authorization, socket);
+    if (isRefused(attribution)) return attribution;
+    this.#attribution = attribution;
+    this.sender = budgetKeyOf(attribution, socket);
     return null;
   }
 
@@ -287,7 +287,7 @@ export class GrpcCall implements Reader {
       contentType: 'protobuf',
       encoding: this.#encoding,
       body: body.take(),
-      ...(this.#speaksFor !== undefined && { speaksFor: this.#speaksFor }),
+      ...this.#attribution,
     } as const;
     void this.#context
       .dispatch(job, body.reservation, Math.max(0, leftMs))
@@ -344,6 +344,7 @@ export class GrpcCall implements Reader {
     }
     stream.respond(headers, TRAILERS_ONLY);
     askToStopSending(stream);
+    if (refused.endsConnection) stream.session?.close();
   }
 
   /** The client went away, or the stream broke. */

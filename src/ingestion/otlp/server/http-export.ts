@@ -4,6 +4,7 @@ import type { Attribution } from '../../../base/domain/telemetry/sender.ts';
 import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import { isAcceptedEncoding } from '../decode/decompress.ts';
 import type { PeerSocket } from '../trust/sender-gate.ts';
+import { budgetKeyOf } from '../trust/senders.ts';
 import { refusedBy } from './export-response.ts';
 import { contentTypeOf, type HttpAnswer, successOf } from './http-answer.ts';
 import { type BodySource, readHttpBody } from './http-body.ts';
@@ -72,16 +73,15 @@ const routeOf = (context: ReceiverContext, exchange: HttpExchange): Routed | Ref
       message: '`Content-Type` must be application/x-protobuf or application/json',
     };
   }
-  const sender = context.gate?.identify(headers.authorization, socket);
-  if (sender !== undefined && isRefused(sender)) return sender;
+  const attribution = context.senders.identify(headers.authorization, socket);
+  if (isRefused(attribution)) return attribution;
   const encoding = (headers['content-encoding'] ?? '').trim().toLowerCase();
   if (!isAcceptedEncoding(encoding)) {
     return refusedBy({ kind: 'unsupportedEncoding', encoding }, 0);
   }
-  const speaksFor = sender?.speaksFor;
   return {
-    route: { signal, contentType, encoding, ...(speaksFor !== undefined && { speaksFor }) },
-    sender: sender?.name ?? socket.remoteAddress?.replace(/^::ffff:/, '') ?? '',
+    route: { signal, contentType, encoding, ...attribution },
+    sender: budgetKeyOf(attribution, socket),
   };
 };
 

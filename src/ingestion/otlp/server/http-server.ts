@@ -119,7 +119,11 @@ export class HttpServer implements TransportServer {
     const declared = Number(request.headers['content-length'] ?? Number.POSITIVE_INFINITY);
     const isRead = request.complete || !hasBody(request);
     const isSmall = isRead || declared <= MAX_DROPPED_BYTES;
-    const mustClose = !isSmall || refused.reason === 'slowBody' || this.#context.isDraining;
+    const mustClose =
+      !isSmall ||
+      refused.reason === 'slowBody' ||
+      refused.endsConnection ||
+      this.#context.isDraining;
     const isBare = request.method === 'HEAD';
     response.writeHead(status, {
       ...headers,

@@ -43,6 +43,7 @@ export const takeHttp2Export = (
       context.countRefusal(refused.reason);
       answer(refusalOf(refused, headers));
       askToStopSending(stream.resume());
+      if (refused.endsConnection) stream.session?.close();
     },
   };
   takeExport(context, exchange);

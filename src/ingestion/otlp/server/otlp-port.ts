@@ -106,7 +106,7 @@ export class OtlpPort {
     const server = createServer({ allowHalfOpen: true, noDelay: true });
     return server.on('connection', (socket) => {
       const booked = this.#admit(socket);
-      if (booked !== null) this.#look(socket, booked);
+      if (booked !== null) this.#context.senders.admit(socket, () => this.#look(socket, booked));
     });
   }
 
@@ -129,12 +129,19 @@ export class OtlpPort {
     server.on('secureConnection', (socket: TLSSocket) => {
       const booked = shaking.get(keyOf(socket));
       if (booked === undefined) socket.destroy();
-      else if (socket.alpnProtocol === 'h2') this.#hand(socket, booked, 'grpc');
-      else if (socket.alpnProtocol === 'http/1.1') this.#hand(socket, booked, 'http');
-      else this.#look(socket, booked);
+      else
+        this.#context.senders.admit(socket.on('error', ignore), () =>
+          this.#handSecure(socket, booked),
+        );
     });
     tls.keep(server);
     return server;
+  }
+
+  #handSecure(socket: TLSSocket, booked: BookedConnection): void {
+    if (socket.alpnProtocol === 'h2') this.#hand(socket, booked, 'grpc');
+    else if (socket.alpnProtocol === 'http/1.1') this.#hand(socket, booked, 'http');
+    else this.#look(socket, booked);
   }
 
   /** Takes a connection in, before it has said anything. @returns null when there was no room */

@@ -16,6 +16,7 @@ import type { Attribution } from '../../../base/domain/telemetry/sender.ts';
 import type { SignalKind } from '../../../base/domain/telemetry/telemetry.ts';
 import type { PeerCounters } from '../peers/peer-counters.ts';
 import type { PeerView, StateTimes } from '../peers/peer-messages.ts';
+import type { AddressUpdate } from '../trust/address-book.ts';
 import type { IssuerKeys } from '../trust/issuer-keys.ts';
 import type { Notice } from '../trust/reloaded-files.ts';
 import type { ReceiverCounters } from './counters.ts';
@@ -81,6 +82,8 @@ export type ReceiverCommand =
   | { readonly kind: 'peers'; readonly view: PeerView }
   /** The answer to `keysWanted`, and again whenever they were read; `null`: they could not be. */
   | { readonly kind: 'issuerKeys'; readonly keys: IssuerKeys | null }
+  /** The addresses of pods and nodes, and the answer to `proofWanted`. */
+  | { readonly kind: 'addresses'; readonly update: AddressUpdate }
   /** Asks the other replicas for their state; answered with `stateFetched`. */
   | { readonly kind: 'fetchState'; readonly times: StateTimes }
   /** The answer to `stateWanted`. */
@@ -104,6 +107,8 @@ export type ReceiverReport =
   | { readonly kind: 'notice'; readonly notice: Notice }
   /** ServiceAccount tokens cannot be checked without newer keys of the API server. */
   | { readonly kind: 'keysWanted' }
+  /** A pod has connected: how current is the watch of its namespace? */
+  | { readonly kind: 'proofWanted'; readonly namespace: string }
   /** Another replica asks for the state of this one. */
   | { readonly kind: 'stateWanted' }
   | { readonly kind: 'stateFetched'; readonly bytes: Uint8Array | null }

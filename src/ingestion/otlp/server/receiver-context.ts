@@ -2,7 +2,7 @@
 import type { MonoMs, UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { CorsPolicy } from '../trust/cors-policy.ts';
 import { KeyRing } from '../trust/key-ring.ts';
-import type { SenderGate } from '../trust/sender-gate.ts';
+import { Senders } from '../trust/senders.ts';
 import { Budget, type Place, type Reader, type Reservation } from './budget.ts';
 import { createReceiverCounters, type Refusal } from './counters.ts';
 import type { Outcome } from './export-response.ts';
@@ -57,8 +57,7 @@ export class ReceiverContext {
   readonly #budget: Budget;
   readonly #forward: Forward;
   readonly clock: ReceiverClock;
-  /** Tells senders apart; `null`: everybody may send, and speak for every namespace. */
-  gate: SenderGate | null = null;
+  senders = new Senders(this.counters);
   /** Keys of ServiceAccount tokens, which the main thread brings when they are wanted. */
   readonly issuerKeys = new KeyRing(this.counters.senders.keys);
   /** Which web pages may send; `null`: none. */

@@ -2,6 +2,7 @@
 import { type MessagePort, Worker } from 'node:worker_threads';
 import type { PeerView, StateTimes } from '../peers/peer-messages.ts';
 import type { StateSource } from '../peers/peer-state.ts';
+import type { AddressUpdate } from '../trust/address-book.ts';
 import type { IssuerKeys } from '../trust/issuer-keys.ts';
 import type { Notice } from '../trust/reloaded-files.ts';
 import type { ReceiverCommand, ReceiverReport, ReceiverSnapshot } from './port-messages.ts';
@@ -49,6 +50,10 @@ export interface ReceiverHandle {
   serveState(source: StateSource): void;
   /** Brings the keys of ServiceAccount tokens; `null`: they could not be read. */
   setIssuerKeys(keys: IssuerKeys | null): void;
+  /** Brings the addresses of pods and nodes. */
+  setAddresses(update: AddressUpdate): void;
+  /** Adds who answers, by {@link setAddresses}, when a namespace's addresses must be proven current. */
+  onProofWanted(prove: (namespace: string) => void): void;
   /** Asks for the counters. @throws when the thread has ended */
   counters(): Promise<ReceiverSnapshot>;
   /** Drains and ends the thread; one that hangs is ended by force. */
@@ -79,6 +84,18 @@ const relayState = (worker: Worker): Pick<ReceiverHandle, 'fetchState' | 'serveS
     },
   };
 };
+
+const relayAddresses = (
+  worker: Worker,
+): Pick<ReceiverHandle, 'setAddresses' | 'onProofWanted'> => ({
+  setAddresses: (update) =>
+    worker.postMessage({ kind: 'addresses', update } satisfies ReceiverCommand),
+  onProofWanted: (prove) => {
+    worker.on('message', (report: ReceiverReport) => {
+      if (report.kind === 'proofWanted') prove(report.namespace);
+    });
+  },
+});
 
 /**
  * Starts the receiver on a thread of its own.
@@ -144,10 +161,7 @@ export const startReceiverThread = async (
         waiting.get(report.id)?.resolve(report.counters);
         waiting.delete(report.id);
         break;
-      case 'stopped':
-      case 'stateWanted':
-      case 'stateFetched':
-        break;
+      default:
     }
   });
   const send = (command: ReceiverCommand, transfer: MessagePort[] = []) =>
@@ -162,6 +176,7 @@ export const startReceiverThread = async (
   return {
     ...ports,
     ...state,
+    ...relayAddresses(worker),
     attach: (port) => send({ kind: 'attach', port }, [port]),
     setPeers: (view) => send({ kind: 'peers', view }),
     setIssuerKeys: (keys) => send({ kind: 'issuerKeys', keys }),

@@ -109,6 +109,8 @@ const run = async (main: MessagePort, data: ReceiverThreadData): Promise<void> =
       report({ kind: 'snapshot', id: command.id, counters });
     } else if (command.kind === 'issuerKeys') {
       receiver.context.issuerKeys.take(command.keys);
+    } else if (command.kind === 'addresses') {
+      receiver.context.senders.update(command.update);
     } else if (command.kind === 'stop') {
       void receiver.stop().then(async () => {
         await peers?.close();
@@ -120,6 +122,8 @@ const run = async (main: MessagePort, data: ReceiverThreadData): Promise<void> =
   });
   dieWithoutConnections(() => Promise.all([receiver.stop(), peers?.close()]));
   receiver.context.issuerKeys.onWanted(() => report({ kind: 'keysWanted' }));
+  receiver.context.senders.onProofWanted = (namespace) =>
+    report({ kind: 'proofWanted', namespace });
   const { grpcPort, httpPort } = receiver;
   report({ kind: 'started', grpcPort, httpPort, peerPort });
 };

@@ -2,6 +2,7 @@
 
 import { loadSecurity, type ReceiverSecurity } from '../trust/receiver-security.ts';
 import type { Notice } from '../trust/reloaded-files.ts';
+import { Senders } from '../trust/senders.ts';
 import type { ReceiverCounters } from './counters.ts';
 import { GrpcServer } from './grpc-server.ts';
 import { HttpServer } from './http-server.ts';
@@ -92,7 +93,7 @@ export const startReceiver = async (options: ReceiverOptions): Promise<Receiver>
   const context = new ReceiverContext(limits, options.forward, options.clock ?? SYSTEM_CLOCK);
   const { security = {}, onNotice = () => {} } = options;
   const loaded = await loadSecurity(security, context, onNotice);
-  context.gate = loaded.gate;
+  context.senders = new Senders(context.counters, loaded.gate, security);
   context.cors = loaded.cors;
   const servers = { grpc: new GrpcServer(context), http: new HttpServer(context) };
   const ports = {

@@ -24,6 +24,8 @@ export interface Refused {
   readonly message: string;
   /** Only with a code that clients retry: the delay they shall wait. */
   readonly retryAfterMs?: number;
+  /** The retry must come over a new connection. */
+  readonly endsConnection?: true;
 }
 
 /** The refusal of a sender that does not prove who it is. */

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ReceiverContext } from '../server/receiver-context.ts';
+import type { ListedSenders } from './address-book.ts';
 import { CorsPolicy, type CorsSettings } from './cors-policy.ts';
 import type { Notice } from './reloaded-files.ts';
 import { SenderGate } from './sender-gate.ts';
 import { TlsCredentials, type TlsFiles } from './tls-credentials.ts';
 
 /** Who may connect, and how; paths of files are read again when the files change. */
-export interface ReceiverSecurity {
+export interface ReceiverSecurity extends ListedSenders {
   /** Missing: plain text. */
   readonly tls?: TlsFiles;
-  /** Path of the list of senders; missing: nobody has to say who it is. */
+  /** Path of the list of senders; missing: senders are known by their addresses. */
   readonly sendersFile?: string;
   /** Missing: no web page may send. */
   readonly cors?: CorsSettings;

@@ -41,7 +41,7 @@ export interface WatchesOptions {
 /** Called when an object changes; `isRelevant` is false when no field changed that the loop reads. */
 type Listener = (
   resource: WatchedResource,
-  change: { readonly namespace: string; readonly isRelevant: boolean },
+  change: WatchedChange & { readonly isRelevant: boolean },
 ) => void;
 
 /** A namespace that a shard has added. */
@@ -142,13 +142,13 @@ export class Watches {
   }
 
   #apply(change: WatchedChange): void {
-    const { resource, namespace, name } = change;
+    const { resource, name } = change;
     const { shard, operatorNamespace } = this.#options;
     // A ClusterHealingPolicy applies to every Namespace in the index. The operator's own holds the pause for all.
     const isHidden =
       shard && resource === 'namespaces' && name !== operatorNamespace && !this.#shown.has(name);
     const isRelevant = this.#index.apply(isHidden ? { ...change, object: null } : change);
-    for (const listener of this.#listeners) listener(resource, { namespace, isRelevant });
+    for (const listener of this.#listeners) listener(resource, { ...change, isRelevant });
   }
 
   #relistAll(): void {
@@ -299,12 +299,16 @@ export class Watches {
     });
   }
 
-  /** Gives the pods of a namespace as they were a few seconds ago at most; `null`: that cannot be proven. */
-  async neighbours(namespace: string): Promise<Neighbours | null> {
+  /** How many ms old the pods of a namespace are at most; `null`: more than `maxAgeMs`, for all that can be proven. */
+  async podsAge(namespace: string, maxAgeMs: number): Promise<number | null> {
     const place = this.#places.get(namespace) ?? this.#places.get('');
     if ((place?.gate?.state ?? 'open') !== 'open') return null;
-    const reflector = place?.required.get('pods');
-    const ageMs = (await reflector?.age(MAX_AGE_MS)) ?? null;
+    return (await place?.required.get('pods')?.age(maxAgeMs)) ?? null;
+  }
+
+  /** Gives the pods of a namespace as they were a few seconds ago at most; `null`: that cannot be proven. */
+  async neighbours(namespace: string): Promise<Neighbours | null> {
+    const ageMs = await this.podsAge(namespace, MAX_AGE_MS);
     if (ageMs === null) return null;
     return {
       observedAtMs: this.#options.clock.wallMs() - ageMs,

@@ -73,7 +73,7 @@ const ownerOf = (
   if (![namespace, podName].every(isKubernetesName)) return pod === undefined ? source : undefined;
   const maySpeak =
     origin === undefined
-      ? !source.isIdentified
+      ? !(source.isIdentified || source.isUnmatched)
       : [namespace, ...trustedNamespaces].includes(origin);
   if (!maySpeak || source.isCutOff || speaksFor?.includes(namespace) === false) return undefined;
   const claim = {

@@ -35,7 +35,7 @@ export const labelledContainer = (
   quantity: Quantity,
   attributes: ReadonlyMap<string, string>,
 ): Labelled | undefined => {
-  if (!quantity.name.startsWith('container.')) return undefined;
+  if (source.isUnmatched || !quantity.name.startsWith('container.')) return undefined;
   const [namespace = '', podName = '', container = ''] = LABELS.map((key) => attributes.get(key));
   const isNamed = [namespace, podName, container].every(isKubernetesName);
   if (!isNamed || container === SANDBOX) return undefined;
