@@ -87,6 +87,8 @@ export interface Finding extends Omit<Sign, 'observed'> {
   readonly excessMs?: number;
   /** The two ends of the call that it is about. `at` is one of them. */
   readonly call?: { readonly caller: Party; readonly callee: Party };
+  /** Its caller may not report on the namespace of `at`. */
+  readonly isHearsay?: boolean;
   /** The callee that answered the failed requests with an error code that is no failure, such as 404. */
   readonly rejectedBy?: Party;
   /** Of calls without an answer: most failed in the lookup of their host. */

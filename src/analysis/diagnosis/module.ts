@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { workloadBehind } from '../../base/domain/diagnosis/fault.ts';
 import type { Module } from '../core/module.ts';
 import { SignalStore } from '../signals/signal-store.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
@@ -28,7 +29,9 @@ export const diagnosis: Module = {
             kind,
             isNew,
             flags: party ? flagsForLog(workload.namespace, flows.changes.of(party)) : [],
-            callees: [...((party && cache.calls.get(party)) ?? [])].map(plain),
+            callees: [...((party && cache.calls.get(party)) ?? [])].map((each) =>
+              plain({ ...each, workload: workloadBehind(each) }),
+            ),
           };
         },
       },

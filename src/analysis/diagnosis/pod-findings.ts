@@ -2,7 +2,7 @@
 /** Turns the API server's facts about a service's pods into findings. */
 
 import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
-import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import { type Party, workloadBehind } from '../../base/domain/diagnosis/fault.ts';
 import { typeOfTermination } from '../../base/domain/evidence/observation.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
@@ -24,7 +24,7 @@ const podFinding = (at: Party, family: Family, onsetMs: UnixMs, text: string): F
   among: 1,
   traceIds: [],
   podUids: [],
-  namespace: at.workload?.namespace,
+  namespace: workloadBehind(at)?.namespace,
 });
 
 /**

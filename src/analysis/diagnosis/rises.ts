@@ -21,6 +21,7 @@ import {
   only,
   strongest,
 } from './finding.ts';
+import { isHearsay } from './signal-findings.ts';
 
 export interface Rise extends Finding {
   /** The logarithm of the factor by which it rose. */
@@ -100,7 +101,10 @@ export const risesOf = (
 ): readonly Rise[] =>
   [
     ...[...parties.all()].flatMap((service) => levels.risen(service, nowMs)).map(riseOfLevel),
-    ...logOrder.missing(nowMs).map(riseOfMissingLine),
+    ...logOrder
+      .missing(nowMs)
+      .filter((each) => !isHearsay(each))
+      .map(riseOfMissingLine),
   ].filter(({ height, certainty }) => height * certainty >= HEIGHT.least);
 
 /** From 0 to 1. */

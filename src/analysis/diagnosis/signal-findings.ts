@@ -9,6 +9,7 @@ import { significant, wholePercent } from '../../base/domain/text/format.ts';
 import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
 import { evidenceOfRun, isRunOngoing, type ServiceLogs } from '../signals/logs/log-patterns.ts';
 import { shownTemplate } from '../signals/logs/template.ts';
+import { mayImplicate } from '../signals/services.ts';
 import {
   HARMLESS_ADOPT_MS,
   type Measure,
@@ -133,10 +134,16 @@ const familyOf = ({ measure, callee }: ShiftedSignal, isLookup: boolean): Family
 /** The detail of any other measure is a statement. */
 const ERROR_MEASURES: readonly Measure[] = ['errors', 'ownErrors', 'failedCalls', 'unanswered'];
 
-const hostOf = ({ party, callee }: ShiftedSignal): string | undefined =>
-  callee?.workload && callee.workload.namespace !== party.workload?.namespace
-    ? `${callee.name}.${callee.workload.namespace}`
+const hostOf = ({ party, callee }: ShiftedSignal): string | undefined => {
+  const { namespace } = callee?.workload ?? callee?.standsFor ?? {};
+  return namespace && namespace !== party.workload?.namespace
+    ? `${callee?.name}.${namespace}`
     : callee?.name;
+};
+
+/** Returns whether a signal blames a workload that its reporter may not report on. */
+export const isHearsay = ({ party, callee }: ShiftedSignal): boolean =>
+  callee?.workload != null && !mayImplicate(party, callee.workload.namespace);
 
 const typeOf = (signal: ShiftedSignal): ObservationType => {
   const error = ERROR_MEASURES.includes(signal.measure) ? detailOf(signal) : undefined;
@@ -176,7 +183,8 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
     usualShare,
     isFading,
     goodStart,
-    at: CALLEE_MEASURES.includes(measure) ? (callee ?? party) : party,
+    at: party,
+    ...(CALLEE_MEASURES.includes(measure) && { at: callee ?? party, isHearsay: isHearsay(signal) }),
     family,
     ...worded(signal),
     namespace: party.workload?.namespace,

@@ -2,7 +2,7 @@
 /** Gathers the inputs of a diagnosis: signals, logs, detector evidence, API server facts and changes. */
 
 import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
-import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import { type Party, workloadBehind } from '../../base/domain/diagnosis/fault.ts';
 import {
   beganAtMs,
   type Evidence,
@@ -26,6 +26,7 @@ import { Triggers } from '../triggers/triggers.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 import { withoutEarlyLeaks } from './early-leaks.ts';
 import { type Family, type Finding, strengthOf } from './finding.ts';
+import { withoutHearsay } from './hearsay.ts';
 import { fromLog } from './logged-changes.ts';
 import { withNameResolution } from './name-resolution.ts';
 import { podFindings } from './pod-findings.ts';
@@ -172,8 +173,10 @@ const firingFindings = (firing: readonly Evidence[], use: Use): readonly Finding
   });
 };
 
-const containersOf = ({ workload }: Party, pods: PodDirectory): readonly ContainerFacts[] =>
-  workload === null ? [] : pods.podsOf(workload).flatMap((uid) => pods.containersOf(uid));
+const containersOf = (party: Party, pods: PodDirectory): readonly ContainerFacts[] => {
+  const workload = workloadBehind(party);
+  return workload === null ? [] : pods.podsOf(workload).flatMap((uid) => pods.containersOf(uid));
+};
 
 const rolloutsOf = (release: ReleaseFacts | undefined): readonly Change[] => {
   if (release === undefined) return [];
@@ -279,14 +282,14 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   );
   for (const each of failures.values()) each.sort((a, b) => a.onsetMs - b.onsetMs);
   const ofPods = parties
-    .filter((party) => party.workload !== null && !isOnlyStarting(party, seen, use, nowMs))
+    .filter((party) => workloadBehind(party) !== null && !isOnlyStarting(party, seen, use, nowMs))
     .flatMap((party) =>
       podFindings(
         party,
         containersOf(party, use(PodDirectory)),
         {
           failingSinceMs: failures.get(party)?.[0]?.onsetMs ?? null,
-          runs: use(WorkloadStore).historyOf(party.workload?.uid ?? '')?.runs,
+          runs: use(WorkloadStore).historyOf(workloadBehind(party)?.uid ?? '')?.runs,
         },
         nowMs,
       ),
@@ -298,7 +301,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
       return facts === null ? [] : [[party, facts] as const];
     }),
   );
-  return withNameResolution({
+  const situation = withoutHearsay({
     nowMs,
     releases,
     restoredMs: new Map(
@@ -330,4 +333,5 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
       ]),
     ),
   });
+  return withNameResolution(situation);
 };

@@ -168,9 +168,11 @@ export class GraphStore {
     const unanswered = options.requests && new UnansweredCalls(ring, this.#peers, options.requests);
     this.#unanswered = unanswered;
     const pairing = new Pairing(ring, calls, (child, parent) => {
+      if (this.#isIntruder(child, parent)) return false;
       this.#requests.meet(child, parent);
       unanswered?.meet(child, parent);
       if (this.callListener?.isActive) this.#requests.reportCall(child, parent, this.callListener);
+      return true;
     });
     this.#calls = calls;
     this.#pairing = pairing;
@@ -324,6 +326,16 @@ export class GraphStore {
         addresses: this.#addresses.size,
       },
     };
+  }
+
+  /** A call within one namespace is not answered by a sender of another. */
+  #isIntruder(child: number, parent: number): boolean {
+    const ring = this.#ring;
+    const { saidBy } = this.services.get(ring.word(child, WORD.service));
+    const home = this.services.get(ring.word(parent, WORD.service)).tenant.name;
+    if (saidBy === undefined || saidBy === home || saidBy.split(',').includes(home)) return false;
+    const isCall = (ring.word(parent, WORD.flags) & FLAG.kind) === SPAN_KIND.client;
+    return isCall && this.#peers.workload(ring.word(parent, WORD.peer))?.namespace === home;
   }
 
   #begin(nowMs: UnixMs): void {

@@ -28,12 +28,12 @@ const WAITING_LINK = FLAG.isLink | FLAG.receives;
 export class Pairing {
   readonly #ring: SpanRing;
   readonly #calls: Calls;
-  readonly #onMeet: (child: number, parent: number) => void;
+  readonly #onMeet: (child: number, parent: number) => boolean;
   /** Set once a client and a server span have shared an id. */
   #hasTwins = false;
 
-  /** @param onMeet called for each child and parent, however far apart they arrived */
-  constructor(ring: SpanRing, calls: Calls, onMeet: (child: number, parent: number) => void) {
+  /** @param onMeet called for each child and parent, however far apart they arrived; false: they are unrelated */
+  constructor(ring: SpanRing, calls: Calls, onMeet: (child: number, parent: number) => boolean) {
     this.#onMeet = onMeet;
     this.#ring = ring;
     this.#calls = calls;
@@ -148,7 +148,7 @@ export class Pairing {
   /** Called once a child and its parent have both arrived. */
   #meet(child: number, parent: number): void {
     const ring = this.#ring;
-    this.#onMeet(child, parent);
+    if (!this.#onMeet(child, parent)) return;
     const isCall = this.#isCall(child, parent);
     if (ring.has(child, FLAG.settled) || ring.has(parent, FLAG.settled)) {
       if (isCall) this.#calls.counters.late += 1;

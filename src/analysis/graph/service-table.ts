@@ -79,13 +79,12 @@ export class ServiceTable {
     let namespace = truncate(sender.service.namespace);
     if (home === '') return this.#idOf(sender, { namespace, name, tenant }, nowMs);
     const firstNamespaces = this.#firstNamespaces.get(name) ?? new Map<string, string>();
-    const saidBy = saidByOf(sender.claim) ?? '';
-    while ((firstNamespaces.get(`${namespace}\0${saidBy}`) ?? home) !== home) {
+    while ((firstNamespaces.get(namespace) ?? home) !== home) {
       namespace = namespace === '' ? home : `${home}/${namespace}`;
     }
     const id = this.#idOf(sender, { namespace, name, tenant }, nowMs);
     if (id !== OVERFLOW_SERVICE && firstNamespaces.size < MAX_NAMESPACES) {
-      this.#firstNamespaces.set(name, firstNamespaces.set(`${namespace}\0${saidBy}`, home));
+      this.#firstNamespaces.set(name, firstNamespaces.set(namespace, home));
     }
     return id;
   }

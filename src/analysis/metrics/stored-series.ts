@@ -137,6 +137,8 @@ export class StoredSeries {
   #addLevel({ timeMs, value, series }: MetricPoint & { kind: 'level' }): PointOutcome {
     this.#levels ??= new LevelRing(this.#spec);
     const { freshness } = this;
+    const { sender, claim } = series;
+    const sample = { timeMs, value, sender, isUnattributed: claim.isUnattributed };
     if (Number.isFinite(freshness.newestMs)) {
       const newest = this.#levels.before(freshness.newestMs)?.value ?? value;
       const last = {
@@ -144,12 +146,11 @@ export class StoredSeries {
         value: newest,
         intervalMs: () => freshness.intervalMs,
       };
-      const { sender } = series;
-      if (!this.#owner.admits({ timeMs, value, sender }, last)) return 'rival';
+      if (!this.#owner.admits(sample, last)) return 'rival';
     }
     if (!this.#levels.admits(timeMs)) return 'late';
     this.#levels.add(timeMs, value);
-    this.#owner.record(timeMs, series.sender);
+    this.#owner.record(sample);
     return 'accepted';
   }
 

@@ -4,7 +4,7 @@
 import type { Call } from '../../theory/flow/path.ts';
 import { connectionWaitOf } from '../core/connection-wait.ts';
 import type { TraceSpan } from './held-spans.ts';
-import { idOf, type KnownService } from './services.ts';
+import { idOf, type KnownService, mayImplicate } from './services.ts';
 import { HEALTHY_PRIOR, type VisitContext } from './visit-context.ts';
 
 /** Prior successes: enough to detect half of the calls failing, too few to flag a normal rate of a few percent. */
@@ -49,6 +49,18 @@ const detailOf = ({ step, inner, answer }: Call<TraceSpan>): string | undefined 
   // Use only the caller's own text: the callee's may belong to another tenant.
   step === answer ? undefined : (step.detail ?? inner.detail);
 
+const observeTransit = (
+  step: TraceSpan,
+  { place: callee, podUid, durationMs }: TraceSpan,
+  { operation, levels }: VisitContext,
+  witness: VisitContext['witness'],
+): void => {
+  const gapMs = Math.max(0, step.durationMs - durationMs);
+  operation.observe({ measure: 'gap', callee }, gapMs, { ...witness, podUid });
+  if (mayImplicate(step.place, callee.tenant.name))
+    levels.of(callee, 'transit').add(witness.timeMs, gapMs);
+};
+
 export const observeCall = (
   call: Call<TraceSpan>,
   callee: KnownService | null,
@@ -67,9 +79,7 @@ export const observeCall = (
   operation.observe({ measure: 'failedCalls', callee: to, before }, hasFailed(call), witness);
   if (!isTimed(step)) return;
   if (answer !== null && answer !== step) {
-    const gapMs = Math.max(0, step.durationMs - answer.durationMs);
-    operation.observe({ measure: 'gap', callee: to }, gapMs, { ...witness, podUid: answer.podUid });
-    scene.levels.of(answer.place, 'transit').add(witness.timeMs, gapMs);
+    observeTransit(step, answer, scene, witness);
   } else if (callee?.isDatabase && answer === null) {
     // Only the caller's own span names a statement: the callee's may belong to another tenant.
     const measure = connectionWaitOf(step.name) === null ? 'query' : 'connect';

@@ -32,6 +32,11 @@ export interface KnownService extends Party, Said {
   isDatabase: boolean;
   /** Has sent spans. */
   isTraced: boolean;
+  /** Has sent spans of its calls. */
+  tracesCalls?: boolean;
+  /** The namespaces, besides its own, that it may report on; missing: all. */
+  speaksFor?: readonly string[];
+  standsFor?: WorkloadRef;
   seenMs: UnixMs;
   /** When its own process last sent telemetry, which a frozen process does not. */
   aliveMs: UnixMs;
@@ -59,9 +64,15 @@ export interface Origin {
 const keyOf = ({ kind, namespace, name, system, saidBy }: GraphNode): string =>
   [kind, namespace, name, system, saidBy].join('\0');
 
-/** A sender that is authorized for only some namespaces cannot implicate workloads in others. */
-const mayImplicate = ({ saidBy }: Said, { namespace }: WorkloadRef): boolean =>
-  saidBy === undefined || saidBy.split(',').includes(namespace);
+const withSender = (node: GraphNode, by: string | undefined): GraphNode =>
+  by === undefined ? node : { ...node, saidBy: by };
+
+/** Whether what a service says counts as evidence in a namespace. */
+export const mayImplicate = ({ workload, speaksFor }: KnownService, namespace: string): boolean =>
+  speaksFor === undefined || workload?.namespace === namespace || speaksFor.includes(namespace);
+
+/** The service name in the key of a node. */
+const nameIn = (key: string): string => key.split('\0')[2] ?? '';
 
 /** The namespace that a sender names, or the only one that it is authorized for; empty: unknown. */
 const homeOf = ({ namespace, speaksFor }: IdentityClaim): string =>
@@ -105,21 +116,22 @@ export class Services {
   /** Finds or creates a sender's service. @returns `null`: the claim names none, or the quota is used up */
   ofClaim(claim: IdentityClaim, nowMs: UnixMs, podUid = this.#pods.podUid(claim)): Origin | null {
     const workload = this.#workloadOf(podUid);
-    const saidBy = saidByOf(claim);
-    const said = saidBy === undefined ? {} : { saidBy };
     const { serviceName: name = '', serviceNamespace: namespace = '' } = claim;
-    const node = { kind: 'service', namespace, name, system: '', ...said } as const;
     if (workload === null && name === '') return null;
+    const node = { kind: 'service', namespace, name, system: '' } as const;
+    const key = this.#keys.getOrInsertComputed(claim, () => keyOf(node));
     // A pod's last spans arrive after its deletion. A service name alone may match another team's service, and a pod
     // that this cluster never had belongs to a service of the same name in another cluster.
     const isForeign = podUid === null && claim.podName !== undefined && !this.#pods.hasHad(claim);
-    const runBy = workload ?? (isForeign ? null : this.#workloadReporting(node, homeOf(claim)));
-    const service = this.#find(node, runBy, () => this.#pods.tenantOf(claim), nowMs);
+    const runBy =
+      workload ?? (isForeign ? null : this.#workloadReporting(name, homeOf(claim), key));
+    const said = runBy === null ? withSender(node, saidByOf(claim)) : node;
+    const service = this.#find(said, runBy, () => this.#pods.tenantOf(claim), nowMs);
     if (service === null) return null;
-    if (workload !== null && name !== '' && service.names.size < MAX_NAMES) {
-      const key = this.#keys.getOrInsertComputed(claim, () => keyOf(node));
+    // It stays restricted, since Prometheus reports on the same service for all namespaces.
+    if (claim.speaksFor || claim.isUnattributed) service.speaksFor = claim.speaksFor ?? [];
+    if (workload !== null && name !== '' && service.names.size < MAX_NAMES)
       this.#name(service, key);
-    }
     return { service, podUid };
   }
 
@@ -134,22 +146,16 @@ export class Services {
     runBy: WorkloadRef | null = null,
   ): KnownService | null {
     if (node.kind === 'overflow') return null;
-    const home = caller.workload?.namespace;
-    const found =
-      runBy ??
-      this.#workloadNamed(node) ??
-      this.#workloadReporting(node, home) ??
-      this.#workloadReporting(node);
-    const workload = found !== null && mayImplicate(caller, found) ? found : null;
-    const { saidBy } = caller;
-    const named = { ...node, ...(saidBy !== undefined && { saidBy }) };
-    // Every team has a database that is called `postgres`, and its own account with an outside API.
-    const isOwn =
-      workload === null &&
-      node.namespace === '' &&
-      !(node.kind === 'service' && this.#all.has(keyOf(named)));
-    const own = isOwn ? { ...named, namespace: home ?? '' } : named;
-    const service = this.#find(own, workload, () => caller.tenant, nowMs);
+    const workload = runBy ?? this.#workloadNamed(node) ?? this.#workloadCalled(node, caller);
+    const service =
+      workload && !mayImplicate(caller, workload.namespace)
+        ? this.#standInFor(workload, caller, nowMs)
+        : this.#find(
+            workload ? node : this.#seenBy(caller, node),
+            workload,
+            () => caller.tenant,
+            nowMs,
+          );
     if (service !== null && node.kind === 'database') service.isDatabase = true;
     return service;
   }
@@ -196,9 +202,9 @@ export class Services {
       this.#all.delete(key);
       this.quota.giveBack(service.tenant);
       for (const name of service.names) {
-        const named = this.#named.get(name);
+        const named = this.#named.get(nameIn(name));
         named?.delete(service);
-        if (named?.size === 0) this.#named.delete(name);
+        if (named?.size === 0) this.#named.delete(nameIn(name));
       }
     }
   }
@@ -208,9 +214,10 @@ export class Services {
     this.#keyOfService.set(service, key);
   }
 
-  #name(service: KnownService, name: string): void {
-    service.names.add(name);
-    this.#named.getOrInsert(name, new Set()).add(service);
+  #name(service: KnownService, key: string): void {
+    if (service.names.has(key)) return;
+    service.names.add(key);
+    this.#named.getOrInsert(nameIn(key), new Set()).add(service);
   }
 
   #workloadOf(podUid: string | null): WorkloadRef | null {
@@ -223,12 +230,44 @@ export class Services {
     return this.#workloadOf(pods[0] ?? null);
   }
 
-  /** The only workload whose pods report this service name. */
-  #workloadReporting(node: GraphNode, namespace?: string): WorkloadRef | null {
-    const [only, other] = [...(this.#named.get(keyOf(node)) ?? [])].filter(
-      ({ workload }) => namespace === undefined || workload?.namespace === namespace,
+  /** The only workload whose pods report this service name. @param key of the service, with its `service.namespace` */
+  #workloadReporting(name: string, namespace?: string, key?: string): WorkloadRef | null {
+    const [only, other] = [...(this.#named.get(name) ?? [])].filter(
+      ({ workload, names }) =>
+        (namespace === undefined || workload?.namespace === namespace) &&
+        (key === undefined || names.has(key)),
     );
     return other === undefined ? (only?.workload ?? null) : null;
+  }
+
+  /** Any pod can take a service name, so a name alone leads only into the namespaces of the caller. */
+  #workloadCalled({ kind, name }: GraphNode, caller: KnownService): WorkloadRef | null {
+    if (kind !== 'service') return null;
+    const found =
+      this.#workloadReporting(name, caller.workload?.namespace) ?? this.#workloadReporting(name);
+    return found && mayImplicate(caller, found.namespace) ? found : null;
+  }
+
+  /** A callee without a workload. Callers share it only with those who may report on it. */
+  #seenBy(caller: KnownService, node: GraphNode): GraphNode {
+    const { kind, namespace, name, system } = node;
+    const isSender =
+      this.#all.has(keyOf(node)) && (!node.saidBy || mayImplicate(caller, node.saidBy));
+    if (kind === 'service' && isSender) return node;
+    if (kind !== 'service' && namespace !== '')
+      return mayImplicate(caller, namespace) ? node : withSender(node, caller.tenant.name);
+    // Every team has a database that is called `postgres`, and its own account with an outside API.
+    const own = { kind, namespace: caller.workload?.namespace ?? '', name, system };
+    return caller.workload ? own : withSender(own, caller.saidBy);
+  }
+
+  #standInFor(workload: WorkloadRef, caller: KnownService, nowMs: UnixMs): KnownService | null {
+    const [{ name, uid }, namespace] = [workload, caller.tenant.name];
+    // As a database, it is a party of its callers' namespace.
+    const node = { kind: 'database', namespace, name, system: uid } as const;
+    const service = this.#find(node, null, () => caller.tenant, nowMs);
+    if (service !== null) service.standsFor = workload;
+    return service;
   }
 
   #find(
@@ -257,10 +296,11 @@ export class Services {
         node.namespace !== '' && { namespace: node.namespace }),
       isDatabase: false,
       isTraced: false,
+      tracesCalls: false,
       seenMs: nowMs,
       aliveMs: 0,
       names: new Set<string>(),
-      ...(node.saidBy !== undefined && { saidBy: node.saidBy }),
+      ...(workload === null && node.saidBy !== undefined && { saidBy: node.saidBy }),
     };
     this.#add(key, service);
     return service;

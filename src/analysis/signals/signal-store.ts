@@ -10,7 +10,7 @@ import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.t
 import { CALL_METRIC, type MetricPoint } from '../../base/domain/telemetry/metrics.ts';
 import type { GraphNode } from '../../base/domain/telemetry/service-graph.ts';
 import { type Batch, type LogLine, SPAN_TRAIT } from '../../base/domain/telemetry/telemetry.ts';
-import { type Visit, visitsOf } from '../../theory/flow/path.ts';
+import type { Visit } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
 import { idsOfLine, isRequest, type Sender, type Span } from '../core/span.ts';
 import { withoutTexts } from '../core/statement-fingerprint.ts';
@@ -43,6 +43,7 @@ import { withTrueShares } from './sampled-failures.ts';
 import type { Sampler } from './samplers.ts';
 import { type KnownService, type Origin, type Pods, Services } from './services.ts';
 import { type Release, type ShiftedSignal, Signals } from './signals.ts';
+import { tenantVisitsOf } from './tenant-visits.ts';
 import type { VisitContext } from './visit-context.ts';
 
 /** Indexed by span kind. */
@@ -194,6 +195,8 @@ export class SignalStore {
     this.#withCalls.add(origin.service.tenant.name);
     origin.service.isTraced = true;
     origin.service.aliveMs = this.#nowMs;
+    const role = ROLES[span.kind] ?? 'works';
+    if (role === 'calls') origin.service.tracesCalls = true;
     this.#open.add(trace, {
       id: span.id,
       parentId: span.parentId,
@@ -202,7 +205,7 @@ export class SignalStore {
       release: origin.release,
       // Like a probe, it says nothing about its server. As a common caller, a proxy would join unrelated faults.
       kind: span.relayed ? 'probe' : span.requestKind,
-      role: ROLES[span.kind] ?? 'works',
+      role,
       name: this.#nameOf(span),
       startMs: span.startMs,
       durationMs: span.durationNs / 1e6,
@@ -378,7 +381,7 @@ export class SignalStore {
     if (spans.length === 0) this.logOrder.observe(trace, this.#nowMs);
     const lines =
       trace.lines.length === 0 ? NO_LINES : Map.groupBy(trace.lines, ({ spanId }) => spanId);
-    for (const visit of visitsOf(spans)) {
+    for (const visit of tenantVisitsOf(spans, this.#peerOf)) {
       const { place, name, kind, podUid, release, startMs, durationMs } = visit.entry;
       // A sender whose clock is ahead would keep a slot open.
       const timeMs = Math.min(startMs + durationMs, trace.touchedMs);

@@ -9,6 +9,7 @@ import type { DropReason } from '../core/drop-reason.ts';
 /** Valid container names. Any other text from a sender is not echoed. */
 const NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
+/** `not_entitled` is left out, or any pod could write into the status of another namespace. */
 const TEXTS: Partial<Record<DropReason, string | ((claim: IdentityClaim) => string)>> = {
   unknown_container: ({ container = '' }) =>
     NAME.test(container)
@@ -17,8 +18,6 @@ const TEXTS: Partial<Record<DropReason, string | ((claim: IdentityClaim) => stri
   ambiguous_container: 'do not say which container they belong to: set `k8s.container.name`',
   identity_conflict:
     'have the name or namespace of another pod: compare `k8s.pod.name` and `k8s.pod.uid`',
-  not_entitled:
-    'come from a sender that is not authorized for this namespace: check the list of senders',
   invalid: 'are not a finite number of bytes, or have no usable timestamp',
   before_start: 'are from before the container started: compare the clocks',
   future: 'are ahead of the clock: compare the clocks',

@@ -83,13 +83,19 @@ export class GaugeSeries {
    * Adds a sample to all windows or to none: an out-of-order sample must still fit into the raw samples and into an
    * open bucket at every resolution. Senders are never mixed. A repeated value only keeps the series fresh.
    */
-  add(timeMs: UnixMs, value: number, sender?: string): SampleOutcome | 'rival' {
+  add(
+    timeMs: UnixMs,
+    value: number,
+    sender?: string,
+    isUnattributed?: boolean,
+  ): SampleOutcome | 'rival' {
+    const sample = { timeMs, value, sender, isUnattributed };
     const last = {
       timeMs: this.#raw.lastSeenMs,
       value: this.#raw.newestValue,
       intervalMs: () => this.#raw.intervalMs(),
     };
-    if (!this.#owner.admits({ timeMs, value, sender }, last)) return 'rival';
+    if (!this.#owner.admits(sample, last)) return 'rival';
     const outcome = this.#raw.outcomeOf(timeMs, value);
     if (outcome !== 'accepted') return outcome;
     if (this.#isLate(timeMs)) return 'late';
@@ -101,7 +107,7 @@ export class GaugeSeries {
         this.#keep(evicted[0], evicted[1], Math.max(timeMs, this.#raw.newestMs));
       this.#raw.add(timeMs, value);
     }
-    this.#owner.record(timeMs, sender);
+    this.#owner.record(sample);
     return 'accepted';
   }
 

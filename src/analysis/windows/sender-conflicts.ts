@@ -5,6 +5,7 @@ interface SentSample {
   readonly timeMs: UnixMs;
   readonly value: number;
   readonly sender?: string | undefined;
+  readonly isUnattributed?: boolean | undefined;
 }
 
 /** The newest accepted sample and the sampling interval; NaN if unknown. */
@@ -22,11 +23,12 @@ const UNKNOWN_INTERVAL_SILENCE_MS = 60_000;
 const TOLERANCE = 0.2;
 
 /**
- * Decides which sender owns one gauge of one container: the first, until it falls silent. Senders may be
- * unauthenticated, so if another contradicts an active owner, the gauge is contested and neither is trusted.
+ * Decides which sender owns one gauge of one container: the first, until it falls silent. If another contradicts an
+ * active owner, the gauge is contested and neither is trusted. A known sender always wins against an unattributed one.
  */
 export class GaugeOwner {
   #sender: string | undefined;
+  #isUnattributed = false;
   #contradictedMs: UnixMs | null = null;
   #contestedMs: UnixMs | null = null;
 
@@ -37,7 +39,7 @@ export class GaugeOwner {
 
   /** False: another sender owns the gauge. */
   admits(sample: SentSample, last: LastSample): boolean {
-    const { sender, timeMs, value } = sample;
+    const { sender, timeMs, value, isUnattributed = false } = sample;
     if (sender === undefined || this.#sender === undefined || sender === this.#sender) return true;
     const interval = last.intervalMs();
     const silenceMs = Number.isFinite(interval)
@@ -45,6 +47,7 @@ export class GaugeOwner {
       : UNKNOWN_INTERVAL_SILENCE_MS;
     const distance = timeMs - last.timeMs;
     if (distance > silenceMs) return true;
+    if (isUnattributed !== this.#isUnattributed) return this.#isUnattributed;
     // A sample from long ago, such as a late retry, does not contradict the current value.
     if (distance < -silenceMs) return false;
     if (Math.abs(value - last.value) > TOLERANCE * Math.max(value, last.value)) {
@@ -54,13 +57,14 @@ export class GaugeOwner {
   }
 
   /** Records an accepted sample. Taking over from a silent sender does not contest the gauge. */
-  record(timeMs: UnixMs, sender: string | undefined): void {
+  record({ timeMs, sender, isUnattributed = false }: SentSample): void {
     if (sender === undefined) return;
     if (this.#contradictedMs !== null && sender === this.#sender) {
       this.#contestedMs = Math.max(timeMs, this.#contradictedMs, this.#contestedMs ?? timeMs);
     }
     this.#contradictedMs = null;
     this.#sender = sender;
+    this.#isUnattributed = isUnattributed;
   }
 
   /** Resets for a new container run. */

@@ -223,7 +223,7 @@ export class WindowStore {
       if (!this.#reserve(key, GaugeSeries.maxBytes(window.specs))) return 'memory';
       series = window.addGauge(point.quantity);
     }
-    return series.add(point.timeMs, point.value, point.sender);
+    return series.add(point.timeMs, point.value, point.sender, point.claim.isUnattributed);
   }
 
   /** The checks that both samples and request counts must pass. */

@@ -2,7 +2,7 @@
 /** Gathers what is known about the last release of a workload, and about the workloads around it. */
 
 import type { ContainerFacts, WorkloadRef } from '../../../base/domain/cluster/entity.ts';
-import type { Party } from '../../../base/domain/diagnosis/fault.ts';
+import { type Party, workloadBehind } from '../../../base/domain/diagnosis/fault.ts';
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import { EARLY_ALARM } from '../../../base/domain/evidence/warm-up.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
@@ -93,7 +93,7 @@ const neighborsOf = (workload: WorkloadRef, sources: Sources): readonly Neighbor
   const party = flows.parties.ofWorkload(workload);
   const reach = (from: Party | undefined): readonly Party[] =>
     from === undefined ? [] : [...reachedFrom(from, (each) => calls.get(each))];
-  const callees = reach(party).flatMap((each) => each.workload ?? []);
+  const callees = reach(party).flatMap((each) => workloadBehind(each) ?? []);
   // A callee that has lost all its pods is no longer listed in its namespace.
   const all = [...use(WorkloadStore).inNamespace(workload.namespace), ...callees];
   return [...new Map(all.map((each) => [each.uid, each])).values()]

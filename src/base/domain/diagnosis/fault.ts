@@ -9,9 +9,15 @@ export interface Party {
   readonly name: string;
   /** `null` if it runs outside the cluster, or its workload is unknown. */
   readonly workload: WorkloadRef | null;
-  /** For a database without a workload, the namespace of its callers: every team has one called `postgres`. */
+  /** For a database or a stand-in, the namespace of its callers: every team has a database called `postgres`. */
   readonly namespace?: string;
+  /** It is a workload of another namespace, as its callers report it. What they say is no evidence in that namespace. */
+  readonly standsFor?: WorkloadRef;
 }
+
+/** Returns the workload that a party is, or stands for. */
+export const workloadBehind = ({ workload, standsFor }: Party): WorkloadRef | null =>
+  standsFor ?? workload;
 
 /** What an error in a span or a log says. The phrases of each class are in telemetry/logs/error-classes.ts. */
 export type ErrorClass =
