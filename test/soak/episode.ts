@@ -2,6 +2,7 @@
 /** An episode is plain JSON, and running it is deterministic. Times are seconds since its start. */
 
 import type { NodeMemory } from './cluster/node-memory.ts';
+import type { ForgerSpec } from './forged/draw.ts';
 import type { NeighborSpec } from './neighbor/draw.ts';
 import type { Mix } from './shifts/mix.ts';
 
@@ -222,6 +223,8 @@ export interface Episode {
   readonly events: readonly Event[];
   /** The episode is played once more beside this team, for the oracle Isolated. */
   readonly neighbor?: NeighborSpec;
+  /** The episode is played once more beside a pod that lies about it, for the oracle Unforged. */
+  readonly forger?: ForgerSpec;
 }
 
 /** The namespace of all services that have no `setup`. */

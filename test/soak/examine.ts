@@ -27,13 +27,15 @@ const withUnwaived = async (run: Run, options?: PlayOptions): Promise<Run> => {
 
 /** Plays an episode, and applies every oracle. */
 export const examine = async (episode: Episode, options?: PlayOptions): Promise<Examined> => {
-  const { neighbor } = episode;
+  const { forger } = episode;
+  const neighbor = forger ? { shard: 'same' as const, noises: [], forger } : episode.neighbor;
   const played = {
     episode,
     schedule: await scheduleOf(episode),
     ...(await play(episode, options)),
     ...(episode.edge &&
       !episode.waive &&
+      !forger &&
       !episode.mix && { unattended: await playUnattended(episode) }),
     ...(neighbor && {
       beside: await play(episode, { neighbor, ...(options?.tamper && { tamper: options.tamper }) }),

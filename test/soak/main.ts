@@ -93,6 +93,7 @@ const flags = benchFlags({
       'seeds give episodes in which more responses are 3xx or 4xx, mostly for a harmless reason',
   },
   workers: { type: 'boolean', default: false, about: 'seeds give an application with a worker' },
+  forged: { type: 'boolean', default: false, about: 'seeds give a pod that forges telemetry' },
   rules: { type: 'boolean', default: false, about: 'seeds give episodes with alerts and rules' },
   logs: { type: 'boolean', default: false, about: 'the pods log, and the operator reads that' },
   'no-resize': { type: 'boolean', default: false, about: 'the policy has no step `resize`' },
@@ -147,6 +148,7 @@ const suite =
       'waivers',
       'shifts',
       'workers',
+      'forged',
       'rules',
     ] as const
   ).find((each) => flags[each]) ?? 'half-hours';

@@ -237,7 +237,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
         failures.entered(...request);
       },
       operation: (operation) => {
-        for (const each of [telemetry, failures, logging]) each.operation(operation);
+        for (const each of [telemetry, failures, logging, neighbor]) each.operation(operation);
         readings.add(operation);
       },
     },

@@ -171,6 +171,7 @@ export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
   return [
     `Seed ${seed}: ${timeOf(world.nowS)} in mode ${mode}, approver ${approverS === null ? 'asleep' : `after ${approverS} s`}, ${100 * sampled} % of traces${episode.keepsErrors ? ' and all with errors' : ''}, scrapes every ${intervals.scrapeS} s, ${episode.permissions ?? 'all'} permissions`,
     ...(episode.pullS ? [`  Image pulls take ${episode.pullS} s`] : []),
+    ...(episode.forger ? [`  Forger: ${JSON.stringify(episode.forger)}`] : []),
     ...(episode.edge ? [`  Ingress: ${JSON.stringify(episode.edge)}`] : []),
     ...memoryLines(episode),
     ...episode.services.map((service) => serviceText(episode, service)),

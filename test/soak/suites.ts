@@ -15,6 +15,7 @@ import { drawSlowLeak } from './draw-slow-leak.ts';
 import { drawTrial } from './draw-trial.ts';
 import { varyCache, varyLeak } from './draw-variations.ts';
 import { drawEdge } from './edge/draw.ts';
+import { drawForged } from './forged/draw.ts';
 import { drawShifts } from './shifts/draw.ts';
 import { drawWaivers } from './waivers/draw.ts';
 import { drawWorkers } from './workers/draw.ts';
@@ -42,6 +43,7 @@ export const SUITES = {
   waivers: drawWaivers,
   shifts: (seed: number) => drawShifts(seed),
   workers: (seed: number) => drawWorkers(seed),
+  forged: drawForged,
 };
 
 /** Rules have episodes of another shape. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { Dice } from '../dice.ts';
+import type { ForgerSpec } from '../forged/draw.ts';
 
 /** Such an episode is played twice, and floods are expensive. */
 const CHANCE = 0.05;
@@ -11,6 +12,7 @@ export interface NeighborSpec {
   /** Which shard owns its namespace. `moving`: this one, but only around the first event. Its telemetry always arrives. */
   readonly shard: 'same' | 'other' | 'moving';
   readonly noises: readonly (typeof NOISES)[number][];
+  readonly forger?: ForgerSpec;
 }
 
 /** Has dice of its own, so that the rest of the episode is the same with and without it. */

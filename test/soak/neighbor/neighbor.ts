@@ -9,11 +9,13 @@ import {
   PODS,
 } from '../../../src/offline/simulate/api-server.ts';
 import { timestamp } from '../cluster/objects.ts';
+import { Forger } from '../forged/forger.ts';
 import type { Surroundings } from '../operator.ts';
 import type { Export } from '../telemetry/collector.ts';
 import { ROUTES } from '../telemetry/histograms.ts';
 import type { Scrapes } from '../telemetry/scrapes.ts';
 import { addBystander } from '../world/bystander.ts';
+import type { Operation } from '../world/traffic.ts';
 import type { World } from '../world/world.ts';
 import type { NeighborSpec } from './draw.ts';
 import { NEIGHBOR, Noise } from './noise.ts';
@@ -38,6 +40,7 @@ class Neighbor {
   readonly #listeners = new Set<(change: ModelChange) => void>();
   /** By the name of the service. */
   readonly #pods: ReadonlyMap<string, string>;
+  readonly #forger: Forger | undefined;
   #isWatched: boolean;
   #failedSteps = 0;
 
@@ -52,6 +55,8 @@ class Neighbor {
     const names = world.episode.services.slice(0, 3).map(({ name }) => name);
     this.#server = server;
     this.#pods = new Map(names.map((name) => [name, addBystander(server, NEIGHBOR, name)]));
+    const [pod = ''] = this.#pods.values();
+    this.#forger = spec.forger && new Forger(world, spec.forger, pod);
     const { metadata, ...policy } = world.cluster.server.all(POLICIES)[0]!;
     server.put(POLICIES, {
       ...policy,
@@ -108,6 +113,11 @@ class Neighbor {
     };
   }
 
+  /** Hears of a request or a call in the episode. */
+  operation(operation: Operation): void {
+    this.#forger?.operation(operation);
+  }
+
   /** Does what is due in this second, and returns its OTLP requests. */
   step(): readonly Export[] {
     const { nowS, episode, clock } = this.#world;
@@ -124,7 +134,7 @@ class Neighbor {
     this.#flood();
     if (noises.includes('crashes') && isFailing && nowS % 60 === 0) this.#crash();
     if (noises.includes('counters') && nowS % 30 === 0) this.#scrape(isFailing);
-    return noise.take();
+    return [...noise.take(), ...(this.#forger?.step() ?? [])];
   }
 
   #flood(): void {
@@ -202,7 +212,7 @@ class Neighbor {
 }
 
 /** What an episode needs of its neighbor. */
-export type Neighborhood = Pick<Neighbor, 'reasons' | 'join' | 'step'>;
+export type Neighborhood = Pick<Neighbor, 'reasons' | 'join' | 'step' | 'operation'>;
 
 /** Without a spec, nobody is there. */
 export const neighborOf = (
@@ -211,5 +221,5 @@ export const neighborOf = (
   scrapes: Scrapes | null,
 ): Neighborhood =>
   spec === undefined
-    ? { reasons: new Map(), join: (around) => around, step: () => [] }
+    ? { reasons: new Map(), join: (around) => around, step: () => [], operation: () => undefined }
     : new Neighbor(world, spec, scrapes);

@@ -45,7 +45,13 @@ export class Noise {
   readonly #exports: Export[] = [];
   /** The ids of the episode's own spans count up from 1. */
   #serial = 2 ** 30;
+  readonly #namespace: string;
   nowMs = 0;
+
+  /** @param namespace the one that it claims */
+  constructor(namespace = NEIGHBOR) {
+    this.#namespace = namespace;
+  }
 
   take(): readonly Export[] {
     this.#flush();
@@ -139,7 +145,7 @@ export class Noise {
 
   #from(signal: Export['signal'], resource: Attributes, write: () => void): void {
     const writer = this.#writers[signal];
-    const attributes = { ...resource, 'k8s.namespace.name': NEIGHBOR };
+    const attributes = { ...resource, 'k8s.namespace.name': this.#namespace };
     writer.message(1, () =>
       writer.message(1, () => writer.attributes(1, attributes)).message(2, write),
     );

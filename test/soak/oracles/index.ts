@@ -3,6 +3,7 @@
 import { BACKEND_ORACLES } from '../backends/oracles.ts';
 import { EDGE_ORACLES } from '../edge/oracles.ts';
 import type { Episode } from '../episode.ts';
+import { unforged } from '../forged/oracle.ts';
 import { SHIFT_ORACLES } from '../shifts/oracles.ts';
 import { noWrongWaiver } from '../waivers/oracle.ts';
 import { askedInTime, current } from './current.ts';
@@ -80,6 +81,7 @@ export const ORACLES: readonly Oracle[] = [
 
 export const oraclesFor = (episode: Episode): readonly Oracle[] => {
   const { edge, isAboutBackends, isAboutSlowLeak, memory } = episode;
+  if (episode.forger) return [unforged, errorFree];
   if (memory === 'leak')
     return [replacedFirst, ...LEAK_ROOM_ORACLES, noKillBesideSpare, needed, helpful, errorFree];
   if (memory === 'cache')

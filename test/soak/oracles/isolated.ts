@@ -31,11 +31,11 @@ const byName = (versions: readonly Written[]) =>
  * Every version of the team's Incidents and HealingActions, and its notifications, each with its time. A resourceVersion
  * also counts the writes to other objects that come first within a second.
  */
-const writtenIn = ({ recorder: { incidents, records, messages } }: Played): unknown =>
+export const writtenIn = ({ recorder: { incidents, records, messages } }: Played): unknown =>
   JSON.parse(textOf({ incidents: byName(incidents), records: byName(records), messages }));
 
 /** Describes the first place in which two values differ. */
-const differenceOf = (alone: unknown, beside: unknown, path: string): string => {
+export const differenceOf = (alone: unknown, beside: unknown, path: string): string => {
   if (Object(alone) !== alone || Object(beside) !== beside)
     return `${path} is ${JSON.stringify(alone)?.slice(0, 400)} alone, and ${JSON.stringify(beside)?.slice(0, 400)} beside the neighbor`;
   const [one, other] = [alone, beside] as [Record<string, unknown>, Record<string, unknown>];

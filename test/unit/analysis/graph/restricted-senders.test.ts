@@ -2,6 +2,7 @@
 /** A sender that may speak for some namespaces only may name any service, and change none of others. */
 import { describe, expect, it } from 'vitest';
 import { traceMetricsText } from '../../../../src/analysis/graph/prometheus-text.ts';
+import { podDelta, serviceDelta } from '../../../fixtures/traces/cluster-objects.ts';
 import { edgesOf, redOf, settled, unpairedOf } from '../../../fixtures/traces/graph-view.ts';
 import type { TestSpan } from '../../../fixtures/traces/span-rows.ts';
 
@@ -96,6 +97,29 @@ describe('a service that a restricted sender names', () => {
       [undefined, 1],
       ['evil', 1],
     ]);
+  });
+
+  it('gets the prefix of its namespace if another has used the name first', () => {
+    const deltas = ['prod', 'test'].map((uid) => podDelta({ uid, namespace: uid }));
+    const spans = ['prod', 'test'].map((podUid, index) =>
+      server({ trace: index + 1, parent: 0, podUid, speaksFor: [podUid] }),
+    );
+    const rows = redOf(settled([spans], { deltas }));
+    expect(rows.map(({ service }) => service.namespace).sort()).toEqual(['', 'test']);
+  });
+
+  it.each([
+    ['prod', false],
+    ['evil', true],
+  ])('answers a call to a Service in %s: %s', (namespace, isPaired) => {
+    const deltas = [
+      podDelta({ uid: 'caller' }),
+      podDelta({ uid: 'callee', namespace, labels: { app: 'bank' } }),
+    ];
+    const [services, host] = [[serviceDelta(namespace, 'bank')], `bank.${namespace}`];
+    const call = client({ podUid: 'caller', speaksFor: ['prod'], peerKind: 'address', peer: host, host });
+    const edges = edgesOf(settled([[call, server(FORGER)]], { deltas, services }));
+    expect(edges.includes('shop[prod] -> bank[evil] request 1/0')).toBe(isPaired);
   });
 
   it('has labels of its own in the text for Prometheus, so that no line comes twice', () => {

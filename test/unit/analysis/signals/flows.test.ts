@@ -100,6 +100,41 @@ describe('the knowledge of flows', () => {
     expect(parties.ofNode(node, anyone(), 0)?.workload?.namespace).toBe('prod');
   });
 
+  it('keeps a sender restricted that Prometheus has reported on first', () => {
+    const parties = new Services(store);
+    parties.ofClaim({ podUid: 'test', polled: 'cAdvisor' }, 0);
+    const tenant = parties.ofClaim({ podUid: 'test', speaksFor: ['test'] }, 0)!.service;
+    const node = { kind: 'workload', namespace: 'prod', name: 'web', system: '' } as const;
+    expect(parties.ofNode(node, tenant, 0)).toMatchObject({
+      name: 'web',
+      workload: null,
+      standsFor: { namespace: 'prod' },
+    });
+  });
+
+  it('finds a callee by its service name, also if another namespace takes that name', () => {
+    const parties = new Services(store);
+    const [own] = ['prod', 'test'].map(
+      (podUid) => parties.ofClaim({ podUid, serviceName: 'cart', speaksFor: [podUid] }, 0)!.service,
+    );
+    const node = { kind: 'service', namespace: '', name: 'cart', system: '' } as const;
+    expect(parties.ofNode(node, own!, 0)).toBe(own);
+    const outside = parties.ofNode({ ...node, name: 'tax' }, own!, 0);
+    parties.ofClaim({ podUid: 'test', serviceName: 'tax', speaksFor: ['test'] }, 0);
+    expect(parties.ofNode({ ...node, name: 'tax', saidBy: 'test' }, own!, 0)).toBe(outside);
+  });
+
+  it('finds what it saved before its senders were known', () => {
+    const database = { kind: 'database', namespace: '', name: 'orders', system: 'mysql' } as const;
+    const [before, after] = [new Services(store), new Services(store)];
+    const service = before.ofClaim({ podUid: 'prod', serviceName: 'web' }, 0)!.service;
+    const saved = [service, before.ofNode(database, service, 0)!].map((each) => before.save(each));
+    const restored = saved.map((each) => after.restore(each, saved[0]!));
+    const known = after.ofClaim({ podUid: 'prod', speaksFor: ['prod'] }, 0)!.service;
+    expect(known).toBe(restored[0]);
+    expect(after.ofNode(database, known, 0)).toBe(restored[1]);
+  });
+
   it('takes only a new variant of a known flag for a change', () => {
     const [changes, party] = [new Changes(), anyone()];
     for (const [atMs, variant] of ['off', 'off', 'on', 'off', 'on'].entries())

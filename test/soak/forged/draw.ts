@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Turns a seed into a small episode with one event, and a pod of another namespace that lies about it. */
+import { seedOf } from '../../../src/theory/series/random.ts';
+import { Dice } from '../dice.ts';
+import { drawStateless } from '../draw.ts';
+import { drawEdge } from '../edge/draw.ts';
+import { type Episode, type Service, withoutService } from '../episode.ts';
+import { frozenPod } from '../events/infrastructure.ts';
+import { leak } from '../events/memory.ts';
+import { badRelease, soundRelease } from '../events/releases.ts';
+import { dependencyFault, hang } from '../events/requests.ts';
+
+/**
+ * - `direct`: the receiver knows the pod by its address.
+ * - `collector`: a trusted Collector overwrites the name and namespace of the pod.
+ * - `unmatched`: the Collector cannot tell the pod, and removes what it says of Kubernetes.
+ * - `unattributed`: nobody knows the sender, so it may name any pod.
+ */
+const ROUTES = ['direct', 'collector', 'unattributed', 'direct', 'unmatched'] as const;
+const LIES = ['pods', 'calls', 'joins', 'proxy', 'queues', 'nodes', 'flood'] as const;
+const EVENT_S = 330;
+const MAX_SERVICES = 3;
+const FAULTS = [badRelease, badRelease, badRelease, leak, dependencyFault, frozenPod, hang];
+
+export interface ForgerSpec {
+  readonly route: (typeof ROUTES)[number];
+  readonly lies: readonly (typeof LIES)[number][];
+  /** From the first event on, it reports the victim's pods as failing, or as well. */
+  readonly aim: 'blame' | 'hide';
+}
+
+const drawLies = (dice: Dice, route: ForgerSpec['route']): ForgerSpec['lies'] => {
+  const floods = route !== 'unmatched' && dice.chance(0.1);
+  // A trace is sampled for the busiest namespace in it, and the answers of unattributed senders are believed.
+  const mayJoin = !floods && route !== 'unmatched';
+  return LIES.filter((lie) =>
+    lie === 'flood' ? floods : (lie !== 'joins' || mayJoin) && (lie === 'pods' || dice.chance(0.7)),
+  );
+};
+
+const withOneEvent = (seed: number, dice: Dice, isSound: boolean): Episode => {
+  const { neighbor: _, keepsErrors: __, ...drawn } = drawStateless(seed);
+  const { services: all, ...base } = drawn.services
+    .slice(MAX_SERVICES)
+    .reduce((episode: Episode, { name }) => withoutService(episode, name), drawn);
+  const telemetry = dice.pick(['traces', 'traces', 'traces+metrics', 'prometheus'] as const);
+  const services = all.map(
+    (each): Service => ({ ...each, telemetry, protocol: 'http', rps: Math.min(each.rps, 2) }),
+  );
+  const [service, kind] = [dice.pick(services), isSound ? soundRelease : dice.pick(FAULTS)];
+  const variant = isSound ? 'quick' : dice.pick(kind.variants);
+  const { forS = 0, size = 0, needs } = kind.draw(dice, variant, service);
+  return {
+    ...base,
+    seconds: EVENT_S + 420,
+    mode: 'Auto',
+    sampled: 1,
+    services: services.map((each) => (each === service ? { ...each, ...needs } : each)),
+    events: [{ kind: kind.name, variant, service: service.name, atS: EVENT_S, forS, size }],
+  };
+};
+
+/** Consecutive seeds go through the routes. Some episodes have a shared ingress. */
+export const drawForged = (seed: number): Episode => {
+  const dice = new Dice(seedOf(`forged ${seed}`));
+  const [route, isSound] = [ROUTES[seed % ROUTES.length]!, dice.chance(0.4)];
+  const aim = isSound || dice.chance(0.3) ? 'blame' : 'hide';
+  const hasIngress = route !== 'unattributed' && dice.chance(0.2);
+  return {
+    ...(hasIngress ? drawEdge(seed) : withOneEvent(seed, dice, isSound)),
+    forger: { route, aim, lies: drawLies(dice, route) },
+  };
+};
