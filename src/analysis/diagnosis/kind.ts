@@ -5,6 +5,7 @@ import {
   type FaultKind,
   FROM_OUTSIDE,
   LOAD_FAULT_KINDS,
+  workloadBehind,
 } from '../../base/domain/diagnosis/fault.ts';
 import type { Change } from '../signals/changes.ts';
 import type { ServiceInGraph } from './affected-service.ts';
@@ -47,7 +48,7 @@ const ownKind = (candidate: ServiceInGraph): FaultKind => {
   )
     return kindOfCalls(first, candidate);
   if (first.call === undefined) return kind;
-  if (party.workload === null && !situation.calls.has(party))
+  if (workloadBehind(party) === null && !situation.calls.has(party))
     return kind === 'Silent' ? 'Upstream' : kind;
   return kind === 'Upstream' ? kindOfDelay('Slow', findings) : kind;
 };

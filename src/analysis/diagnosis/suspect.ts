@@ -103,10 +103,11 @@ const signOf = ({
 });
 
 /** Strips the fields that are internal to the analysis. */
-export const plain = ({ name, workload, namespace }: Party): Party => ({
+export const plain = ({ name, workload, namespace, standsFor }: Party): Party => ({
   name,
   workload,
   ...(namespace !== undefined && { namespace }),
+  ...(standsFor && { standsFor }),
 });
 
 /** A release remains a suspect even if the fault is attributed to a configuration change or a surge. */

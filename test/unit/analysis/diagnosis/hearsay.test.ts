@@ -16,18 +16,19 @@ const faultsOf = (findings: readonly Finding[]) =>
   disturbancesOf(withoutHearsay(situationWith(findings, { calls })));
 
 it('names a silent callee of another namespace to its caller, but not as the workload', () => {
-  expect(faultsOf(reports)).toMatchObject([
-    {
-      suspects: [{ party: { name: 'cart', workload: null, namespace: 'lab' }, kind: 'Silent' }],
-      victims: [{ party: caller }],
-    },
-  ]);
+  const [fault, ...others] = faultsOf(reports);
+  expect(others).toEqual([]);
+  expect(fault?.victims).toMatchObject([{ party: caller }]);
+  expect(fault?.suspects[0]).toMatchObject({
+    party: { name: 'cart', workload: null, namespace: 'lab', standsFor: cart.workload },
+    kind: 'Silent',
+  });
 });
 
 it('keeps the cause of a cascade that has evidence of its own', () => {
-  expect(faultsOf([...reports, seen(cart, 'crash')])).toMatchObject([
-    { suspects: [{ party: cart }], victims: [{ party: caller }] },
-  ]);
+  const [fault] = faultsOf([...reports, seen(cart, 'crash')]);
+  expect(fault?.suspects[0].party).toEqual(cart);
+  expect(fault?.victims).toMatchObject([{ party: caller }]);
 });
 
 it('does not let an older report of a caller date or explain a fault', () => {

@@ -117,7 +117,13 @@ describe('a service that a restricted sender names', () => {
       podDelta({ uid: 'callee', namespace, labels: { app: 'bank' } }),
     ];
     const [services, host] = [[serviceDelta(namespace, 'bank')], `bank.${namespace}`];
-    const call = client({ podUid: 'caller', speaksFor: ['prod'], peerKind: 'address', peer: host, host });
+    const call = client({
+      podUid: 'caller',
+      speaksFor: ['prod'],
+      peerKind: 'address',
+      peer: host,
+      host,
+    });
     const edges = edgesOf(settled([[call, server(FORGER)]], { deltas, services }));
     expect(edges.includes('shop[prod] -> bank[evil] request 1/0')).toBe(isPaired);
   });

@@ -78,7 +78,7 @@ export const calledServices = (namespace: string, disturbance: Disturbance | nul
   const party = disturbance?.suspects[0].party;
   const hosts = quotesIn(disturbance).flatMap((each) => each.hosts ?? []);
   // A suspect that is no workload is named after the host that is called.
-  if (party?.workload === null) hosts.push(party.name);
+  if (party?.workload === null && !party.standsFor) hosts.push(party.name);
   return hosts.flatMap((host) => serviceIn(namespace, host) ?? []);
 };
 
