@@ -1,6 +1,8 @@
 # One Collector for an etcd that runs as pods: it finds the members and sends which peers each is
 # connected to and hears from. Needed only where the operator cannot read /metrics on the client port.
 #
+# Run it in the namespace of the members, or list it in the chart value `otlp.trustedSenders`.
+#
 # ETCD_NAMESPACE and ETCD_SELECTOR (for example `app=etcd`) say which pods. The Collector's
 # ServiceAccount must be allowed to list and watch pods there. With TLS add `scheme: https` and a
 # `tls_config`, or name the port of `--listen-metrics-urls` below.

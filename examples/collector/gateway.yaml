@@ -2,8 +2,7 @@
 # Homeostat (and to whatever else you keep telemetry in). It adds the pod identity to each program's data, so
 # the programs need no settings for that.
 #
-# It runs as a Deployment behind a Service, with a ServiceAccount that may get, list and watch
-# `pods`, `namespaces`, `nodes` and `replicasets` (group apps): for k8s_attributes.
+# gateway-deployment.yaml runs it, as a sender that Homeostat trusts.
 #
 # Older Collectors call these `k8sattributes` and `otlp`; 0.152 knows both names.
 receivers:
@@ -20,8 +19,12 @@ processors:
     check_interval: 1s
     limit_percentage: 80
     spike_limit_percentage: 20
-  # Finds the pod by the resource attributes, or else by the source address. Behind another
-  # Collector, the address is that Collector's: run this processor in the first one instead.
+  # A sender can claim any pod, and k8s_attributes keeps what is already there. So this deletes
+  # homeostat.* and all of k8s.* but k8s.container.*. A `key` would miss a second attribute of that name.
+  resource/no_identity:
+    attributes:
+      - { action: delete, pattern: '^(homeostat\.|k8s\.([^c]|c[^o]))' }
+  # Names the pod that has the connection's address, so programs must send here directly.
   k8s_attributes:
     auth_type: serviceAccount
     # Otherwise, data from the first seconds is forwarded without pod attributes.
@@ -34,12 +37,6 @@ processors:
         - k8s.node.name
         - k8s.deployment.name
     pod_association:
-      - sources:
-          - from: resource_attribute
-            name: k8s.pod.uid
-      - sources:
-          - from: resource_attribute
-            name: k8s.pod.ip
       - sources:
           - from: connection
   batch:
@@ -68,13 +65,13 @@ service:
     # Homeostat needs whole traces: sample after this pipeline, not before it.
     traces:
       receivers: [otlp]
-      processors: [memory_limiter, k8s_attributes, batch]
+      processors: [memory_limiter, resource/no_identity, k8s_attributes, batch]
       exporters: [otlp_grpc]
     metrics:
       receivers: [otlp]
-      processors: [memory_limiter, k8s_attributes, batch]
+      processors: [memory_limiter, resource/no_identity, k8s_attributes, batch]
       exporters: [otlp_grpc]
     logs:
       receivers: [otlp]
-      processors: [memory_limiter, k8s_attributes, batch]
+      processors: [memory_limiter, resource/no_identity, k8s_attributes, batch]
       exporters: [otlp_grpc]

@@ -1,20 +1,18 @@
 # Runs kubeletstats.yaml on every node; see there. The Collector's image must hold the
 # kubelet_stats receiver: `contrib` and `k8s` do.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: telemetry
----
+#
+# Homeostat trusts this ServiceAccount in its own namespace, and knows the pods by their address,
+# so they must not use the host's network.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: node-collector
-  namespace: telemetry
+  name: homeostat-node-collector
+  namespace: homeostat-system
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: node-collector
+  name: homeostat-node-collector
 rules:
   # The kubelet checks this permission when the Collector calls it.
   - apiGroups: [""]
@@ -29,29 +27,29 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: node-collector
+  name: homeostat-node-collector
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: node-collector
+  name: homeostat-node-collector
 subjects:
   - kind: ServiceAccount
-    name: node-collector
-    namespace: telemetry
+    name: homeostat-node-collector
+    namespace: homeostat-system
 ---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: node-collector
-  namespace: telemetry
+  namespace: homeostat-system
 spec:
   selector:
     matchLabels: { app.kubernetes.io/name: node-collector }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: node-collector }
+      labels: { app.kubernetes.io/name: node-collector, homeostat.dev/trusted-sender: "true" }
     spec:
-      serviceAccountName: node-collector
+      serviceAccountName: homeostat-node-collector
       securityContext:
         # The image has its own user ID, and OpenShift refuses one that the pod sets.
         runAsNonRoot: true

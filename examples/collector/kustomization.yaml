@@ -9,5 +9,5 @@ resources:
   - kubeletstats-daemonset.yaml
 configMapGenerator:
   - name: node-collector
-    namespace: telemetry
+    namespace: homeostat-system
     files: [config.yaml=kubeletstats.yaml]

@@ -4,6 +4,10 @@
 #
 # The receivers are the pods of a headless Service; here `ingest.homeostat-system`. When their number
 # changes, some traces move: expect a few unpaired spans at that moment.
+#
+# gateway-deployment.yaml runs it, in place of gateway.yaml. If the receivers are a second tier of
+# Collectors, they have to believe this one, and so anyone who can connect to them. Make them require
+# its client certificate before you list them in `otlp.trustedSenders`; otherwise they are `otlp.relays`.
 receivers:
   otlp:
     protocols:
@@ -17,6 +21,26 @@ processors:
     check_interval: 1s
     limit_percentage: 80
     spike_limit_percentage: 20
+  # A sender can claim any pod, and k8s_attributes keeps what is already there. So this deletes
+  # homeostat.* and all of k8s.* but k8s.container.*. A `key` would miss a second attribute of that name.
+  resource/no_identity:
+    attributes:
+      - { action: delete, pattern: '^(homeostat\.|k8s\.([^c]|c[^o]))' }
+  # Names the pod that has the connection's address, so programs must send here directly.
+  k8s_attributes:
+    auth_type: serviceAccount
+    # Otherwise, data from the first seconds is forwarded without pod attributes.
+    wait_for_metadata: true
+    extract:
+      metadata:
+        - k8s.namespace.name
+        - k8s.pod.name
+        - k8s.pod.uid
+        - k8s.node.name
+        - k8s.deployment.name
+    pod_association:
+      - sources:
+          - from: connection
   batch:
     timeout: 1s
 
@@ -39,5 +63,5 @@ service:
   pipelines:
     traces:
       receivers: [otlp]
-      processors: [memory_limiter, batch]
+      processors: [memory_limiter, resource/no_identity, k8s_attributes, batch]
       exporters: [loadbalancing]

@@ -1,6 +1,6 @@
 # A Collector in the same pod as the program: the program sends to localhost and is never held up by
 # what happens outside, and the Collector says which pod and container it is. It needs no RBAC
-# permissions.
+# permissions. Homeostat knows it by the pod's address, so it can report only on the pod's namespace.
 #
 # The sidecar's container takes its own pod's names from the downward API:
 #

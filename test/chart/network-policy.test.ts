@@ -50,6 +50,7 @@ const reachable = async (...args: readonly string[]) => {
     helmTest: portsOf(NAMESPACE, at(of('Pod'), 'metadata', 'labels')),
     prometheus: portsOf('monitoring'),
     collector: portsOf('telemetry'),
+    nodeCollector: portsOf(NAMESPACE, { 'app.kubernetes.io/name': 'node-collector' }),
     // The labels of a replica count only in the operator's namespace.
     tenant: portsOf('shop', labelsOf('Deployment')),
   };
@@ -64,6 +65,7 @@ describe('the NetworkPolicy', () => {
       replica,
       prometheus: [...OTLP, 8080],
       helmTest: OTLP,
+      nodeCollector: OTLP,
       collector: OTLP,
       tenant: OTLP,
     });
@@ -76,6 +78,7 @@ describe('the NetworkPolicy', () => {
     expect(await reachable('--set-json', json)).toEqual({
       replica,
       helmTest: OTLP,
+      nodeCollector: OTLP,
       collector: [...OTLP, 8080],
       prometheus: [],
       tenant: [],

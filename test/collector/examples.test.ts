@@ -125,6 +125,7 @@ describe('examples/collector', () => {
     expect(readdirSync(EXAMPLES).toSorted()).toEqual([
       'etcd-pods.yaml',
       'etcd.yaml',
+      'gateway-deployment.yaml',
       'gateway.yaml',
       'kubeletstats-daemonset.yaml',
       'kubeletstats.yaml',
@@ -236,20 +237,18 @@ describe('examples/collector', () => {
 
   it('loadbalancing.yaml brings all spans of a trace to the same receiver', async () => {
     const readers = [await startReader(), await startReader()];
-    const collector = await start((ports) => [
-      example('loadbalancing'),
-      otlpAt(ports),
-      {
-        exporters: {
-          loadbalancing: {
-            resolver: {
-              dns: null,
-              static: { hostnames: readers.map(({ grpcPort }) => `127.0.0.1:${grpcPort}`) },
-            },
-          },
+    const hostnames = readers.map(({ grpcPort }) => `127.0.0.1:${grpcPort}`);
+    const collector = await start(
+      (ports) => [
+        example('loadbalancing'),
+        otlpAt(ports),
+        {
+          processors: { k8s_attributes: { auth_type: 'kubeConfig' } },
+          exporters: { loadbalancing: { resolver: { dns: null, static: { hostnames } } } },
         },
-      },
-    ]);
+      ],
+      { KUBECONFIG: cluster.kubeconfigPath },
+    );
     const TRACES = 60;
     const { grpc: port } = collector.ports;
     await runTelemetrygen({ signal: 'traces', port, count: TRACES, args: ['--child-spans=3'] });

@@ -50,7 +50,9 @@ beforeAll(async () => {
     env: { KUBECONFIG: cluster.kubeconfigPath },
     configs: ({ grpc, http }) => [
       'examples/collector/gateway.yaml',
-      parse(local(codeBlocks(PAGE).find(({ body }) => body.includes('thrift_compact'))?.body)),
+      ...['thrift_http', 'thrift_compact'].map((protocol) =>
+        parse(local(codeBlocks(PAGE).find(({ body }) => body.includes(protocol))?.body)),
+      ),
       {
         receivers: {
           otlp: {
@@ -60,7 +62,10 @@ beforeAll(async () => {
             },
           },
         },
-        processors: { k8s_attributes: { auth_type: 'kubeConfig' } },
+        processors: {
+          k8s_attributes: { auth_type: 'kubeConfig' },
+          'k8s_attributes/udp': { auth_type: 'kubeConfig' },
+        },
         exporters: { otlp_grpc: { endpoint: `${HOST}:${rig.grpcPort}` } },
       },
     ],

@@ -47,7 +47,7 @@ describe('docs/howto/secure-ingestion.md', () => {
       Promise.resolve(Buffer.from(JSON.stringify(shown('serviceAccounts:')))),
     );
     expect(list.senders).toMatchObject([
-      { proofs: { serviceAccount: 'telemetry/node-collector' } },
+      { proofs: { serviceAccount: 'homeostat-system/homeostat-node-collector' } },
     ]);
     const { containers, volumes } = shown<Pod>('containers:');
     const mount = containers[0]?.volumeMounts[0];

@@ -6,7 +6,6 @@ import { parseAllDocuments } from 'yaml';
 import { IMAGES, named, workload } from '../../demo/scenarios/rule/workloads.ts';
 import { OPERATOR_NAMESPACE } from '../../demo/stage.ts';
 import { textOf } from '../docs/markdown.ts';
-import { TELEMETRY_NAMESPACE } from '../rig/collector/node-collector.ts';
 import { apply, namespaceObject } from '../rig/operator/objects.ts';
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 
@@ -80,13 +79,13 @@ export const startVolumeCollector = (cluster: RealNodeCluster): Promise<void> =>
     'token.yaml': JSON.stringify({ exporters: { otlp_grpc: exporter } }),
   };
   const args = Object.keys(data).map((file) => `--config=/etc/collector/${file}`);
-  const [namespace, ...others] = parseAllDocuments(
+  const objects = parseAllDocuments(
     textOf('examples/collector/kubeletstats-daemonset.yaml').replace(
       /args: .*/,
       `args: ${JSON.stringify(args)}`,
     ),
   ).map((each) => each.toJS());
-  const metadata = { name: 'node-collector', namespace: TELEMETRY_NAMESPACE };
+  const metadata = { name: 'node-collector', namespace: OPERATOR_NAMESPACE };
   const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
-  return apply(cluster, [namespace, configMap, ...others]);
+  return apply(cluster, [configMap, ...objects]);
 };

@@ -16,7 +16,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: node-collector
-  namespace: telemetry
+  namespace: homeostat-system
 data:
   config.yaml: |
 ${indented(withoutHead('kubeletstats.yaml'))}`;

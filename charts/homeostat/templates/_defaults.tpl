@@ -17,7 +17,7 @@
 {{- $_ := set $values.rbac "configMaps" true -}}
 {{- end -}}
 {{- /* `--set` makes numbers of `{0,1}`, and one empty name of `{}`. A `null` removes the list. */ -}}
-{{- range $path := list "shards.names" "runbooks.namespaces" "revert.namespaces" "recommendedPolicy.excludeNamespaces" "recommendedPolicy.waive" -}}
+{{- range $path := list "shards.names" "otlp.trustedSenders" "otlp.relays" "runbooks.namespaces" "revert.namespaces" "recommendedPolicy.excludeNamespaces" "recommendedPolicy.waive" -}}
 {{- $names := split "." $path -}}
 {{- $group := get $values $names._0 -}}
 {{- $_ := set $group $names._1 (get $group $names._1 | default list | toStrings | compact) -}}

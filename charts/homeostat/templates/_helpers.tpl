@@ -16,6 +16,20 @@
 {{- end -}}
 {{- end -}}
 
+{{- /*
+  The senders that may report on all namespaces, as JSON. Ours are in the release's namespace, where whoever can create
+  a pod can already use the operator's ServiceAccount.
+*/ -}}
+{{- define "homeostat.trustedSenders" -}}
+{{- $accounts := list "homeostat-node-collector" "homeostat-gateway" -}}
+{{- if include "homeostat.hasCollector" . -}}
+{{- $accounts = append $accounts (printf "%s-collector" (include "homeostat.installation" .)) -}}
+{{- end -}}
+{{- $senders := list -}}
+{{- range $accounts }}{{ $senders = append $senders (printf "%s/%s" $.Release.Namespace .) }}{{ end -}}
+{{ concat $senders .Values.otlp.trustedSenders | uniq | toJson }}
+{{- end -}}
+
 {{- /* Generated text with the names of this release. */ -}}
 {{- define "homeostat.named" -}}
 {{ .text | replace "OPERATOR_NAMESPACE" .root.Release.Namespace | replace "LEASE_NAME" (include "homeostat.name" .root) | trim }}

@@ -45,10 +45,30 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- end -}}
 
+{{- /*
+  The OTTL condition for a trusted sender. k8s_attributes cannot read a pod's ServiceAccount, so its namespace and a label
+  stand for it. The label also proves that the pod was found: otherwise the namespace is the one that the sender claims.
+*/ -}}
+{{- define "homeostat.isTrustedSender" -}}
+{{- $any := list -}}
+{{- range include "homeostat.trustedSenders" . | fromJsonArray -}}
+{{- if regexMatch "^[a-z0-9-]+/" . -}}
+{{- $any = append $any (printf `(resource.attributes["homeostat.sender.label"] == "true" and resource.attributes["homeostat.sender.namespace"] == "%s")` (dir .)) -}}
+{{- else -}}
+{{- $range := ternary . (printf "%s/%d" . (ternary 128 32 (contains ":" .))) (contains "/" .) -}}
+{{- $any = append $any (printf `IsInCIDR(resource.attributes["homeostat.sender.address"], ["%s"])` $range) -}}
+{{- end -}}
+{{- end -}}
+{{ uniq $any | join " or " }}
+{{- end -}}
+
 {{- /* The configuration of the Collector, before shards.collector.config is merged into it. */ -}}
 {{- define "homeostat.collectorConfig" -}}
 {{- $shards := .Values.shards.names -}}
 {{- $signals := list "traces" "metrics" "logs" -}}
+{{- $watch := "auth_type: serviceAccount\nwait_for_metadata: true\nfilter: { node_from_env_var: NODE_NAME }" -}}
+{{- /* Namespaces are watched, so the routes follow the label. */ -}}
+{{- $extract := "{ metadata: [k8s.namespace.name, k8s.pod.name, k8s.pod.uid, k8s.node.name], labels: [{ from: namespace, key: homeostat.dev/shard, tag_name: homeostat.shard }] }" -}}
 extensions:
   health_check: { endpoint: ":13133" }
 receivers:
@@ -58,24 +78,41 @@ receivers:
       http: { endpoint: ":4318" }
 processors:
   memory_limiter: { check_interval: 1s, limit_percentage: 80, spike_limit_percentage: 20 }
-  {{- /* k8s_attributes keeps an attribute that is already there, and a sender must not choose its shard. */}}
-  resource/no_shard:
-    attributes: [{ key: homeostat.shard, action: delete }]
-  k8s_attributes:
-    auth_type: serviceAccount
-    wait_for_metadata: true
-    filter: { node_from_env_var: NODE_NAME }
+  {{- /*
+    k8s_attributes keeps an attribute that is already there, so what it shall set is deleted first. By pattern, since a
+    key deletes only the first of several with that name.
+  */}}
+  resource/sender:
+    attributes:
+      - { action: delete, pattern: '^homeostat\.' }
+      - { action: insert, key: homeostat.sender.address, from_context: client.address }
+  k8s_attributes/sender:
+    {{- $watch | nindent 4 }}
     extract:
-      metadata: [k8s.namespace.name, k8s.pod.name, k8s.pod.uid, k8s.node.name]
-      {{- /* Namespaces are watched, so the routes follow the label. */}}
-      labels: [{ from: namespace, key: homeostat.dev/shard, tag_name: homeostat.shard }]
+      metadata: []
+      labels:
+        - { from: pod, key: homeostat.dev/trusted-sender, tag_name: homeostat.sender.label }
+        - { from: namespace, key: kubernetes.io/metadata.name, tag_name: homeostat.sender.namespace }
+    pod_association: [{ sources: [{ from: connection }] }]
+  {{- /* A sender chooses neither its shard nor its pod. Of k8s.*, only k8s.container.* stays. */}}
+  resource/no_shard:
+    attributes: [{ action: delete, pattern: '^(homeostat\.|k8s\.([^c]|c[^o]))' }]
+  k8s_attributes:
+    {{- $watch | nindent 4 }}
+    extract: {{ $extract }}
+    pod_association: [{ sources: [{ from: connection }] }]
+  {{- /* A trusted sender names the pods that it reports on. */}}
+  resource/trusted:
+    attributes: [{ action: delete, pattern: '^homeostat\.' }]
+  k8s_attributes/trusted:
+    {{- $watch | nindent 4 }}
+    extract: {{ $extract }}
     pod_association:
       - sources: [{ from: resource_attribute, name: k8s.pod.uid }]
       - sources:
           - { from: resource_attribute, name: k8s.pod.name }
           - { from: resource_attribute, name: k8s.namespace.name }
       - sources: [{ from: resource_attribute, name: k8s.pod.ip }]
-      - sources: [{ from: connection }]
   {{- /* It decides by the trace id, so all nodes keep the same traces, and notes the rate in the trace state. */}}
   probabilistic_sampler:
     mode: proportional
@@ -95,6 +132,13 @@ connectors:
     metrics_flush_interval: 15s
     metrics_expiration: 5m
   {{- range $signal := $signals }}
+  routing/{{ $signal }}-sender:
+    error_mode: ignore
+    default_pipelines: [{{ $signal }}/in]
+    table:
+      - context: resource
+        condition: {{ include "homeostat.isTrustedSender" $ | quote }}
+        pipelines: [{{ $signal }}/trusted]
   routing/{{ $signal }}:
     error_mode: ignore
     default_pipelines: [{{ $signal }}/shard-{{ first $shards }}]
@@ -118,9 +162,17 @@ service:
   extensions: [health_check]
   pipelines:
     {{- range $signal := $signals }}
-    {{ $signal }}/in:
+    {{ $signal }}/sender:
       receivers: [otlp]
-      processors: [memory_limiter, resource/no_shard, k8s_attributes]
+      processors: [memory_limiter, resource/sender, k8s_attributes/sender]
+      exporters: [routing/{{ $signal }}-sender]
+    {{ $signal }}/trusted:
+      receivers: [routing/{{ $signal }}-sender]
+      processors: [resource/trusted, k8s_attributes/trusted]
+      exporters: [routing/{{ $signal }}{{ if eq $signal "traces" }}, span_metrics{{ end }}]
+    {{ $signal }}/in:
+      receivers: [routing/{{ $signal }}-sender]
+      processors: [resource/no_shard, k8s_attributes]
       exporters: [routing/{{ $signal }}{{ if eq $signal "traces" }}, span_metrics{{ end }}]
     {{- range $shards }}
     {{ $signal }}/shard-{{ . }}:

@@ -66,8 +66,11 @@ spec:
     rollingUpdate: { maxSurge: 10%, maxUnavailable: 0 }
   template:
     metadata:
+      # A mesh's sidecar would hide the addresses of the senders.
       labels: {{- $labels | nindent 8 }}
+        sidecar.istio.io/inject: "false"
       annotations:
+        linkerd.io/inject: disabled
         checksum/config: {{ sha256sum $config }}
     spec:
       serviceAccountName: {{ $name }}
@@ -139,6 +142,9 @@ spec:
     - ports: [{ protocol: TCP, port: 4317 }, { protocol: TCP, port: 4318 }]
       from:
         {{- toYaml .Values.networkPolicy.otlpFrom | nindent 8 }}
+        # The Collector of `kubectl homeostat manifests collector`.
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: node-collector }
         # The pod of `helm test`.
         - podSelector:
             matchLabels:

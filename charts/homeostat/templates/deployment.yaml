@@ -61,6 +61,10 @@ spec:
             {{- with .Values.traceEndpoint }}
             - --trace-endpoint={{ . }}
             {{- end }}
+            - {{ printf "--otlp-trusted-senders=%s" (include "homeostat.trustedSenders" . | fromJsonArray | join ",") | quote }}
+            {{- with .Values.otlp.relays }}
+            - {{ printf "--otlp-relays=%s" (join "," .) | quote }}
+            {{- end }}
             {{- if .Values.otlp.tls.existingSecret }}
             - --otlp-tls-cert=/etc/homeostat/tls/tls.crt
             - --otlp-tls-key=/etc/homeostat/tls/tls.key

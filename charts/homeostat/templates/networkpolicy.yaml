@@ -26,6 +26,9 @@ spec:
       {{- with .otlpFrom }}
       from:
         {{- toYaml . | nindent 8 }}
+        # The Collector of `kubectl homeostat manifests collector`.
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: node-collector }
         # The pod of `helm test`.
         - podSelector:
             matchLabels:

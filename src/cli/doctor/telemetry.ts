@@ -12,7 +12,7 @@ import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
-import { askOneReplica } from '../operator-pages.ts';
+import { askOneReplica, DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Check, CheckContext, Finding } from './check.ts';
 import { metricsServer } from './metrics-server.ts';
 import { nameList } from './name-list.ts';
@@ -39,8 +39,10 @@ const ipv6Flag = async ({ cluster, operator: namespace }: CheckContext): Promise
 };
 
 /** The command that makes a Collector send the memory of all containers. */
-export const collectorCommand = async (context: CheckContext): Promise<string> =>
-  `${context.program} manifests collector${await insecureFlag(context.cluster)}${await ipv6Flag(context)} | kubectl apply -f -`;
+export const collectorCommand = async (context: CheckContext): Promise<string> => {
+  const place = context.operator === DEFAULT_PLACE ? '' : ` --operator ${context.operator}`;
+  return `${context.program} manifests collector${place}${await insecureFlag(context.cluster)}${await ipv6Flag(context)} | kubectl apply -f -`;
+};
 
 const tooEarly = (kind: string): Finding => ({
   state: 'unknown',
@@ -126,7 +128,7 @@ const namespacedPolicyFindings = async (
   if (absent.length > 0) findings.push(await missingMemory(nameList(absent), context));
   if (stale.length > 0) {
     const says = `memory metrics are no longer received from ${nameList(stale)}. If a Collector sends them, check its logs`;
-    const command = 'kubectl logs -n telemetry -l app.kubernetes.io/name=node-collector --tail=20';
+    const command = `kubectl logs -n ${context.operator} -l app.kubernetes.io/name=node-collector --tail=20`;
     findings.push({ state: 'problem', says, mend: [command] });
   }
   if (findings.length > 0) return findings;

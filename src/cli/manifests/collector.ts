@@ -3,20 +3,15 @@
 
 /** Runs a Collector on every node, which sends the memory and cpu of each container. */
 export const COLLECTOR = `apiVersion: v1
-kind: Namespace
-metadata:
-  name: telemetry
----
-apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: node-collector
-  namespace: telemetry
+  name: homeostat-node-collector
+  namespace: homeostat-system
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: node-collector
+  name: homeostat-node-collector
 rules:
   # The kubelet checks this permission when the Collector calls it.
   - apiGroups: [""]
@@ -31,29 +26,29 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: node-collector
+  name: homeostat-node-collector
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: node-collector
+  name: homeostat-node-collector
 subjects:
   - kind: ServiceAccount
-    name: node-collector
-    namespace: telemetry
+    name: homeostat-node-collector
+    namespace: homeostat-system
 ---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: node-collector
-  namespace: telemetry
+  namespace: homeostat-system
 spec:
   selector:
     matchLabels: { app.kubernetes.io/name: node-collector }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: node-collector }
+      labels: { app.kubernetes.io/name: node-collector, homeostat.dev/trusted-sender: "true" }
     spec:
-      serviceAccountName: node-collector
+      serviceAccountName: homeostat-node-collector
       securityContext:
         # The image has its own user ID, and OpenShift refuses one that the pod sets.
         runAsNonRoot: true
@@ -87,7 +82,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: node-collector
-  namespace: telemetry
+  namespace: homeostat-system
 data:
   config.yaml: |
     receivers:

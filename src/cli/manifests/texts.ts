@@ -19,7 +19,7 @@ const definitions = (): string =>
 
 const collector = (options: Options): string => {
   const operator = String(options['operator'] ?? DEFAULT_PLACE);
-  const sent = COLLECTOR.replace(`homeostat.${DEFAULT_PLACE}:`, `homeostat.${operator}:`).replace(
+  const sent = COLLECTOR.replaceAll(DEFAULT_PLACE, operator).replace(
     /\$\{env:K8S_NODE_IP\}/,
     (host) => (options['ipv6'] === true ? `[${host}]` : host),
   );

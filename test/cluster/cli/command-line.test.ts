@@ -195,9 +195,16 @@ describe('kubectl homeostat', () => {
       expect.stringMatching(/^the operator has all \d+ permissions that it needs$/),
     );
     expect(after.map(({ says }) => says)).toContain('approvals are enabled');
-    const collectors = await cluster.kubectl(['get', 'daemonset', '-n', 'telemetry', '-o', 'name']);
+    const collectors = await cluster.kubectl([
+      'get',
+      'daemonset',
+      '-n',
+      'homeostat-system',
+      '-o',
+      'name',
+    ]);
     expect(collectors.stdout).toBe('daemonset.apps/node-collector\n');
-    await type('kubectl delete namespace telemetry --wait=false');
+    await type('kubectl delete daemonset node-collector -n homeostat-system --wait=false');
     // It would judge the approvals of other tests too.
     const admission = 'validatingadmissionpolicy,validatingadmissionpolicybinding';
     await type(`kubectl delete ${admission} homeostat-system-homeostat-approvals`);

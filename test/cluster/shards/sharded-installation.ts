@@ -21,6 +21,11 @@ export const LEASE_MS = 30_000;
  */
 export const VERIFY = { initialDelay: '1s', window: '90s', interval: '1s', minSamples: 3 };
 
+/** Outside a cluster, the Collector has no ServiceAccount. */
+export const SHARD_PROCESSORS_OUTSIDE = Object.fromEntries(
+  ['', '/sender', '/trusted'].map((name) => [`k8s_attributes${name}`, { auth_type: 'kubeConfig' }]),
+);
+
 export class ShardedInstallation {
   readonly #cluster: ControlPlane;
   readonly #shards: readonly string[];
@@ -36,7 +41,9 @@ export class ShardedInstallation {
   /** Installs or upgrades the chart, without pods. */
   async install(values: object): Promise<void> {
     const lease = `lease.duration=${LEASE_MS / 1_000}s,lease.renewDeadline=25s`;
-    const sets = ['--set', `replicas=0,${lease},shards.names={${this.#shards.join()}}`];
+    // Both the test's senders and the Collector connect from here.
+    const senders = 'otlp.trustedSenders={127.0.0.1}';
+    const sets = ['--set', `replicas=0,${lease},${senders},shards.names={${this.#shards.join()}}`];
     const own = ['--set-json', `shards.collector=${JSON.stringify(values)}`];
     await mustHelm(
       [
@@ -107,7 +114,7 @@ export class ShardedInstallation {
         {
           extensions: { health_check: at(extra) },
           receivers: { otlp: { protocols: { grpc: at(grpc), http: at(http) } } },
-          processors: { k8s_attributes: { auth_type: 'kubeConfig' } },
+          processors: SHARD_PROCESSORS_OUTSIDE,
           exporters: Object.fromEntries(exporters),
         },
       ],

@@ -7,7 +7,7 @@ import type { ControlPlane } from '../control-plane/control-plane.ts';
 
 const EXAMPLES = join(import.meta.dirname, '../../../examples/collector');
 /** Namespace of the examples. */
-export const TELEMETRY_NAMESPACE = 'telemetry';
+const NAMESPACE = 'homeostat-system';
 
 interface DaemonSet {
   readonly status?: {
@@ -40,7 +40,7 @@ export const startNodeCollector = async (
 ): Promise<void> => {
   const { code, stderr } = await kubectl(['apply', '-k', folder]);
   if (code !== 0) throw new Error(stderr);
-  const path = `/apis/apps/v1/namespaces/${TELEMETRY_NAMESPACE}/daemonsets/node-collector`;
+  const path = `/apis/apps/v1/namespaces/${NAMESPACE}/daemonsets/node-collector`;
   await waitFor('a Collector is Ready on every node', async () => {
     const { status } = (await request<DaemonSet>('GET', path)).body;
     const { numberReady = 0, desiredNumberScheduled = 0 } = status ?? {};
@@ -53,6 +53,6 @@ export const nodeCollectorLogs = async ({
   kubectl,
 }: Pick<ControlPlane, 'kubectl'>): Promise<string> => {
   const selector = 'app.kubernetes.io/name=node-collector';
-  const args = ['logs', '-n', TELEMETRY_NAMESPACE, '-l', selector, '--tail=50', '--prefix'];
+  const args = ['logs', '-n', NAMESPACE, '-l', selector, '--tail=50', '--prefix'];
   return (await kubectl(args)).stdout;
 };
