@@ -27,6 +27,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   upgrade: { files: /^chart\/.*upgrade/, tools: 'cluster' },
   packaging: { files: /^chart\/(release|packages|image)\./, tools: 'cluster' },
   console: { files: /^chart\/console-(pods|outage)\./, tools: 'cluster' },
+  forgery: { files: /^chart\/forgery\./, tools: 'cluster' },
   chart: { files: /^chart\//, tools: 'cluster' },
   replacement: { files: /^scenario\/replacement\./, tools: 'cluster' },
   leaks: { files: /^scenario\/(demo|left-alone)\./, tools: 'cluster' },

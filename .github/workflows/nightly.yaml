@@ -67,6 +67,7 @@ jobs:
           - upgrade
           - packaging
           - console
+          - forgery
           - chart
           - replacement
           - leaks

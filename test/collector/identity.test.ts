@@ -27,11 +27,8 @@ const TRUSTED = { labels: { 'homeostat.dev/trusted-sender': 'true' } };
 const PODS = {
   // The label alone gives no trust.
   forger: { ip: '127.0.0.2', namespace: 'tenant', metadata: TRUSTED },
-  hidden: {
-    ip: '127.0.0.3',
-    namespace: 'tenant',
-    metadata: { annotations: { 'opentelemetry.io/k8s-processor/ignore': 'true' } },
-  },
+  // k8s_attributes skips pods of this name.
+  'jaeger-agent': { ip: '127.0.0.3', namespace: 'tenant' },
   host: { ip: '127.0.0.4', namespace: 'tenant', spec: { hostNetwork: true } },
   // Nor does the namespace.
   neighbour: { ip: '127.0.0.5', namespace: 'agents' },
@@ -178,7 +175,10 @@ describe.each([
         },
       ],
     });
-    return () => collector.stop().finally(() => Promise.all([a.stop(), b.stop()]));
+    return async () => {
+      await collector.stop();
+      await Promise.all([a.stop(), b.stop()]);
+    };
   });
 
   /** Sends each signal, and returns the different resources that arrive, without the service's name. */
@@ -223,7 +223,7 @@ describe.each([
 
   it.each([
     ['an unknown address', UNKNOWN],
-    ['a pod that hides from k8s_attributes', PODS.hidden.ip],
+    ['a pod that hides from k8s_attributes', PODS['jaeger-agent'].ip],
     ["a pod on the host's network", PODS.host.ip],
   ])('names no pod for %s', async (_, address) => {
     for (const namespace of ['bank', NAMESPACE]) {

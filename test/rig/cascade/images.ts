@@ -27,7 +27,7 @@ export const packageTree = async (name: string): Promise<readonly TarEntry[]> =>
   return eachOnce([...(await readTree(ROOT, folder)), ...needed.flat()]);
 };
 
-const serviceImage = async (): Promise<string> =>
+export const serviceImage = async (): Promise<string> =>
   nodeAppImage({
     name: IMAGES.service,
     files: [
