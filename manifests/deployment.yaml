@@ -56,6 +56,7 @@ spec:
             - --max-mode=Auto
             - --log-level=info
             - --query-address=127.0.0.1:8081
+            - "--otlp-trusted-senders=homeostat-system/homeostat-node-collector,homeostat-system/homeostat-gateway"
             - --watch-stores=true
             - --platform-kinds=certificates.cert-manager.io,issuers.cert-manager.io,clusterissuers.cert-manager.io,externalsecrets.external-secrets.io,secretstores.external-secrets.io,clustersecretstores.external-secrets.io,gateways.gateway.networking.k8s.io,httproutes.gateway.networking.k8s.io,helmreleases.helm.toolkit.fluxcd.io,kustomizations.kustomize.toolkit.fluxcd.io,scaledobjects.keda.sh
           env:

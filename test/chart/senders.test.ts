@@ -77,6 +77,21 @@ describe('the trusted senders', () => {
     expect(listOf(objects, 'otlp-relays')).toEqual(['otel/agent']);
   });
 
+  it('may be looked up outside `watchNamespaces`, and only where they are', async () => {
+    const lists = `otlp.trustedSenders={otel/a,shop/a,${NAMESPACE}/a,10.0.0.0/8},otlp.relays={otel/b,old/a,fd00::/8}`;
+    const granted = async (values: string) =>
+      (await rendered(values))
+        .filter((each) => textAt(each, 'metadata', 'name').endsWith('-senders'))
+        .map((each) => `${at(each, 'kind')} ${at(each, 'metadata', 'namespace')}`);
+    expect(await granted(lists)).toEqual([]);
+    expect(await granted(`${lists},watchNamespaces={shop}`)).toEqual([
+      'Role otel',
+      'RoleBinding otel',
+      'Role old',
+      'RoleBinding old',
+    ]);
+  });
+
   it.each([
     'trustedSenders={otel}',
     'trustedSenders={otel/*}',

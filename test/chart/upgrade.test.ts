@@ -148,6 +148,10 @@ describe.skipIf(code !== 0)(`an upgrade from ${RELEASE}`, () => {
     expect(readConfig(JSON.parse(args), {})).toMatchObject({
       queryAddress: { host: '127.0.0.1' },
       watchStores: true,
+      otlpTrustedSenders: [
+        `${NAMESPACE}/homeostat-node-collector`,
+        `${NAMESPACE}/homeostat-gateway`,
+      ],
     });
   });
 

@@ -98,7 +98,7 @@ const bodyOf = (signal: SignalKind, pairs: readonly Pair[]): string => {
 };
 
 const shardsConfig = async (): Promise<CollectorConfig> => {
-  const values = `shards.names={a,b},shards.collector.samplingPercentage=100,otlp.trustedSenders={agents/agent,${LISTED},fd00::/8}`;
+  const values = `shards.names={a,b},shards.collector.samplingPercentage=100,otlp.trustedSenders={agents/agent,${LISTED},127.0.0.0/8,fd00::1}`;
   const { stdout } = await template(['--set', values, '-s', 'templates/collector.yaml']);
   const texts = parseAllDocuments(stdout).map((each) => textAt(each.toJS(), 'data', 'config.yaml'));
   return parse(texts.join(''));

@@ -48,15 +48,16 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- /*
   The OTTL condition for a trusted sender. k8s_attributes cannot read a pod's ServiceAccount, so its namespace and a label
   stand for it. The label also proves that the pod was found: otherwise the namespace is the one that the sender claims.
+  A CIDR does not count, since it may include the addresses of pods.
 */ -}}
 {{- define "homeostat.isTrustedSender" -}}
 {{- $any := list -}}
 {{- range include "homeostat.trustedSenders" . | fromJsonArray -}}
-{{- if regexMatch "^[a-z0-9-]+/" . -}}
+{{- if has . $.Values.otlp.relays -}}
+{{- else if regexMatch "^[a-z0-9-]+/" . -}}
 {{- $any = append $any (printf `(resource.attributes["homeostat.sender.label"] == "true" and resource.attributes["homeostat.sender.namespace"] == "%s")` (dir .)) -}}
-{{- else -}}
-{{- $range := ternary . (printf "%s/%d" . (ternary 128 32 (contains ":" .))) (contains "/" .) -}}
-{{- $any = append $any (printf `IsInCIDR(resource.attributes["homeostat.sender.address"], ["%s"])` $range) -}}
+{{- else if not (contains "/" .) -}}
+{{- $any = append $any (printf `IsInCIDR(resource.attributes["homeostat.sender.address"], ["%s/%d"])` . (ternary 128 32 (contains ":" .))) -}}
 {{- end -}}
 {{- end -}}
 {{ uniq $any | join " or " }}

@@ -86,6 +86,41 @@ subjects:
     name: {{ $account }}
     namespace: {{ $.Release.Namespace }}
 {{- end }}
+{{- $senders := list }}
+{{- range concat .Values.otlp.trustedSenders .Values.otlp.relays }}
+{{- if and (regexMatch "^[a-z0-9-]+/" .) (not (has (dir .) (append $.Values.watchNamespaces $.Release.Namespace))) }}
+{{- $senders = append $senders (dir .) }}
+{{- end }}
+{{- end }}
+{{- range uniq $senders }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $cluster }}-senders
+  namespace: {{ quote . }}
+  labels: {{- $labels | nindent 4 }}
+rules:
+  # The addresses of the listed senders.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $cluster }}-senders
+  namespace: {{ quote . }}
+  labels: {{- $labels | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $cluster }}-senders
+subjects:
+  - kind: ServiceAccount
+    name: {{ $account }}
+    namespace: {{ $.Release.Namespace }}
+{{- end }}
 {{- range .Values.gitops.namespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
