@@ -6,15 +6,19 @@ export const setup: Subcommand = {
   summary: 'Write the Helm values for this cluster, and print the install command',
   examples: [
     ['Answer a few questions', 'setup --image registry.example/team/homeostat'],
-    ['In a script', 'setup --image "$IMAGE" --read-logs --trust traefik --no-input'],
+    ['In a script', 'setup --image "$IMAGE" --read-logs --trust monitoring,traefik --no-input'],
     ['Watch one namespace, and offer fixes for approval', 'setup -n shop --mode Approve'],
   ],
-  more: `It only reads the cluster, writes no credential, and overwrites no file. It asks before it trusts a namespace or Prometheus,
-or grants a permission. Without a terminal the answer is no, unless a flag says yes.`,
+  more: `It only reads the cluster, writes no credential, and overwrites no file. It asks before it trusts a namespace, a Collector
+or Prometheus, or grants a permission. Without a terminal the answer is no, unless a flag says yes.`,
   options: [
     ['--image <repository>', "the operator's image, with or without a tag or digest"],
     ['--mode <mode>', 'DryRun (the default), or Approve, which grants the permissions for fixes'],
     ['--trust <namespaces>', 'namespaces in which only administrators deploy, separated by commas'],
+    [
+      '--trust-collector <senders>',
+      'your own Collectors, as NAMESPACE/SERVICEACCOUNT, separated by commas',
+    ],
     ['--prometheus <url>', 'URL of Prometheus for pods, instead of the one that is found'],
     ['--no-prometheus', 'use neither Prometheus nor Alertmanager'],
     ['--trust-prometheus', 'in mode Auto, let its metrics start fixes without approval'],

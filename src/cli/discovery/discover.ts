@@ -6,12 +6,20 @@ import type { ListQuery } from '../../kubernetes/client/watch/list.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
+import { KINDS } from '../kinds.ts';
 import type { Asked } from '../subcommand.ts';
+import { collectorsIn } from './collectors.ts';
 import { NAME_LABEL, PROXY_PROGRAMS } from './programs.ts';
 import { withRoutePrefix } from './route-prefix.ts';
 import { type ApiService, apiServicesIn } from './services.ts';
 
-const PROXIES = [...PROXY_PROGRAMS, 'ingress-nginx'];
+/** Prometheus may label what these report about others with their own namespace. Sidecars and kubelets need no trust. */
+const EXPORTERS = [
+  'kube-state-metrics',
+  'keda-operator',
+  'beyla',
+  'opentelemetry-ebpf-instrumentation',
+];
 const ARGO_CD = 'argocd-application-controller';
 /** Tenants can create any number of Services, and each would be a request. */
 const MAX_INSPECTED = 20;
@@ -36,6 +44,7 @@ export interface Discovery {
   readonly stores: readonly ApiService[];
   readonly alertmanagers: readonly ApiService[];
   readonly proxies: readonly Installed[];
+  readonly exporters: readonly Installed[];
   readonly argoCd: readonly Installed[];
   readonly hasFlux: boolean;
   readonly isOpenShift: boolean;
@@ -53,9 +62,10 @@ export const trustedBy = ({ options }: Asked): readonly string[] => {
   return [...new Set([...TRUSTED_NAMESPACES, ...data])];
 };
 
-const search = async (cluster: Cluster, query: ListQuery, otherwise: readonly string[]) => {
+const search = async (cluster: Cluster, query: ListQuery, likely: readonly string[]) => {
   const all = await cluster.list(query);
   if (all.missing === '') return { items: all.items, isPartial: false };
+  const otherwise = [...new Set([...likely, ...USUAL_NAMESPACES, cluster.namespace])];
   const some = await Promise.all(
     otherwise.map((namespace) => cluster.list({ ...query, namespace })),
   );
@@ -77,11 +87,10 @@ export const discover = async (
   cluster: Cluster,
   trusted: readonly string[],
 ): Promise<Discovery> => {
-  const namespaces = [...new Set([...trusted, ...USUAL_NAMESPACES, cluster.namespace])];
-  const labelSelector = `${NAME_LABEL} in (${[...PROXIES, ARGO_CD]})`;
+  const labelSelector = `${NAME_LABEL} in (${[...PROXY_PROGRAMS, ...EXPORTERS, ARGO_CD]})`;
   const [services, pods, apis] = await Promise.all([
-    search(cluster, { type: BUILT_IN.services }, namespaces),
-    search(cluster, { type: BUILT_IN.pods, labelSelector }, namespaces),
+    search(cluster, { type: BUILT_IN.services }, trusted),
+    search(cluster, { type: BUILT_IN.pods, labelSelector }, trusted),
     cluster.request({ method: 'GET', path: '/apis' }),
   ]);
   const groups = listAt(apis, 'groups').map((each) => textAt(each, 'name'));
@@ -97,12 +106,23 @@ export const discover = async (
   return {
     stores: found.filter(({ api }) => api === 'Prometheus'),
     alertmanagers: found.filter(({ api }) => api === 'Alertmanager'),
-    proxies: installedIn(pods.items, PROXIES),
+    proxies: installedIn(pods.items, PROXY_PROGRAMS),
+    exporters: installedIn(pods.items, EXPORTERS),
     argoCd: installedIn(pods.items, [ARGO_CD]),
     hasFlux: groups.some((each) => each.endsWith('.toolkit.fluxcd.io')),
     isOpenShift: groups.includes('security.openshift.io'),
     hasClosedMonitoring: recognized.length < all.length,
     hasMetricsServer: groups.includes('metrics.k8s.io'),
     isPartial: services.isPartial || pods.isPartial,
+  };
+};
+
+/** @param likely searched like the trusted namespaces of {@link discover} @throws ApiError */
+export const discoverCollectors = async (cluster: Cluster, likely: readonly string[]) => {
+  const types = [BUILT_IN.deployments, KINDS.daemonSets, BUILT_IN.statefulSets];
+  const found = await Promise.all(types.map((type) => search(cluster, { type }, likely)));
+  return {
+    collectors: collectorsIn(found.flatMap(({ items }) => items)),
+    isPartial: found.some(({ isPartial }) => isPartial),
   };
 };

@@ -2,8 +2,10 @@
 
 export const NAME_LABEL = 'app.kubernetes.io/name';
 
-/** Ingress controllers and gateways, as their charts label the pods. ingress-nginx needs no setting, and is not among them. */
+/** Ingress controllers and gateways, as their charts label the pods. */
 export const PROXY_PROGRAMS = [
+  'ingress-nginx',
+  'rke2-ingress-nginx',
   'traefik',
   'rke2-traefik',
   'envoy',

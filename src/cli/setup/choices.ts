@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns what was found into what is installed. Nothing is trusted or granted without a flag or a yes. */
 import type { Cluster } from '../cluster.ts';
+import type { Collector } from '../discovery/collectors.ts';
 import { CLOSED_MONITORING, type Discovery } from '../discovery/discover.ts';
+import { Interview, MAX_CANDIDATES } from '../discovery/interview.ts';
 import { chooseStore } from '../discovery/proxied-api.ts';
-import { type ApiService, serviceText, urlOf } from '../discovery/services.ts';
+import { serviceText, urlOf } from '../discovery/services.ts';
+import { chooseSenders, type Senders } from './senders.ts';
 
 /** What the flags have answered. */
 export interface Wishes {
   readonly trusted: readonly string[];
+  /** As `NAMESPACE/SERVICEACCOUNT`. */
+  readonly collectors: readonly string[];
   /** A URL; false: none; `undefined`: the one that is found. */
   readonly prometheus: string | false | undefined;
   readonly trustsPrometheus: boolean | undefined;
@@ -17,7 +22,7 @@ export interface Wishes {
   readonly listsNodePods: boolean | undefined;
 }
 
-export interface Choices {
+export interface Choices extends Partial<Senders> {
   readonly prometheus?: { readonly url: string; readonly product: string } | undefined;
   readonly trustsPrometheus: boolean;
   readonly alertmanagerUrl?: string | undefined;
@@ -33,49 +38,6 @@ export interface Choices {
 
 /** The chart's default. */
 const ARGO_CD_NAMESPACE = 'argocd';
-/** Tenants can create any number of Services, and each would be a question. */
-const MAX_CANDIDATES = 5;
-
-class Interview {
-  readonly notes: string[] = [];
-  readonly trusted: Set<string>;
-  readonly #refused = new Set<string>();
-  readonly #confirm: (question: string) => Promise<boolean>;
-
-  constructor(trusted: readonly string[], confirm: (question: string) => Promise<boolean>) {
-    this.trusted = new Set(trusted);
-    this.#confirm = confirm;
-  }
-
-  async trusts(namespace: string, what: string): Promise<boolean> {
-    if (!this.trusted.has(namespace) && !this.#refused.has(namespace)) {
-      const question = `Found ${what}. Trust namespace ${namespace} to report on all others? Say yes only if nobody but administrators can deploy there.`;
-      ((await this.#confirm(question)) ? this.trusted : this.#refused).add(namespace);
-    }
-    if (this.trusted.has(namespace)) return true;
-    this.notes.push(
-      `Not used: ${what}, since any tenant could have created it. If only administrators can deploy there, add --trust ${namespace}.`,
-    );
-    return false;
-  }
-
-  /** Those in trusted namespaces. It asks about others only while there is none. */
-  async usable(all: readonly ApiService[]): Promise<readonly ApiService[]> {
-    const trusted = () => all.filter(({ namespace }) => this.trusted.has(namespace));
-    for (const [namespace, [first]] of [...Map.groupBy(all, (each) => each.namespace)].slice(
-      0,
-      MAX_CANDIDATES,
-    ))
-      if (first && trusted().length === 0) await this.trusts(namespace, serviceText(first));
-    return trusted().slice(0, MAX_CANDIDATES);
-  }
-
-  async grants(wish: boolean | undefined, question: string, otherwise: string): Promise<boolean> {
-    const isGranted = wish ?? (await this.#confirm(question));
-    if (!isGranted && wish === undefined) this.notes.push(otherwise);
-    return isGranted;
-  }
-}
 
 const storeOf = async (cluster: Cluster, { stores }: Discovery, interview: Interview) => {
   const chosen = await chooseStore(cluster, await interview.usable(stores));
@@ -113,7 +75,7 @@ const argoCdOf = async ({ argoCd }: Discovery, interview: Interview) => {
 /** @param confirm asks a question; false where nobody can answer */
 export const choose = async (
   cluster: Cluster,
-  found: Discovery,
+  found: Discovery & { readonly collectors: readonly Collector[] },
   wishes: Wishes,
   confirm: (question: string) => Promise<boolean>,
 ): Promise<Choices> => {
@@ -126,10 +88,16 @@ export const choose = async (
   const [alertmanager] =
     wishes.prometheus === false ? [] : await interview.usable(found.alertmanagers);
   if (alertmanager) notes.push(`Alerts: ${serviceText(alertmanager)}.`);
-  for (const { program, namespace } of found.proxies) {
-    const what = `the proxy ${program} in namespace ${namespace}`;
-    if (await interview.trusts(namespace, what)) notes.push(`Requests: ${what}.`);
-  }
+  for (const what of await interview.reporters('proxy', found.proxies))
+    notes.push(`Requests: ${what}.`);
+  const isPolled = Boolean(prometheus ?? alertmanager);
+  if (isPolled) await interview.reporters('exporter', found.exporters);
+  const senders = await chooseSenders(
+    cluster,
+    found.collectors,
+    { named: wishes.collectors, isPolled },
+    interview,
+  );
   const trusted = [...interview.trusted];
   const argoCdNamespace = await argoCdOf(found, interview);
   const readsLogs = await interview.grants(
@@ -155,9 +123,10 @@ export const choose = async (
     notes.push('metrics-server is missing. Install it, or a leak counts only after an OOM kill.');
   if (found.isPartial)
     notes.unshift(
-      'You may not list the Services and pods of all namespaces, so Prometheus, a proxy or Argo CD may have been missed.',
+      'You may not list the Services and workloads of all namespaces, so Prometheus, a Collector, a proxy or Argo CD may have been missed.',
     );
   return {
+    ...senders,
     prometheus,
     trustsPrometheus,
     alertmanagerUrl: alertmanager && urlOf(alertmanager),

@@ -7,11 +7,12 @@ import { VERSION } from '../../base/version.ts';
 import { apiUrl } from '../../ingestion/prometheus/settings.ts';
 import { expectNamespace } from '../cluster.ts';
 import { withClusterFlags } from '../cluster-flags.ts';
-import { discover, trustedBy } from '../discovery/discover.ts';
+import { discover, discoverCollectors, trustedBy } from '../discovery/discover.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { choose, type Wishes } from './choices.ts';
+import { REMEDY } from './senders.ts';
 import { valuesText } from './values.ts';
 
 interface Options {
@@ -41,12 +42,21 @@ const imageOf = (text: string): Readonly<Record<string, string>> => {
 
 const onlyNamespace = (asked: Asked) => (!asked.allNamespaces && asked.namespace) || undefined;
 
+const collectorsOf = ({ options }: Asked): readonly string[] => {
+  const all = String(options['trustCollector'] ?? '')
+    .split(',')
+    .flatMap((each) => each.trim() || []);
+  if (all.every((each) => /^[-a-z0-9]{1,63}\/[-a-z0-9.]{1,253}$/.test(each))) return all;
+  throw wrong('--trust-collector must be a comma-separated list of NAMESPACE/SERVICEACCOUNT');
+};
+
 const wishesOf = (asked: Asked): Wishes => {
   const { prometheus, trustPrometheus, readLogs, podOwners, nodePods }: Options = asked.options;
   const url = typeof prometheus === 'string' ? apiUrl.safeParse(prometheus) : undefined;
   if (url?.error) throw wrong(`--prometheus ${url.error.issues[0]?.message}`);
   return {
     trusted: trustedBy(asked),
+    collectors: collectorsOf(asked),
     prometheus: url ? url.data || false : prometheus,
     trustsPrometheus: trustPrometheus,
     readsLogs: readLogs,
@@ -106,7 +116,14 @@ export const runSetup = async (asked: Asked): Promise<Answer> => {
     return false;
   };
   const confirm = (options.input !== false && asked.confirm) || refuse;
-  const choices = await choose(cluster, await discover(cluster, wishes.trusted), wishes, confirm);
+  const likely = [...wishes.trusted, ...wishes.collectors.map((each) => each.replace(/\/.*/, ''))];
+  const [found, { collectors, isPartial }] = await Promise.all([
+    discover(cluster, wishes.trusted),
+    discoverCollectors(cluster, likely),
+  ]);
+  const all = { ...found, collectors, isPartial: isPartial || found.isPartial };
+  const choices = await choose(cluster, all, wishes, confirm);
+  const remedy = choices.hasRemedy ? REMEDY : undefined;
   const offersFixes = /^Approve$/i.test(mode);
   const text = valuesText({ ...choices, image, namespace, offersFixes });
   await writeFile(file, text, { flag: 'wx' }).catch((error) => {
@@ -127,9 +144,11 @@ export const runSetup = async (asked: Asked): Promise<Answer> => {
     asked.clusterFlags,
   );
   return {
-    data: { file, command, notes },
+    data: { file, command, notes, remedy },
     print: (page) => {
       for (const note of notes) page.beside(2, ['-'], note);
+      if (remedy) page.beside(2, ['-'], remedy.advice);
+      for (const line of remedy?.lines ?? []) page.line('    ', line);
       page.line();
       const effect = offersFixes ? 'offers fixes for your approval' : 'changes no workload';
       page.beside(0, [], `Wrote ${file}. With it, Homeostat ${effect}. To install:`);

@@ -14,6 +14,8 @@ export interface Installation extends Choices {
 /** A value is left out if it is `undefined`. */
 type Row = readonly [path: string, value: unknown, comment?: string];
 
+const someOf = (list: readonly string[] | undefined) => (list?.length ? list : undefined);
+
 const ofMonitoring = ({
   prometheus,
   trustsPrometheus,
@@ -60,6 +62,16 @@ const rowsOf = (chosen: Installation): readonly Row[] => {
       'It may read the logs of pods, and quote masked errors.',
     ],
     ...ofMonitoring(chosen),
+    [
+      'otlp.trustedSenders',
+      someOf(chosen.trustedSenders),
+      'These Collectors may speak for all namespaces.',
+    ],
+    [
+      'otlp.relays',
+      someOf(chosen.relays),
+      'These believe their senders, so their telemetry starts no automatic fix.',
+    ],
     ['gitops.argocd.namespace', argoCdNamespace],
     ['rbac.podOwners', ownsPods || undefined, 'Lets a replacement start first on OpenShift.'],
     [

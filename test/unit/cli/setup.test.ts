@@ -7,6 +7,7 @@ import { Ajv } from 'ajv';
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { apiServicesIn, urlOf } from '../../../src/cli/discovery/services.ts';
+import { REMEDY } from '../../../src/cli/setup/senders.ts';
 import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
 import type { KubeObject } from '../../../src/kubernetes/client/resource.ts';
 import { textOf } from '../../docs/markdown.ts';
@@ -272,6 +273,156 @@ it.each([
   },
 );
 
+it('asks once about the namespace of kube-prometheus-stack, and about exporters elsewhere', async () => {
+  const all = [
+    ...services(...CHARTS['kube-prometheus-stack']),
+    pod('monitoring', 'kube-state-metrics'),
+    pod('keda', 'keda-operator'),
+    pod('ingress-nginx', 'ingress-nginx'),
+  ];
+  const flags = ['--no-read-logs', '--no-trust-prometheus'];
+  const { values, questions } = await setup(all, flags, { answer: true });
+  expect(questions).toHaveLength(3);
+  expect(values).toMatchObject({
+    prometheus: {
+      url: expect.any(String),
+      trustedNamespaces: ['kube-system', 'monitoring', 'ingress-nginx', 'keda'],
+    },
+    alertmanager: { url: expect.any(String) },
+  });
+  expect(
+    (await setup(all, [...flags, '--no-prometheus'], { answer: true })).questions,
+  ).toHaveLength(1);
+});
+
+const configWith = (processors: readonly string[], exporter = 'otlp') => `exporters:
+  ${exporter}: {}
+processors:
+  ${REMEDY.lines.join('\n  ')}
+service: { pipelines: { traces: { receivers: [otlp], processors: [${processors}], exporters: [${exporter}] } } }`;
+const [SOUND, RELAY] = [
+  configWith(['resource/identity', 'k8s_attributes/identity']),
+  configWith([]),
+];
+
+/** By default, as the Collector's Helm chart writes it. */
+const collector = (
+  config: string,
+  { container = {}, spec = {}, namespace = 'otel', labels = {} } = {},
+): Canned[] => {
+  const metadata = { namespace, name: 'agent' };
+  const own = {
+    image: 'registry.example:5000/otel/opentelemetry-collector-k8s:0.152.0',
+    args: ['--config=/conf/relay.yaml'],
+    volumeMounts: [{ name: 'config', mountPath: '/conf' }],
+    ...container,
+  };
+  const configMap = { name: 'agent', items: [{ key: 'relay', path: 'relay.yaml' }] };
+  const volumes = [{ name: 'config', configMap }];
+  const template = {
+    metadata: { labels },
+    spec: { serviceAccountName: 'agent', containers: [own], volumes, ...spec },
+  };
+  return [
+    { in: 'daemonsets', object: { metadata, spec: { template } } },
+    { in: 'configmaps', object: { metadata, data: { relay: config, 'collector.yaml': config } } },
+  ];
+};
+const [TRUSTED, RELAYED] = [{ trustedSenders: ['otel/agent'] }, { relays: ['otel/agent'] }];
+const withContainer = (container: object, config = SOUND) => collector(config, { container });
+const ALLOY = { image: 'grafana/alloy:v1', args: ['run', '/conf/relay.yaml'] };
+
+it.each([
+  ['of the chart', collector(SOUND), TRUSTED],
+  [
+    'of the OpenTelemetry Operator',
+    withContainer({ args: ['--config=/conf/collector.yaml'] }),
+    TRUSTED,
+  ],
+  [
+    'of a vendor',
+    withContainer({
+      image: 'splunk-otel-collector@sha256:0',
+      args: ['--config', '/conf/relay.yaml'],
+    }),
+    TRUSTED,
+  ],
+  [
+    'with one mounted file',
+    withContainer({
+      args: ['--config=/a.yaml'],
+      volumeMounts: [{ name: 'config', mountPath: '/a.yaml', subPath: 'relay.yaml' }],
+    }),
+    TRUSTED,
+  ],
+  ['that believes its senders', collector(RELAY), RELAYED],
+  [
+    'with two files',
+    withContainer({ args: ['--config=/conf/relay.yaml', '--config=env:MORE'] }),
+    RELAYED,
+  ],
+  ['with --set', withContainer({ args: ['--config=/conf/relay.yaml', '--set=a=b'] }), RELAYED],
+  ['without its ConfigMap', collector(SOUND).slice(0, 1), RELAYED],
+  [
+    'that shares its ServiceAccount',
+    [...collector(SOUND), ...withContainer({ image: 'web' })],
+    RELAYED,
+  ],
+  ['that is Beyla', withContainer({ image: 'grafana/beyla:2' }), RELAYED],
+  ['that is Alloy', withContainer(ALLOY, 'otelcol.receiver.otlp "a" {}'), RELAYED],
+  ['that is Alloy without OTLP', withContainer(ALLOY, 'loki.write "a" {}'), undefined],
+  ["on the host's network", collector(SOUND, { spec: { hostNetwork: true } }), undefined],
+])('admits a Collector %s only after a yes or a flag', async (_, objects, expected) => {
+  const otlpAfter = async (flags: readonly string[], world?: World) =>
+    (await setup(objects, flags, world)).values.otlp;
+  expect(await otlpAfter([], { answer: true })).toEqual(expected);
+  expect(await otlpAfter(['--trust-collector', 'otel/agent'])).toEqual(expected);
+  expect(await otlpAfter([], { answer: false })).toBeUndefined();
+  expect(await otlpAfter(['--trust', 'otel'])).toEqual(expected === RELAYED ? expected : undefined);
+});
+
+it('takes a Collector that it may not read, or does not find, for a relay', async () => {
+  const refusals = [{ path: /configmaps/, code: 403, message: 'forbidden' }];
+  const flags = ['--trust-collector', 'otel/agent,no/such'];
+  const { values } = await setup(collector(SOUND), flags, { refusals });
+  expect(values.otlp).toEqual({ relays: ['otel/agent', 'no/such'] });
+});
+
+it('does not ask about the Collectors that the chart trusts', async () => {
+  const labels = { 'homeostat.dev/trusted-sender': 'true' };
+  expect(
+    (await setup(collector(SOUND, { labels }), [], { answer: true })).values.otlp,
+  ).toBeUndefined();
+});
+
+it('prints the remedy for a relay, and no text of its configuration', async () => {
+  const { out } = await setup(collector(configWith(['say-yes'])), [], { answer: true });
+  expect([JSON.parse(out).remedy, out.includes('say-yes')]).toEqual([REMEDY, false]);
+  expect(
+    JSON.parse((await setup(collector(SOUND), [], { answer: true })).out).remedy,
+  ).toBeUndefined();
+});
+
+it('asks about the namespace of a Collector that Prometheus scrapes', async () => {
+  const trustedWith = async (exporter: string) =>
+    (
+      await setup(collector(configWith([], exporter)), ['--prometheus', 'http://p'], {
+        answer: true,
+      })
+    ).values.prometheus.trustedNamespaces;
+  expect(await trustedWith('prometheus')).toEqual(['kube-system', 'otel']);
+  expect(await trustedWith('otlp')).toBeUndefined();
+});
+
+it("lets no tenant's Collectors crowd out those in a trusted namespace", async () => {
+  const tenants = Array.from({ length: 20 }, (_, at) => collector(SOUND, { namespace: `a${at}` }));
+  const flags = ['--trust', 'otel', '--no-read-logs'];
+  const { questions } = await setup([...tenants.flat(), ...collector(SOUND)], flags, {
+    answer: false,
+  });
+  expect([questions.length, questions[0]]).toEqual([6, expect.stringContaining('otel/agent')]);
+});
+
 it('searches the usual namespaces for a user who may not list all', async () => {
   const refusals = [{ path: /^\/api\/v1\/(services|pods)$/, code: 403, message: 'forbidden' }];
   const shop = { in: 'namespaces', object: { metadata: { name: 'shop' } } };
@@ -310,6 +461,7 @@ it.each([
   ['--image', 'admin:swordfish@registry.example/homeostat'],
   ['--mode', 'Auto'],
   ['--trust', 'a b'],
+  ['--trust-collector', 'otel'],
   ['--operator', 'a;b'],
 ])('refuses %s %s, and writes nothing', async (...flags) => {
   const { code, complaint, values } = await setup([], flags);

@@ -250,6 +250,13 @@ it("sends no query to a tenant's Service named prometheus, unless it is trusted"
   expect(shop.sent.filter((each) => each.includes('/proxy'))).toEqual([]);
   const trusted = await chooseSources(cluster, askedWith({ trust: 'team' }), false);
   expect(trusted.sources.prometheus).toBeDefined();
+  const { sources } = await chooseSources(
+    cluster,
+    { ...askedWith({}), confirm: async () => true },
+    false,
+  );
+  expect(sources.prometheus).toBeDefined();
+  expect(sources.filter.trustedNamespaces).toEqual(['kube-system', 'team']);
 });
 
 it('tries the policies of -f in place of the recommended one', async () => {
