@@ -108,6 +108,8 @@ describe('the chart', () => {
       trustsPrometheus: true,
       trusted: [...TRUSTED_NAMESPACES, 'traefik'],
       alertmanagerUrl: 'http://alertmanager',
+      trustedSenders: ['otel/gateway'],
+      relays: ['otel/agent'],
       argoCdNamespace: 'cd',
       ownsPods: true,
       listsNodePods: true,

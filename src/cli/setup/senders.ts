@@ -19,7 +19,7 @@ const FLAWS: Readonly<Record<NonNullable<Inspection['flaw']>, string>> = {
 
 export const REMEDY = {
   advice:
-    'To make a relay sound, begin each pipeline that receives from pods with these two processors, and run `setup` again. Give other receivers, such as kubelet_stats, a pipeline of their own. If it receives from other Collectors, change those instead.',
+    'To make a relay sound, begin each pipeline that receives from pods with these two processors, and run `setup` again. Any other k8s_attributes needs the same pod_association, and otel_annotations off. Give other receivers, such as kubelet_stats, a pipeline of their own. If it receives from other Collectors, change those instead.',
   lines: [
     'resource/identity:',
     String.raw`  attributes: [{ action: delete, pattern: '^(homeostat\.|k8s\.([^c]|c[^o]))' }]`,
@@ -52,8 +52,13 @@ const noteOn = (sender: string, { flaw }: Inspection): string =>
     : `The Collector ${sender} may speak for all namespaces. Its configuration is not checked again, so run \`setup\` after you change it.`;
 
 /** All that a flag names or a trusted namespace has, and a few others. */
-const candidatesOf = (all: readonly Collector[], named: readonly string[], { trusted, notes }: Interview) => {
-  const isOwn = ({ sender, namespace }: Collector) => named.includes(sender) || trusted.has(namespace);
+const candidatesOf = (
+  all: readonly Collector[],
+  named: readonly string[],
+  { trusted, notes }: Interview,
+) => {
+  const isOwn = ({ sender, namespace }: Collector) =>
+    named.includes(sender) || trusted.has(namespace);
   const others = all.filter((each) => !isOwn(each));
   if (others.length > MAX_CANDIDATES)
     notes.push(
@@ -81,7 +86,11 @@ export const chooseSenders = async (
       interview.notes.push(
         `The Collector ${sender} uses the host's network, so its address does not identify it. Its telemetry is unattributed, and starts no automatic fix. Turn off hostNetwork and run \`setup\` again, or give it a credential: see ${GUIDE}.`,
       );
-    else if (mustBeRelay || named.includes(sender) || (await isConfirmed(sender, found, interview))) {
+    else if (
+      mustBeRelay ||
+      named.includes(sender) ||
+      (await isConfirmed(sender, found, interview))
+    ) {
       admitted.set(sender, found.flaw);
       interview.notes.push(noteOn(sender, found));
     }

@@ -5,7 +5,7 @@ import { createEngine, engineSink } from '../../analysis/engine.ts';
 import { DETECTORS } from '../../analysis/registry.ts';
 import type { Analysis } from '../../base/domain/messages/analysis.ts';
 import type { Clock, UnixMs } from '../../base/domain/runtime/clock.ts';
-import { problemOf } from '../../base/domain/telemetry/polled.ts';
+import { type PrometheusStatus, problemOf } from '../../base/domain/telemetry/polled.ts';
 import { Ingest } from '../../ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../ingestion/otlp/semantics/normalise.ts';
 import { readAlerts } from '../../ingestion/prometheus/alerts.ts';
@@ -38,6 +38,12 @@ export interface Sources {
 const messageOf = (error: unknown): string => {
   if (error instanceof ApiFailure) return error.message;
   throw error;
+};
+
+const untrustedIn = ({ sources }: PrometheusStatus): string | null => {
+  const names = [...new Set(sources.flatMap(({ untrusted }) => untrusted))].sort().join(', ');
+  if (names === '') return null;
+  return `they are scraped in ${names}, and speak for other namespaces. If only administrators can deploy in one of these, add --trust NAMESPACE`;
 };
 
 export class Telemetry {
@@ -111,7 +117,9 @@ export class Telemetry {
       const { queues } = await this.direct.query({ kind: 'wanted-queues' });
       const readings = await from.pollQueues(queues, this.nowMs());
       await this.direct.query({ kind: 'queue-readings', readings });
-      this.#note('Prometheus', problemOf(from.status()));
+      const status = from.status();
+      this.#note('Prometheus', problemOf(status));
+      this.#note('some series of Prometheus', untrustedIn(status));
     };
     while (!signal.aborted)
       await Promise.all([

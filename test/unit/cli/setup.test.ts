@@ -403,6 +403,10 @@ it('prints the remedy for a relay, and no text of its configuration', async () =
   ).toBeUndefined();
 });
 
+it('prints the remedy that the manual shows', () => {
+  expect(textOf('docs/howto/install.md')).toContain(REMEDY.lines.join('\n'));
+});
+
 it('asks about the namespace of a Collector that Prometheus scrapes', async () => {
   const trustedWith = async (exporter: string) =>
     (
