@@ -38,7 +38,6 @@ const PLAIN = [
   'metricstransform',
   'cumulativetodelta',
   'deltatocumulative',
-  'resourcedetection',
 ];
 /** Processors that set no identity, but lose the connection. */
 const BUFFERING = ['batch', 'tailsampling', 'groupbytrace', 'interval'];
@@ -85,7 +84,8 @@ type Step =
   | { readonly does: 'delete'; readonly pattern: string }
   | { readonly does: 'set'; readonly key: string }
   | { readonly does: 'associate'; readonly settings: unknown }
-  | { readonly does: 'rewrite' | 'buffer' };
+  /** `stamp` sets a fixed identity, such as the node's name. */
+  | { readonly does: 'rewrite' | 'stamp' | 'buffer' };
 
 const REWRITE: readonly Step[] = [{ does: 'rewrite' }];
 
@@ -96,6 +96,8 @@ const setting = (key: unknown): readonly Step[] =>
 const actionSteps = (action: unknown): readonly Step[] => {
   const [verb, pattern] = [textAt(action, 'action').toLowerCase(), textAt(action, 'pattern')];
   if (verb === 'delete') return pattern ? [{ does: 'delete', pattern }] : [];
+  if (at(action, 'value') !== undefined && mayBeIdentity(at(action, 'key')))
+    return [{ does: 'stamp' }];
   return verb === 'extract' ? REWRITE : setting(at(action, 'key'));
 };
 
@@ -117,14 +119,22 @@ const statementSteps = (group: unknown): readonly Step[] =>
 /** @param signal `traces`, `metrics` or `logs` */
 const stepsOf = (id: string, settings: unknown, signal: string): readonly Step[] => {
   const type = typeOf(id);
-  if (typeof settings === 'string') return REWRITE;
+  if (PLAIN.includes(type)) return [];
+  if (BUFFERING.includes(type)) return [{ does: 'buffer' }];
+  if (type === 'resourcedetection')
+    return /k8s/.test(jsonOf(at(settings, 'detectors'))) ? [{ does: 'stamp' }] : [];
+  // Whole sections can come from a variable or another file.
+  if (
+    [settings, ...Object.values(Object(settings))].some(
+      (each) => typeof each === 'string' && each.includes('${'),
+    )
+  )
+    return REWRITE;
   if (type === 'k8sattributes') return [{ does: 'associate', settings }];
   if (type === 'resource') return listAt(settings, 'attributes').flatMap(actionSteps);
   if (type === 'transform')
     return listAt(settings, `${signal.slice(0, -1)}_statements`).flatMap(statementSteps);
-  if (type === 'groupbyattrs') return listAt(settings, 'keys').flatMap(setting);
-  if (BUFFERING.includes(type)) return [{ does: 'buffer' }];
-  return PLAIN.includes(type) ? [] : REWRITE;
+  return type === 'groupbyattrs' ? listAt(settings, 'keys').flatMap(setting) : REWRITE;
 };
 
 const takesPodMetadata = (settings: unknown): boolean =>
@@ -184,6 +194,7 @@ const after = (flow: Flow, step: Step): Flow => {
   if (step.does === 'set')
     return { ...flow, deleted: flow.deleted.filter((pattern) => !pattern.test(step.key)) };
   if (step.does === 'buffer') return { ...flow, hasConnection: false };
+  if (step.does === 'stamp' && !flow.hasSenders) return flow;
   if (step.does !== 'delete') {
     const flaw = flow.flaw === 'KeepsClaims' ? flow.flaw : 'MayRewrite';
     return { ...flow, flaw, deleted: [], hasSenders: true };

@@ -58,6 +58,9 @@ const COMPONENTS = {
         { context: 'resource', statements: ['merge_maps(attributes, cache, "upsert")'] },
       ],
     },
+    'resource/node': action({ action: 'upsert', key: 'k8s.node.name', value: 'a' }),
+    'resource/file': { attributes: `\${file:a.yaml}` },
+    resourcedetection: { detectors: ['k8snode'] },
     groupbyattrs: { keys: [IDENTITY[0]] },
   },
   exporters: {
@@ -105,6 +108,9 @@ it.each([
   [[DELETE, NAME, 'resource/copy'], 'MayRewrite'],
   [[DELETE, NAME, 'transform/merge'], 'MayRewrite'],
   [[DELETE, NAME, 'groupbyattrs'], 'MayRewrite'],
+  [[DELETE, NAME, 'resource/node'], 'MayRewrite'],
+  [[DELETE, NAME, 'resource/file'], 'MayRewrite'],
+  [[DELETE, NAME, 'resourcedetection'], 'MayRewrite'],
   [[DELETE, NAME, 'vendor'], 'MayRewrite'],
   [['resource/bad', NAME], 'Unreadable'],
 ])('finds in the processors %j the flaw %s', (processors, flaw) => {
@@ -122,7 +128,11 @@ it.each([
   ['filelog/json', 'KeepsClaims'],
   ['zipkin', 'KeepsClaims'],
 ])('finds with the receiver %s the flaw %s', (receiver, flaw) => {
-  expect(flawWith({ metrics: pipeline(receiver, ['k8sattributes/preset']) })).toBe(flaw);
+  expect(
+    flawWith({
+      metrics: pipeline(receiver, ['k8sattributes/preset', 'resource/node', 'resourcedetection']),
+    }),
+  ).toBe(flaw);
 });
 
 it.each([
