@@ -23,7 +23,7 @@ import {
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startRealNode } from '../rig/real-node/start-real-node.ts';
-import { CHART, mustHelm, NAMESPACE, NO_POLICY } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY, TRUST_HOST } from './helm.ts';
 
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
@@ -98,7 +98,7 @@ describe.skipIf(skip !== undefined)('a fault in progress', () => {
   const replicas = () => ofOperator<Pod>('pods');
   const helm = (command: string, values = VALUES) =>
     mustHelm(
-      [command, 'homeostat', CHART, NO_POLICY, '-n', NAMESPACE, '--set', values],
+      [command, 'homeostat', CHART, NO_POLICY, TRUST_HOST, '-n', NAMESPACE, '--set', values],
       cluster.kubeconfigPath,
     );
 

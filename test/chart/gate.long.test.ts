@@ -16,7 +16,7 @@ import {
   WATCHING,
   workload,
 } from './gitops-stage.ts';
-import { CHART, mustHelm, NAMESPACE, NO_POLICY } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, NO_POLICY, TRUST_HOST } from './helm.ts';
 
 const skip = await reasonToSkipRealNode();
 const ARGO = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };
@@ -87,6 +87,7 @@ describe.skipIf(skip !== undefined)('gate', () => {
       'homeostat',
       CHART,
       NO_POLICY,
+      TRUST_HOST,
       '-n',
       NAMESPACE,
       '--create-namespace',

@@ -17,6 +17,9 @@ export const RELEASED_CHART = join(import.meta.dirname, 'released', `${RELEASE}.
 /** For a test with policies of its own, beside which the recommended one would open Incidents too. */
 export const NO_POLICY = '--set=recommendedPolicy.enabled=false';
 
+/** For a test that sends to the Service of a real node: kube-proxy replaces its address. A range trusts no pod. */
+export const TRUST_HOST = '--set=otlp.trustedSenders={0.0.0.0/0}';
+
 /** Is where the operator is installed. */
 export const NAMESPACE = 'homeostat-system';
 
