@@ -96,7 +96,7 @@ soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm o
 	  soak dist/soak/waivers --waivers --episodes "$${WAIVERS:-100}" --no-shrink; \
 	  soak dist/soak/shifts --shifts --episodes "$${SHIFTS:-100}" --no-shrink; \
 	  soak dist/soak/workers --workers --episodes "$${WORKERS:-20}" --no-shrink; \
-	  soak dist/soak/forged --forged --episodes "$${FORGED:-40}" --no-shrink; \
+	  soak dist/soak/forged --forged --episodes "$${FORGED:-30}" --no-shrink; \
 	  soak dist/soak/rules --rules --episodes "$${RULES:-100}"; \
 	  soak dist/soak/days --days --episodes "$${DAYS:-12}" --no-shrink; \
 	  soak dist/soak/slow-leaks --slow-leaks --episodes "$${SLOW_LEAKS:-20}" --no-shrink; \

@@ -111,7 +111,7 @@ export class ClusterFilter {
       if (proof !== null && proof !== object) origins.note(proof, true, labels, nowMs);
     }
     const ignored = new Set<IdentityClaim>();
-    for (const report of reports) {
+    for (const report of reports.map((each) => this.#byKnownSenders(each))) {
       const label = report.claim.podUid && report.proof ? undefined : reasonToIgnore(report);
       if (label === undefined) continue;
       ignored.add(report.claim);
@@ -155,8 +155,9 @@ export class ClusterFilter {
     const namespace = pod?.namespace ?? claim.namespace ?? '';
     if (!pods.hasPodsIn(namespace)) return null;
     const source = polled === undefined ? 'otlp' : 'prometheus';
+    // Unattributed reports must not get those of known senders ignored, so their labels are learned apart.
     const origins = this.#origins.getOrInsertComputed(
-      `${source} ${namespace}`,
+      `${claim.isUnattributed ? 'unattributed' : source} ${namespace}`,
       () => new NamespaceOrigins(),
     );
     const exporter = polled ?? `${signal} ${serviceName}`;
@@ -175,6 +176,12 @@ export class ClusterFilter {
       proof: isProven ? `${exporter} by ${provingPodUid}` : null,
       hasForeignReporter: reporter?.isForeign === true,
     };
+  }
+
+  /** An unattributed report is checked against the labels of known senders, if those contradict it. */
+  #byKnownSenders(report: CheckedClaim): CheckedClaim {
+    const origins = report.claim.isUnattributed && this.#origins.get(`otlp ${report.namespace}`);
+    return origins && reasonToIgnore({ ...report, origins }) ? { ...report, origins } : report;
   }
 
   /** Pods are known only in watched namespaces, so elsewhere a missing pod proves nothing. */

@@ -5,8 +5,12 @@ import { differenceOf, writtenIn } from '../oracles/isolated.ts';
 import { type Oracle, timeOf } from '../oracles/oracle.ts';
 import type { Played } from '../play.ts';
 
+/** The digests in a revert have a random key. */
+const withoutDigests = (written: unknown): unknown =>
+  JSON.parse(JSON.stringify(written), (key, value) => (/digest/i.test(key) ? undefined : value));
+
 const effectsIn = (played: Played) => ({
-  written: writtenIn(played),
+  written: withoutDigests(writtenIn(played)),
   pages: played.recorder.pages.filter(({ namespace }) => namespace !== NEIGHBOR),
 });
 

@@ -18,10 +18,10 @@ const cluster = () => {
   ]);
   return {
     /** Sends a span. @returns whether it counted */
-    counts: (resource: Record<string, string>, nowMs = NOW): boolean => {
+    counts: (resource: Record<string, string>, nowMs = NOW, sender?: 'unattributed'): boolean => {
       const before = engine.counters().traces.spans;
       const request = tracesRequest([serverSpan(nowMs)], resource);
-      engine.ingest(feed(normaliser, 'traces', request, nowMs), nowMs);
+      engine.ingest(feed(normaliser, 'traces', request, nowMs, sender), nowMs);
       return engine.counters().traces.spans > before;
     },
     found: (nowMs = NOW) => engine.query({ kind: 'coverage', nowMs }).otherClusters,
@@ -48,6 +48,18 @@ describe.each(['k8s.cluster.name', 'k8s.cluster.uid'])('spans with %s', (label) 
       { ...DB, ...test, 'k8s.pod.uid': 'x' },
     ];
     expect(sent.map((each) => counts(each))).toEqual([true, false, false]);
+  });
+
+  it('count whatever an unattributed sender says, but not the other way round', () => {
+    const { counts } = cluster();
+    const sent = [
+      counts({ ...WEB, ...test }, NOW, 'unattributed'),
+      counts({ ...DB, ...prod }),
+      counts({ ...WEB, ...prod }),
+      counts({ ...DB, ...test }, NOW, 'unattributed'),
+      counts({ ...DB, ...prod }),
+    ];
+    expect(sent).toEqual([true, true, true, false, true]);
   });
 
   it('always count with the uid of a pod', () => {
