@@ -86,8 +86,8 @@ describe('the trusted senders', () => {
     expect(await granted(lists)).toEqual([]);
     expect(await granted(`${lists},watchNamespaces={shop}`)).toEqual([
       'Role otel',
-      'RoleBinding otel',
       'Role old',
+      'RoleBinding otel',
       'RoleBinding old',
     ]);
   });
