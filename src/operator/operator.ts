@@ -66,6 +66,7 @@ import { startNamespaceListener } from './tenant-queries/namespace-listener.ts';
 import { PollingHost } from './threads/polling-host.ts';
 import { startTelemetry, type TelemetryThreads } from './threads/telemetry-threads.ts';
 import { VerifyHost } from './threads/verify-host.ts';
+import { Unheard } from './unheard.ts';
 
 const ROUND_MS = 1_000;
 const OWNED = 'the namespaces of this shard';
@@ -157,6 +158,7 @@ const loopOptions = (config: Parts['config']) => ({
 const createLoop = (
   { config, log, metrics, tracer, telemetry, verifier, notifications, fenced }: Parts,
   access: ClusterAccess,
+  unheard: Unheard,
 ): Loop => {
   const { cluster, leadership, watches, shard, denials, writeDeadlineMs } = access;
   const events = shard === undefined ? access.events : shardEvents(access.events, shard);
@@ -223,6 +225,7 @@ const createLoop = (
       features: new ServerFeatures(cluster, clock),
       verifier,
       detectorFailures: () => analysis.status().failures,
+      unheard: () => unheard.status.unheard,
       ...(notifications.notifier && { notifier: notifications.notifier }),
       ...(config.gitRepositories === '' ? {} : { git: gitHostsOf(config, log) }),
       ...logs,
@@ -233,11 +236,17 @@ const createLoop = (
   return loop;
 };
 
+interface Runners {
+  readonly loop: Loop;
+  readonly checkpointer: Checkpointer;
+  readonly unheard: Unheard;
+  readonly addresses: ReturnType<typeof feedAddresses>;
+}
+
 const probes = (
   { metrics, telemetry, polling, memory, scaling, notifications }: Parts,
   { election, watches, shard, denials }: ClusterAccess,
-  loop: Loop,
-  checkpointer: Checkpointer,
+  { loop, checkpointer, unheard }: Runners,
 ): Probes => ({
   healthy: () =>
     election.isOverdue
@@ -268,7 +277,7 @@ const probes = (
   },
   telemetry: async (url) =>
     url.pathname === '/telemetry/sources'
-      ? json(200, polling.status)
+      ? json(200, { ...polling.status, ...unheard.status })
       : serveTelemetry(telemetry.analysis, url, clock.wallMs()),
   decisions: (url) => serveDecisions((filter) => loop.decisions(filter), url),
   testNotifications: notifications.test,
@@ -378,11 +387,32 @@ const createWaker = ({ telemetry }: Parts, { watches }: ClusterAccess): LoopWake
   return waker;
 };
 
-const pollWhenDue = (polling: PollingHost, state: ClusterAccess['watches']['state']): void =>
-  polling.round(
-    () => namespacesToPoll(state),
-    (namespaces) => justDeployed(state.changes, namespaces, clock.wallMs()),
-  );
+const runRounds = async (
+  parts: Parts,
+  access: ClusterAccess,
+  { loop, checkpointer, unheard, addresses }: Runners,
+  signal: AbortSignal,
+): Promise<void> => {
+  const alarm = createWaker(parts, access);
+  await access.watches.start();
+  await access.shard?.start();
+  void addresses.start();
+  parts.log.info('all watches are established');
+  const { state } = access.watches;
+  while (!signal.aborted) {
+    const round = loop.round();
+    // The first round has sent the pods and the bindings before it waits for anything.
+    checkpointer.start(signal);
+    await round;
+    parts.scaling.sample(state.holds(), clock.wallMs());
+    parts.polling.round(
+      () => namespacesToPoll(state),
+      (namespaces) => justDeployed(state.changes, namespaces, clock.wallMs()),
+    );
+    unheard.round();
+    await alarm.sleep(ROUND_MS, signal);
+  }
+};
 
 /**
  * Starts an operator.
@@ -438,33 +468,19 @@ export const startOperator = async (
     tracer,
     term,
   });
-  const loop = createLoop(parts, access);
+  const unheard = new Unheard(parts, access, clock);
+  const loop = createLoop(parts, access, unheard);
   const directory = createDirectory(parts, access, { identity, keys });
   const checkpointer = createCheckpointer(parts, access, directory);
   const [issuerKeys, addresses] = [feedIssuerKeys(parts, access), feedAddresses(parts, access)];
+  const runners = { loop, checkpointer, unheard, addresses };
   const { election, watches, events, notices, news, transport } = access;
-  const health = await startListeners(config, probes(parts, access, loop, checkpointer));
+  const health = await startListeners(config, probes(parts, access, runners));
   const queries = await serveNamespaces(parts, access, endpoint);
   for (const each of [events, notices, news, directory]) each?.start();
   const others = followEvents(parts, access);
   const stopping = new AbortController();
-  const alarm = createWaker(parts, access);
-  const rounds = async (): Promise<void> => {
-    await watches.start();
-    await access.shard?.start();
-    void addresses.start();
-    log.info('all watches are established');
-    while (!stopping.signal.aborted) {
-      const round = loop.round();
-      // The first round has sent the pods and the bindings before it waits for anything.
-      checkpointer.start(stopping.signal);
-      await round;
-      scaling.sample(watches.state.holds(), clock.wallMs());
-      pollWhenDue(polling, watches.state);
-      await alarm.sleep(ROUND_MS, stopping.signal);
-    }
-  };
-  const running = rounds().catch((error: unknown) => {
+  const running = runRounds(parts, access, runners, stopping.signal).catch((error: unknown) => {
     if (!stopping.signal.aborted)
       log.error('the watches ended unexpectedly', { error: String(error) });
   });

@@ -33,7 +33,7 @@ import {
 import { EVENTS } from '../kubernetes/cache/watches/event-watch.ts';
 import { PLATFORM_KINDS } from '../kubernetes/objects/platform/kinds.ts';
 import { SCALERS } from '../kubernetes/objects/replica-owner.ts';
-import { checkpointNames } from './checkpoint/config-maps.ts';
+import { checkpointNames, unheardName } from './checkpoint/config-maps.ts';
 import { type Grant, merged } from './grant.ts';
 
 export type { Grant };
@@ -393,9 +393,9 @@ export const rbac = {
     {
       apiGroups: [''],
       resources: ['configmaps'],
-      resourceNames: checkpointNames(LEASE_NAME),
+      resourceNames: [...checkpointNames(LEASE_NAME), unheardName(LEASE_NAME)],
       verbs: ['get', 'create', 'patch'],
-      why: 'The checkpoint of baselines and open faults, written with server-side apply.',
+      why: 'The checkpoint of baselines, open faults and notified sources, written with server-side apply.',
     },
   ]),
   /** Part of `watched`, and granted in the namespaces of the chart value `gitops.namespaces` too. */

@@ -118,3 +118,29 @@ it('leaves `doctor` nothing to warn of', async () => {
     expect.stringMatching(/^helm upgrade .* offerFixes=true$/),
   );
 });
+
+it('names an exporter that is not heard, in `doctor` and in the policy', async () => {
+  await apply(cluster, [namespaceObject('monitoring')]);
+  const labels = {
+    namespace: 'shop',
+    pod: 'web',
+    container: 'web',
+    kubernetes_namespace: 'monitoring',
+  };
+  const series = store.series('container_memory_working_set_bytes', labels);
+  for (let ms = 0; ms < 1_800_000; ms += 15_000) series.append(Date.now() + ms, 2 ** 26);
+  const path = '/apis/homeostat.dev/v1alpha1/clusterhealingpolicies/homeostat-recommended';
+  const condition = await cluster.waitFor('the policy has the condition', async () =>
+    listAt((await cluster.request('GET', path)).body, 'status', 'conditions').find(
+      (each) => Object(each).type === 'SourcesUnheard',
+    ),
+  );
+  expect(condition).toMatchObject({
+    status: 'True',
+    message: expect.stringContaining('monitoring'),
+  });
+  expect(await plugin('doctor')).toContainEqual({
+    state: 'warning',
+    says: expect.stringContaining("'prometheus.trustedNamespaces={kube-system,monitoring}'"),
+  });
+});

@@ -83,6 +83,7 @@ export class MetricReports {
     for (const each of points) this.#use(RouteFailures).add(origin, responsesOf(each, nowMs));
     if (service && proxy.mayReportOn(service.namespace))
       this.#report(points, proxy, service, nowMs);
+    else if (service) proxy.isUnheard = true;
   }
 
   #report(

@@ -89,6 +89,7 @@ export const proxies: Module<SourceOptions> = {
           ...failures.read(stops.read([]).stopped, nowMs),
         }),
         'unmatched-traffic': ({ kind, nowMs }) => ({ kind, unmatched: failures.unmatched(nowMs) }),
+        'unheard-proxies': ({ kind, nowMs }) => ({ kind, proxies: known.unheard.list(nowMs) }),
         'stopped-routes': ({ kind, workloadUids }) => ({
           kind,
           ...stops.read(workloadUids),

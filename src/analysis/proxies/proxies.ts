@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
+import { UnheardTable } from '../../base/domain/telemetry/unheard.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { RequestLedger } from '../requests/ledger.ts';
@@ -12,6 +13,7 @@ const SILENCE_MS = 900_000;
 
 /** The senders that may be proxies: at most one for each workload, or trusted namespace that is not watched. */
 export class Proxies {
+  readonly unheard = new UnheardTable();
   readonly #use: Use;
   readonly #trusted: readonly string[];
   readonly #all = new Map<string, ReverseProxy>();
@@ -30,6 +32,8 @@ export class Proxies {
       this.#trusted.includes(namespace) && (claim.speaksFor?.includes(namespace) ?? true);
     // A pod that a watched namespace never had is in another cluster.
     const isForeign = ref === undefined && pods.hasPodsIn(namespace) && !pods.hasHad(claim);
+    if (isProxy && !isTrusted && !pods.hasPodsIn(namespace) && claim.speaksFor?.includes(namespace))
+      this.unheard.note({ name: namespace, dropped: 0 }, nowMs);
     if (isTrusted ? isForeign : !(isProxy && ref)) return undefined;
     const key = `${namespace}/${ref?.workload?.uid ?? ''}`;
     const proxy = this.#all.getOrInsertComputed(key, () => new ReverseProxy(namespace, isTrusted));
@@ -48,8 +52,11 @@ export class Proxies {
   }
 
   assess(nowMs: UnixMs): void {
-    for (const [key, proxy] of this.#all)
+    for (const [key, proxy] of this.#all) {
+      if (proxy.isUnheard) this.unheard.note({ name: proxy.namespace, dropped: 0 }, nowMs);
+      proxy.isUnheard = false;
       if (Math.abs(nowMs - proxy.heardMs) > SILENCE_MS) this.#all.delete(key);
       else proxy.assess(nowMs);
+    }
   }
 }

@@ -42,6 +42,8 @@ export class ReverseProxy {
   /** When its latest release began. */
   releasedMs: UnixMs = Number.NEGATIVE_INFINITY;
   isSuspect = false;
+  /** Since it was last assessed, it has reported on a namespace for which it is not trusted. */
+  isUnheard = false;
   /** A trigger reads its requests, so that it can have an Incident. */
   isWatched = false;
   readonly #backends = new Map<string, Backend>();

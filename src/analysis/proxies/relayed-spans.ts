@@ -189,7 +189,10 @@ export class RelayedSpans {
     const routes = this.#routes.matching(...targetOf(span));
     const [first] = routes;
     if (!(status >= 100 && status < 600 && first)) return undefined;
-    if (!proxy.mayReportOn(first.namespace)) return ofForeignRoute(proxy, status, call);
+    if (!proxy.mayReportOn(first.namespace)) {
+      proxy.isUnheard ||= isProxy;
+      return ofForeignRoute(proxy, status, call);
+    }
     // An application sees the same host as its proxy.
     if (workloadUid && routes.some((each) => this.#backendOf(each).workload?.uid === workloadUid))
       return undefined;

@@ -34,6 +34,7 @@ import { targets } from './targets.ts';
 import { telemetry } from './telemetry.ts';
 import { traces } from './traces.ts';
 import { unfinished } from './unfinished.ts';
+import { unheard } from './unheard.ts';
 import { unmatchedTraffic } from './unmatched-traffic.ts';
 import { version } from './version.ts';
 import { workers } from './workers.ts';
@@ -54,6 +55,7 @@ export const checks: readonly Check[] = [
   idleSteps,
   metricsServer,
   prometheus,
+  unheard,
   surge,
   ingress,
   unmatchedTraffic,

@@ -103,7 +103,6 @@ const capabilityFinding = ({ sources }: PrometheusStatus, capability: Capability
 
 /** Warns of series that the operator ignores, or reads only in part. */
 const ignoredSeriesFindings = ({ sources }: PrometheusStatus): readonly Finding[] => {
-  const untrusted = listed(sources.flatMap((each) => each.untrusted));
   const oversized = sources
     .filter((each) => each.oversized.length > 0)
     .map(({ id, exporter, oversized: names }) => {
@@ -117,11 +116,7 @@ const ignoredSeriesFindings = ({ sources }: PrometheusStatus): readonly Finding[
       ? []
       : `the ${id} series of ${listed(withoutBuckets)} are read without buckets, because there are too many. Rates, errors and mean durations are known, but percentiles and latency triggers are not: export fewer buckets or routes`,
   );
-  const foreign = `series that are scraped in ${untrusted} speak for other namespaces and are ignored. If those exporters are yours, add their namespaces to the chart value prometheus.trustedNamespaces`;
-  return [...oversized, ...reduced, ...(untrusted === '' ? [] : [foreign])].map((says) => ({
-    state: 'warning',
-    says,
-  }));
+  return [...oversized, ...reduced].map((says) => ({ state: 'warning', says }));
 };
 
 const declarationFindings = ({

@@ -12,6 +12,12 @@ import type { Condition } from '../../api/scalars.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { timeText } from '../../base/domain/runtime/clock.ts';
 import { TELEMETRY_IGNORED } from '../../base/domain/telemetry/cluster-labels.ts';
+import {
+  SOURCES_UNHEARD,
+  UNHEARD_ADVICE,
+  type UnheardSource,
+  unheardText,
+} from '../../base/domain/telemetry/unheard.ts';
 import { durationMs } from '../../base/domain/text/duration.ts';
 import { VERIFIED } from '../verify/condition.ts';
 import { withinLimit } from './condition-limit.ts';
@@ -33,6 +39,7 @@ export interface ClusterStatusInput {
   readonly effectiveMode: Mode;
   /** One for each selected namespace. */
   readonly namespaceStatuses: readonly NamespaceStatus[];
+  readonly unheard?: readonly UnheardSource[];
   readonly nowMs: UnixMs;
 }
 
@@ -44,6 +51,7 @@ const PROBLEM_WHEN_TRUE: ReadonlySet<string> = new Set([
   'Conflicted',
   'HealingRefused',
   'AlertsIgnored',
+  SOURCES_UNHEARD,
   SPAN_RATE_EXCEEDED,
   TELEMETRY_IGNORED,
 ]);
@@ -140,6 +148,13 @@ const overridden = (namespaceStatuses: readonly NamespaceStatus[]): ConditionFie
   };
 };
 
+/** No HealingPolicy has it: a tenant must neither learn of other namespaces, nor see any effect of a forger. */
+const unheardConditions = ({ unheard = [] }: ClusterStatusInput): readonly ConditionFields[] => {
+  if (unheard.length === 0) return [];
+  const message = `${unheardText(unheard)} ${UNHEARD_ADVICE}`;
+  return [{ type: SOURCES_UNHEARD, status: 'True', reason: 'SourceNotTrusted', message }];
+};
+
 const conditionsOf = (input: ClusterStatusInput): readonly Condition[] => {
   const { policy, namespaceStatuses, nowMs } = input;
   const types = namespaceStatuses.flatMap(
@@ -148,7 +163,8 @@ const conditionsOf = (input: ClusterStatusInput): readonly Condition[] => {
   const others = [...new Set(types)]
     .filter((type) => type !== 'Ready')
     .map((type) => merged(type, namespaceStatuses));
-  return [ready(input), ...others, overridden(namespaceStatuses)].map((condition) => {
+  const all = [ready(input), ...others, ...unheardConditions(input), overridden(namespaceStatuses)];
+  return all.map((condition) => {
     const before = policy.status?.conditions?.find(({ type }) => type === condition.type);
     const isSame = before?.status === condition.status;
     return {

@@ -262,11 +262,13 @@ export class PolicyStatuses {
     const namespaceStatuses = watched
       .flatMap((each) => this.#computed.get(each.policy.metadata.uid)?.namespaceStatus ?? [])
       .toSorted((a, b) => (a.namespace < b.namespace ? -1 : 1));
-    const from = [policy, ...namespaceStatuses];
+    const unheard = this.#ports.unheard?.() ?? [];
+    const from = [policy, ...namespaceStatuses, ...unheard.map(({ name }) => name)];
     if (!this.#isDue(uid, from)) return;
     const input = {
       policy,
       namespaceStatuses,
+      unheard,
       nowMs: this.#ports.clock.wallMs(),
       effectiveMode: effectiveMode({
         specMode: policy.spec.mode,

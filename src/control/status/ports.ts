@@ -5,6 +5,7 @@ import type { GroupLookup } from '../../base/domain/cluster/group-standing.ts';
 import type { TriggerRef } from '../../base/domain/evidence/evidence.ts';
 import type { Analysis } from '../../base/domain/messages/analysis.ts';
 import type { CoverageSignal, CoverageState } from '../../base/domain/telemetry/coverage.ts';
+import type { UnheardSource } from '../../base/domain/telemetry/unheard.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import type { UnlistedSourcePorts } from '../healing/suspension/unlisted-sources.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
@@ -44,5 +45,7 @@ export interface StatusPorts extends ControllerPorts, Pick<UnlistedSourcePorts, 
     readonly trigger: TriggerRef;
     readonly message: string;
   }[];
+  /** Absent in models without senders. */
+  readonly unheard?: () => readonly UnheardSource[];
   readonly observer?: StatusObserver;
 }

@@ -95,6 +95,7 @@ const summary = (
   // Shards add up as the namespaces of one shard do.
   const sum = clusterPolicyStatus({
     ...input,
+    unheard: [],
     namespaceStatuses: working.map((entry) => ({
       namespace: `shard ${entry.name}`,
       status: {

@@ -4,6 +4,7 @@ import { Columns } from './decode/columns.ts';
 import { decodeRequest } from './decode/decode.ts';
 import type { Normaliser } from './semantics/normalise.ts';
 import { wantedSpanAttributes } from './semantics/spans/wanted-attributes.ts';
+import { SenderWatch } from './sender-watch.ts';
 import type { ExportJob, ReceiverAnswer } from './server/port-messages.ts';
 
 /** What an {@link Ingest} works with. */
@@ -20,6 +21,7 @@ export interface IngestParts {
  * trace. The caller bounds how many jobs wait.
  */
 export class Ingest {
+  readonly senders = new SenderWatch();
   readonly #parts: IngestParts;
   readonly #columns = new Columns();
   #wanted = wantedSpanAttributes();
@@ -86,10 +88,12 @@ export class Ingest {
       // Keys that nobody knows are no fault, unless that is why there is nothing to take.
       rejected > 0 || batch.items === 0 ? this.#columns.passedOver : '',
     ];
+    const { normaliser } = this.#parts;
+    if (rejected === 0) parts.push(normaliser.warning(this.#columns, job.receivedAtMs));
+    parts.push(this.senders.note(job, normaliser.senderFacts));
     const message = parts.filter((part) => part !== '').join('; ');
-    if (rejected > 0) return { kind: 'partial', rejected, message };
-    const warning = this.#parts.normaliser.warning(this.#columns, job.receivedAtMs);
-    const told = [message, warning].filter((part) => part !== '').join('; ');
-    return told === '' ? { kind: 'accepted' } : { kind: 'partial', rejected: 0, message: told };
+    return rejected === 0 && message === ''
+      ? { kind: 'accepted' }
+      : { kind: 'partial', rejected, message };
   }
 }

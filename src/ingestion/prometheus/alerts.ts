@@ -269,3 +269,22 @@ export const withPendingAlerts = async (
     throw error;
   }
 };
+
+/** Lists the untrusted namespaces whose alerts are about one of the given. A failure costs only this list. */
+export const untrustedAlertOrigins = async (
+  api: JsonApi,
+  namespaces: readonly string[],
+  { matchLabels, trustedNamespaces }: SeriesFilter,
+): Promise<readonly string[]> => {
+  const origins = new Set<string>();
+  for (let from = 0; from < namespaces.length; from += NAMESPACES_PER_REQUEST) {
+    const about = namespaces.slice(from, from + NAMESPACES_PER_REQUEST);
+    for (const alert of await activeIn(api)({ exported_namespace: about }).catch(() => [])) {
+      const { namespace = '', exported_namespace: other = '' } = alert.labels;
+      const mayReport = ['', other, ...trustedNamespaces].includes(namespace);
+      if (!mayReport && about.includes(other) && isWanted(alert, matchLabels))
+        origins.add(namespace);
+    }
+  }
+  return [...origins].slice(0, MAX_ALERTS_OF_NAMESPACE);
+};

@@ -26,6 +26,7 @@ const MAX_SOURCE_ROWS = 150_000;
 /** A namespace with too many series is left out, or read without buckets, for this long. */
 const OVERSIZED_MS = 300_000;
 const MAX_NAMED = 10;
+const MAX_UNTRUSTED = 256;
 /** After this many queries that failed without saying why, the rest waits for the next poll. Each may take a timeout. */
 const MAX_UNCLEAR = 8;
 /** No namespace has this name, so its query reaches every store and returns nothing. */
@@ -94,7 +95,10 @@ export class SourceReader {
       problem: round.problem,
       oversized: [...this.#oversized.keys()].slice(0, MAX_NAMED),
       withoutBuckets: [...this.#bucketless.keys()].slice(0, MAX_NAMED),
-      untrusted: [...this.#scrapes.untrusted].slice(0, MAX_NAMED),
+      // A proxy in a namespace that is read may serve only that one. The analysis knows its routes.
+      untrusted: [...this.#scrapes.untrusted]
+        .filter((name) => !(isProxySource(this.source) && namespaces.has(name)))
+        .slice(0, MAX_UNTRUSTED),
     };
   }
 

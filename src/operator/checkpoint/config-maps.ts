@@ -19,6 +19,9 @@ const KEY = 'checkpoint';
 export const checkpointNames = (leaseName: string): readonly string[] =>
   Array.from({ length: PARTS }, (_, part) => `${leaseName}-checkpoint-${part}`);
 
+/** Names the ConfigMap that records who was notified of sources that are not heard. */
+export const unheardName = (leaseName: string): string => `${leaseName}-unheard`;
+
 /** Reads and writes the parts of a checkpoint. Every method throws what the API server answers. */
 export interface CheckpointStore {
   readonly names: readonly string[];

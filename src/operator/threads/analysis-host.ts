@@ -23,6 +23,7 @@ import type {
 } from '../../base/domain/messages/analysis.ts';
 import type { Clock } from '../../base/domain/runtime/clock.ts';
 import type { ResourceReading } from '../../base/domain/telemetry/telemetry.ts';
+import type { SendersStatus, UnheardSource } from '../../base/domain/telemetry/unheard.ts';
 import type {
   AnalysisCommand,
   AnalysisCounters,
@@ -63,6 +64,7 @@ export interface AnalysisStatus {
   /** Counters of the present worker, at most some seconds old; `null` before its first report. */
   readonly counters: AnalysisCounters | null;
   readonly failures: readonly DetectorFailure[];
+  readonly senders: SendersStatus<UnheardSource>;
 }
 
 interface PendingQuery {
@@ -91,6 +93,7 @@ export class AnalysisHost implements Analysis {
   #lostAcknowledged = 0;
   #counters: AnalysisCounters | null = null;
   #failures: readonly DetectorFailure[] = [];
+  #senders: AnalysisStatus['senders'] = { unheard: [], hasUnattributed: false };
 
   constructor(options: AnalysisHostOptions) {
     this.#options = options;
@@ -181,6 +184,7 @@ export class AnalysisHost implements Analysis {
       lostAcknowledged: this.#lostAcknowledged,
       counters: this.#counters,
       failures: this.#failures,
+      senders: this.#senders,
     };
   }
 
@@ -212,6 +216,7 @@ export class AnalysisHost implements Analysis {
         this.#beats += 1;
         this.#counters = report.counters;
         this.#failures = report.failures;
+        this.#senders = report.senders;
         break;
     }
   }

@@ -262,6 +262,10 @@ export class AnalysisLoop {
       queuedJobs: this.#queue.length,
       queuedBytes: this.#queue.bytes,
     };
-    this.#report({ kind: 'beat', counters, failures: this.#engine.failures() });
+    const nowMs = this.#clock.wallMs();
+    const { unheard, hasUnattributed } = this.#ingest.senders.status(nowMs);
+    const { proxies } = this.#engine.query({ kind: 'unheard-proxies', nowMs });
+    const senders = { unheard: [...proxies, ...unheard], hasUnattributed };
+    this.#report({ kind: 'beat', counters, failures: this.#engine.failures(), senders });
   }
 }

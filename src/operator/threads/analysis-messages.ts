@@ -18,6 +18,7 @@ import type {
   Binding,
 } from '../../base/domain/messages/analysis.ts';
 import type { ResourceReading } from '../../base/domain/telemetry/telemetry.ts';
+import type { SendersStatus, UnheardSource } from '../../base/domain/telemetry/unheard.ts';
 import type { DeclaredOptions } from '../../ingestion/declared/declaration.ts';
 import type { IngestQueueLimits } from '../../ingestion/ingest-queue.ts';
 import type { NormaliserCounters } from '../../ingestion/otlp/semantics/normaliser-counters.ts';
@@ -90,4 +91,5 @@ export type AnalysisReport =
       readonly kind: 'beat';
       readonly counters: AnalysisCounters;
       readonly failures: readonly DetectorFailure[];
+      readonly senders: SendersStatus<UnheardSource>;
     };

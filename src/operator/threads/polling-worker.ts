@@ -13,7 +13,11 @@ import {
 } from '../../base/domain/telemetry/polled.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { AnalysisLink } from '../../ingestion/otlp/server/analysis-link.ts';
-import { readAlerts, withPendingAlerts } from '../../ingestion/prometheus/alerts.ts';
+import {
+  readAlerts,
+  untrustedAlertOrigins,
+  withPendingAlerts,
+} from '../../ingestion/prometheus/alerts.ts';
 import { readBuild } from '../../ingestion/prometheus/build-info.ts';
 import { readHistory } from '../../ingestion/prometheus/history.ts';
 import { ApiFailure, HttpApi } from '../../ingestion/prometheus/http-api.ts';
@@ -80,7 +84,7 @@ const pollMetrics = async (from: PrometheusPoller): Promise<void> => {
 const ofPending = prometheus && alertmanager && new HttpApi(prometheus);
 
 const pollAlerts = async (api: HttpApi): Promise<void> => {
-  const { matchLabels = {}, trustedNamespaces } = alertmanager ?? {};
+  const { matchLabels = {}, trustedNamespaces = [] } = alertmanager ?? {};
   try {
     const active = await readAlerts(api, namespaces, matchLabels, trustedNamespaces);
     const mayLackAlerts = poller !== null && problemOf(poller.status()) !== null;
@@ -89,7 +93,15 @@ const pollAlerts = async (api: HttpApi): Promise<void> => {
         ? await withPendingAlerts(active, ofPending, prometheus)
         : active;
     report({ kind: 'alerts', reading: { byNamespace, intervalMs, mayLackAlerts } });
-    report({ kind: 'status', status: { alertmanager: { isRead: true, problem: null } } });
+    const origins = await untrustedAlertOrigins(api, namespaces, {
+      matchLabels,
+      trustedNamespaces,
+    });
+    const untrusted = origins.length > 0 && { untrusted: origins };
+    report({
+      kind: 'status',
+      status: { alertmanager: { isRead: true, problem: null, ...untrusted } },
+    });
   } catch (error) {
     if (!(error instanceof ApiFailure)) throw error;
     report({ kind: 'status', status: { alertmanager: { isRead: false, problem: error.message } } });

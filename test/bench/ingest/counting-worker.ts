@@ -49,7 +49,8 @@ const run = (main: MessagePort, data: CountingWorkerData): void => {
     return Promise.resolve({ kind: 'accepted' });
   };
   const report = (message: AnalysisReport): void => main.postMessage(message);
-  setInterval(() => report({ kind: 'beat', counters: COUNTERS, failures: [] }), BEAT_MS);
+  const senders = { unheard: [], hasUnattributed: false };
+  setInterval(() => report({ kind: 'beat', counters: COUNTERS, failures: [], senders }), BEAT_MS);
   main.on('message', (command: AnalysisCommand) => {
     if (command.kind === 'start') report({ kind: 'ready' });
     else if (command.kind === 'receiver') serveExports(command.port, accept);

@@ -70,9 +70,9 @@ describe('doctor with Prometheus', () => {
 
   it('names the namespaces that are left out', async () => {
     const findings = await withSources([
-      source('requests', { oversized: ['loud'], untrusted: ['edge'], withoutBuckets: ['spring'] }),
+      source('requests', { oversized: ['loud'], withoutBuckets: ['spring'] }),
     ]);
-    for (const name of ['loud', 'edge', 'spring'])
+    for (const name of ['loud', 'spring'])
       expect(findings).toContainEqual({ state: 'warning', says: expect.stringContaining(name) });
   });
 

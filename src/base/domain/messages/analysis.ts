@@ -43,6 +43,7 @@ import type {
   GaugeQuantity,
   ResourceReading,
 } from '../telemetry/telemetry.ts';
+import type { UnheardSource } from '../telemetry/unheard.ts';
 import type { Series, SeriesQuery } from './series.ts';
 import type { RecentRequests } from './traced-requests.ts';
 
@@ -324,6 +325,11 @@ export interface Queries {
   readonly 'unmatched-traffic': {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly unmatched: readonly UnmatchedTraffic[] };
+  };
+  /** The namespaces of proxies whose reports on other namespaces are dropped. */
+  readonly 'unheard-proxies': {
+    readonly asks: { readonly nowMs: UnixMs };
+    readonly answer: { readonly proxies: readonly UnheardSource[] };
   };
   /** All routes whose good responses have stopped or shifted, and which of the given workloads still have a working route. */
   readonly 'stopped-routes': {

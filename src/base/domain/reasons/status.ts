@@ -137,6 +137,8 @@ export const CONDITION_REASONS = {
       '`AlertsIgnored`: an alert that a trigger lists is active, but is suppressed or [counts for no target](rules.md#what-an-alert-is-about); the message says why.',
     ShareExceeded:
       '`TelemetryIgnored`: the namespace has exceeded [its share](limits.md#telemetry) of a table; the message says what is lost.',
+    SourceNotTrusted:
+      '`SourcesUnheard`, only on a ClusterHealingPolicy: a Collector, proxy or exporter reports on other namespaces and [is not heard](../howto/troubleshoot.md#a-source-is-not-heard).',
     NotKnownYet: '`TelemetryCovered` and others: the operator has not run long enough to know.',
     Supported: '`ActionsSupported`: the cluster supports every step.',
     KubernetesTooOld: '`ActionsSupported`: a step needs a newer version of Kubernetes.',

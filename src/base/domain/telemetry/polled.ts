@@ -71,7 +71,12 @@ export const problemOf = (status: PrometheusStatus | null): string | null =>
 export interface PollingStatus {
   readonly prometheus: PrometheusStatus | null;
   /** `isRead`: the last attempt succeeded. `problem`: why it failed; `null` also before the first. */
-  readonly alertmanager: { readonly isRead: boolean; readonly problem: string | null } | null;
+  readonly alertmanager: {
+    readonly isRead: boolean;
+    readonly problem: string | null;
+    /** Namespaces whose alerts about other namespaces are left out. */
+    readonly untrusted?: readonly string[];
+  } | null;
 }
 
 /** A firing alert. Its texts are untrusted: they come from whoever wrote the alerting rule. */

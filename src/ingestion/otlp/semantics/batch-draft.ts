@@ -10,12 +10,16 @@ import type { Columns } from '../decode/columns.ts';
 import {
   type Authority,
   compactKey,
+  isNameless,
   narrowed,
   readSource,
   type Source,
   type SourceCache,
 } from './identity-claim.ts';
 import { type Rejection, RejectionTally } from './rejections.ts';
+
+/** What the resources of one request show about their sender. */
+export type SenderFacts = Pick<BatchDraft, 'unheard' | 'hasUnattributed'>;
 
 /** The batch while it is made: what was found, and what was refused. */
 export class BatchDraft {
@@ -33,6 +37,10 @@ export class BatchDraft {
   readonly oldNames = new Map<string, string>();
   /** Resources whose claims were dropped, because their sender may not make them. */
   cutOff = 0;
+  /** Resources that report on a namespace or node for which they may not speak. */
+  readonly unheard = new Set<Source>();
+  /** A resource that says what it is about has no known sender. */
+  hasUnattributed = false;
   readonly #cache: SourceCache | undefined;
   readonly #trustedNamespaces: readonly string[];
   readonly #oldestMs: UnixMs;
@@ -68,6 +76,8 @@ export class BatchDraft {
     if (found === undefined) {
       found = this.#read(resource);
       if (found.isCutOff) this.cutOff += 1;
+      if (found.isCutOff && found.claim.namespace === undefined) this.unheard.add(found);
+      if (found.claim.isUnattributed && !isNameless(found)) this.hasUnattributed = true;
       this.#sources[resource] = found;
     }
     return found;

@@ -5,7 +5,7 @@ import type { IdentityClaim } from '../../../base/domain/telemetry/identity-clai
 import type { Batch } from '../../../base/domain/telemetry/telemetry.ts';
 import type { DeclaredOptions } from '../../declared/declaration.ts';
 import type { Columns } from '../decode/columns.ts';
-import { BatchDraft } from './batch-draft.ts';
+import { BatchDraft, type SenderFacts } from './batch-draft.ts';
 import { SpanFlags } from './flags.ts';
 import type { Authority } from './identity-claim.ts';
 import { normaliseMetrics } from './metrics/normalise-metrics.ts';
@@ -129,6 +129,11 @@ export class Normaliser {
     return lines.join('; ');
   }
 
+  /** What the last batch shows about its sender. */
+  get senderFacts(): SenderFacts {
+    return this.#senderFacts;
+  }
+
   /** Makes the last batch final: it was accepted. */
   commit(): void {
     this.#state.commit();
@@ -143,12 +148,14 @@ export class Normaliser {
 
   #lastOldNames: ReadonlyMap<string, string> = new Map();
   #lastCutOff = 0;
+  #senderFacts: SenderFacts = { unheard: new Set(), hasUnattributed: false };
 
   #count(draft: BatchDraft): void {
     const counters = this.#counters;
     const { columns } = draft;
     this.#lastOldNames = draft.oldNames;
     this.#lastCutOff = draft.cutOff;
+    this.#senderFacts = { unheard: draft.unheard, hasUnattributed: draft.hasUnattributed };
     counters.cutOff += draft.cutOff;
     counters.dataPoints += columns.points.rows;
     counters.spans += columns.spans.rows;

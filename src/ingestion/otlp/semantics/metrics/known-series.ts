@@ -94,6 +94,9 @@ const asRequestAttributes = (attributes: Attributes): Attributes | undefined => 
   return new Map([...attributes, ...derived, ['otel.status_code', isError ? 'ERROR' : 'OK']]);
 };
 
+const isOutside = ({ claim }: Source, namespace = ''): boolean =>
+  namespace !== '' && claim.speaksFor?.includes(namespace) === false;
+
 /** One series of a sender. */
 export class KnownSeries implements Stateful<SeriesState | undefined> {
   state: SeriesState | undefined = undefined;
@@ -104,6 +107,8 @@ export class KnownSeries implements Stateful<SeriesState | undefined> {
   readonly #id: number;
   /** False: its attributes say that it is not what its name stands for. */
   readonly isWanted: boolean;
+  /** Its labels name a namespace that its resource may not speak for. */
+  readonly isForeign: boolean;
   /** As they came; given up once the canonical series is made. */
   #attributes: ReadonlyMap<string, string>;
   #series: MetricSeries | undefined;
@@ -120,11 +125,17 @@ export class KnownSeries implements Stateful<SeriesState | undefined> {
       this.name = metric.name;
       this.#attributes = read?.attributes ?? NO_ATTRIBUTES;
       this.isWanted = read !== undefined;
+      const { namespace = ['namespace'] } = metric.name.declared.declaration;
+      this.isForeign =
+        !read && namespace.some((key) => isOutside(metric.source, attributes.get(key)));
       return;
     }
     const labelled = labelledContainer(metric.source, metric.name.quantity, attributes);
     this.source = labelled?.source ?? metric.source;
     this.#life = labelled?.life ?? '';
+    this.isForeign =
+      metric.name.quantity.name.startsWith('container.') &&
+      isOutside(metric.source, attributes.get('namespace'));
     const applies = ({ where }: MetricName): boolean =>
       where === undefined || attributeOf(attributes, where[0]) === where[1];
     this.name = applies(metric.name) ? metric.name : (metric.name.otherwise ?? metric.name);

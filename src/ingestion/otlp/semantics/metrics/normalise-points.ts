@@ -51,6 +51,7 @@ export const usePoint = (context: Context, row: MetricRow, use: PointUse, point:
   const { draft, state, counters } = context;
   const { points } = draft.columns;
   const known = state.seriesOf(row.name).find(draft, row, point);
+  if (known?.isForeign) draft.unheard.add(row.source);
   if (known === undefined || !known.isWanted) {
     counters.unused += 1;
     return;

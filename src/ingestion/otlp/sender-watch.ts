@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Follows which OTLP senders are not heard, and whether some cannot be identified. It works per request. */
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import {
+  admittingValue,
+  type UnheardSource,
+  UnheardTable,
+} from '../../base/domain/telemetry/unheard.ts';
+import type { SenderFacts } from './semantics/batch-draft.ts';
+import type { ExportJob } from './server/port-messages.ts';
+
+/** A new pod is unattributed until its address is known, so a sender counts only if it stays so without a long gap. */
+const UNATTRIBUTED = { lastsMs: 30_000, gapMs: 90_000, senders: 256 } as const;
+
+/** The namespaces of a credential are its owner's choice, so nothing is missing there. */
+const unheardIn = ({ speaksFor, sender }: ExportJob, { unheard }: SenderFacts): UnheardSource[] => {
+  if (unheard.size === 0) return [];
+  if (speaksFor === '*')
+    return [...unheard].flatMap(({ claim: { namespace } }) =>
+      namespace === undefined ? [] : { name: namespace, dropped: 1 },
+    );
+  return sender?.kind === 'pod'
+    ? [{ name: `${sender.namespace}/${sender.serviceAccount}`, dropped: unheard.size }]
+    : [];
+};
+
+export class SenderWatch {
+  readonly #unheard = new UnheardTable();
+  readonly #unattributed = new Map<string, { readonly sinceMs: UnixMs; lastMs: UnixMs }>();
+
+  /** Takes an accepted request. @returns the remedy to tell its sender, or nothing */
+  note(job: ExportJob, facts: SenderFacts): string {
+    const { sender, isRelay, receivedAtMs: nowMs } = job;
+    if (facts.hasUnattributed && !isRelay) {
+      const key = JSON.stringify(sender ?? null);
+      const run = this.#unattributed.get(key);
+      if (run !== undefined) run.lastMs = nowMs;
+      else if (this.#unattributed.size < UNATTRIBUTED.senders)
+        this.#unattributed.set(key, { sinceMs: nowMs, lastMs: nowMs });
+    }
+    const sources = unheardIn(job, facts);
+    for (const each of sources) this.#unheard.note(each, nowMs);
+    const [first] = sources;
+    return first === undefined
+      ? ''
+      : `to let it report on other namespaces, an administrator must add ${first.name} to the chart value ${admittingValue(first)}`;
+  }
+
+  /** Forgets the senders that have gone, and reports on the others. */
+  status(nowMs: UnixMs) {
+    let hasUnattributed = false;
+    for (const [key, { sinceMs, lastMs }] of this.#unattributed)
+      if (nowMs - lastMs > UNATTRIBUTED.gapMs) this.#unattributed.delete(key);
+      else hasUnattributed ||= lastMs - sinceMs >= UNATTRIBUTED.lastsMs;
+    return { unheard: this.#unheard.list(nowMs), hasUnattributed };
+  }
+}
