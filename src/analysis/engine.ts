@@ -49,10 +49,6 @@ export interface EngineOptions extends SourceOptions, SignalOptions {
   readonly traceLimits?: TraceLimits;
   /** Seed of hashes that senders must not be able to guess. */
   readonly seed?: number;
-  /** The receiver accepts only listed senders. */
-  readonly authenticatesSenders?: boolean;
-  /** It accepts only listed senders, or only those with a client certificate. */
-  readonly trustsSenders?: boolean;
 }
 
 export interface IngestResult {

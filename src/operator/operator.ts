@@ -131,7 +131,6 @@ const logReaders = ({ transport }: ClusterAccess, config: Parts['config']) => {
 
 /** The loop and the executor must agree on these. */
 const sharedOptions = (config: Parts['config']) => ({
-  isTelemetryAuthenticated: config.otlpSenders !== '' || config.otlpClientCa !== '',
   areAlertsTrusted: config.alertmanagerTrusted,
   isPrometheusTrusted: config.prometheusTrusted,
   operatorNamespace: config.namespace,

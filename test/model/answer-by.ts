@@ -9,6 +9,7 @@ export const answerBy =
       livelocks: ({ kind }) => ({ kind, livelocks: [] }),
       'cpu-history': ({ kind }) => ({ kind, containers: [] }),
       changes: ({ kind }) => ({ kind, isNew: false, flags: [], callees: [] }),
+      sources: ({ kind }) => ({ kind, isUnattributed: false, isPolled: false }),
       ...answers,
     };
     const answer = all[query.kind];

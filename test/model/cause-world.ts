@@ -66,7 +66,8 @@ export class CauseWorld {
   /** What any pod has served. */
   served: ServedRequests | null = null;
   /** For the operators that start from now on. */
-  isTelemetryAuthenticated = false;
+  /** Of all its telemetry. */
+  sources = { isUnattributed: false, isPolled: false };
   argocdSuspendable: readonly string[] | undefined;
   hub: ConstructorParameters<typeof OperatorLife>[0]['hub'];
   git: GitHosts | undefined;
@@ -233,6 +234,7 @@ export class CauseWorld {
             workload: this.subject(name).workload,
           })),
         }),
+        sources: ({ kind }) => ({ kind, ...this.sources }),
         livelocks: ({ kind }) => ({ kind, livelocks: this.livelocks }),
         coverage: ({ kind }) => ({ kind, workloads: this.coverage }),
         served: ({ kind }) => ({ kind, all: this.served, others: null }),
@@ -258,7 +260,6 @@ export class CauseWorld {
       faults,
       hub: this.hub,
       argocdSuspendable: this.argocdSuspendable,
-      isTelemetryAuthenticated: this.isTelemetryAuthenticated,
       events: { emit: () => undefined },
       tracer: noTracer,
       git: this.git,

@@ -21,10 +21,13 @@ export class DeadlockWorld extends CauseWorld {
   readonly #stuck: string[] = [];
   #sinceMs = 0;
 
-  /** Returns a world whose pods have run for a while, and whose operator accepts only authenticated senders. */
-  static async start(policy: object = {}, isAuthenticated = true): Promise<DeadlockWorld> {
+  /** Returns a world whose pods have run for a while. */
+  static async start(
+    policy: object = {},
+    from: 'known' | 'polled' | 'unattributed' = 'known',
+  ): Promise<DeadlockWorld> {
     const world = new DeadlockWorld({ ...POLICY, ...policy });
-    world.isTelemetryAuthenticated = isAuthenticated;
+    world.sources = { isPolled: from === 'polled', isUnattributed: from === 'unattributed' };
     world.finding = (name) => world.#finding(name);
     world.served = {
       requests: 100,

@@ -59,7 +59,6 @@ export interface LifeOptions {
   readonly notifier?: Notifier | undefined;
   readonly verifier?: Verifier | undefined;
   readonly resourceMetricsIntervalMs: number;
-  readonly isTelemetryAuthenticated?: boolean;
   /** With it, even empty, the operator looks for the source of a release. */
   /** Another cluster with Argo CD, which calls this one `east`. */
   readonly hub?: ClusterPort | undefined;
@@ -129,7 +128,6 @@ export class OperatorLife {
         ...revertOption(options.server),
         writeDeadlineMs: WRITE_DEADLINE_MS,
         argocd: { namespace: 'argocd', suspendable: argocdSuspendable ?? [] },
-        isTelemetryAuthenticated: options.isTelemetryAuthenticated === true,
       },
     );
     this.loop = new Loop(

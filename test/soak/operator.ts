@@ -42,7 +42,7 @@ const OPTIONS = {
   operatorMaxMode: 'Auto',
   writeDeadlineMs: 3_000,
   resourceMetricsIntervalMs: 10_000,
-  isTelemetryAuthenticated: true,
+  isPrometheusTrusted: true,
 } as const;
 
 /** What an operator is connected to. */
@@ -64,7 +64,6 @@ export interface Surroundings {
   readonly trust?: {
     readonly areAlertsTrusted?: boolean;
     readonly isPrometheusTrusted?: boolean;
-    readonly isTelemetryAuthenticated?: boolean;
   };
   readonly platformKinds?: readonly string[];
   readonly readLog?: HealingPorts['readLog'];

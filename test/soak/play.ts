@@ -207,14 +207,8 @@ const pass = async (world: World): Promise<void> => {
 const neighborQueue = ({ nowS }: World, queues: Record<'first' | 'last', Export[]>): Export[] =>
   nowS <= WARM_UP_STEP_S ? queues.first : queues.last;
 
-/** With only Prometheus, nobody would authenticate senders for the sake of a waiver. */
-const authenticates = ({ waive, edge }: Episode): boolean =>
-  waive === undefined || edge?.telemetry !== 'prometheus';
-
 const sourcesOf = (episode: Episode) => ({
   trustedNamespaces: episode.edge?.isUntrusted ? [] : [PROXY],
-  authenticatesSenders: authenticates(episode),
-  trustsSenders: authenticates(episode),
 });
 
 const connectedBy = ({ connect }: PlayOptions, around: Surroundings): Surroundings =>
@@ -260,10 +254,6 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     git: world.git?.hosts,
     scrapes: telemetry.scrapes,
     sources: sourcesOf(episode),
-    trust: {
-      isPrometheusTrusted: episode.waive !== undefined,
-      isTelemetryAuthenticated: authenticates(episode),
-    },
     readPodLog: logging.read,
     readMigrationLog: async () => '',
     storesPlots: options.tape !== undefined,

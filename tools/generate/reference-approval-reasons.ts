@@ -82,7 +82,7 @@ The action then runs alone in [the situations above](#when-an-action-runs-alone)
   A failing pod is evicted if the new one does clearly better, and a frozen one once the new one has stayed Ready.
 - **\`RaisesMemory\`:** the limit rises once a day at most, up to \`raiseLimit.maxMemory\`. Nothing shows beforehand whether that is enough: if not, it is set back.
 
-Evidence from requests also needs a [trusted signal](rules.md#trust).
+Requests from Prometheus also need \`prometheus.trusted\`, and [unattributed telemetry](rules.md#trust) always asks.
 
 Like a rollback, a waived revert cannot tell a bad setting from a kill switch that a deploy tool has set, if that fails every request.
 

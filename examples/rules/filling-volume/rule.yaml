@@ -1,5 +1,5 @@
-# Deletes old files from a cache volume that is 80 % full. It needs no approval once the senders of telemetry are
-# authenticated. Needs the chart value `runbooks.namespaces={orders}`.
+# Deletes old files from a cache volume that is 80 % full. It needs no approval if a known sender reports
+# the volume. Needs the chart value `runbooks.namespaces={orders}`.
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
 metadata: { name: filling-volume, namespace: orders }

@@ -16,7 +16,6 @@ import {
 import type { KnownService } from '../signals/services.ts';
 import { SignalStore } from '../signals/signal-store.ts';
 import type { DetectorInstance, DetectorInstances } from '../triggers/detector-instances.ts';
-import { OtlpSenders, sentTimesSchema } from '../triggers/otlp-senders.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 
@@ -35,14 +34,11 @@ const schema = z.object({
   flows: savedSignalsSchema.optional(),
   /** By the key of their instance. Each detector validates its own data. */
   detectors: list(z.tuple([text, z.unknown()])),
-  /** Missing: it is not known which of this was learned from OTLP. */
-  sentMs: sentTimesSchema.optional(),
 });
 
 interface LearningStores {
   readonly workloads: WorkloadStore;
   readonly flows: SignalStore;
-  readonly senders: OtlpSenders;
   readonly instances: Pick<DetectorInstances<unknown>, 'all' | 'of' | 'onOpen'>;
 }
 
@@ -93,7 +89,7 @@ const save = (stores: LearningStores, workload: Workload) => {
   // Otherwise a process that has not seen a rollout start well could blame it for a fault that begins later.
   const templates = hasFault(stores, workload) ? stores.workloads.saveTemplates(uid) : undefined;
   const flows = service && saveServiceSignals(stores.flows, service);
-  return { uid, templates, flows, detectors, sentMs: stores.senders.save(uid) };
+  return { uid, templates, flows, detectors };
 };
 
 export const baselines: Module = {
@@ -101,7 +97,6 @@ export const baselines: Module = {
     const stores = {
       workloads: use(WorkloadStore),
       flows: use(SignalStore),
-      senders: use(OtlpSenders),
       instances: use(Triggers).instances,
     };
     const { workloads, flows, instances } = stores;
@@ -125,9 +120,8 @@ export const baselines: Module = {
       }));
     };
     const restore = (data: unknown, nowMs: UnixMs): void => {
-      const { uid, templates, flows: savedFlows, detectors, sentMs } = schema.parse(data);
+      const { uid, templates, flows: savedFlows, detectors } = schema.parse(data);
       restoredMs = nowMs;
-      stores.senders.restore(uid, sentMs, nowMs);
       if (templates !== undefined) workloads.restoreTemplates(uid, templates);
       const rollout = workloads.rolloutOf(uid);
       if (savedFlows !== undefined)

@@ -10,6 +10,8 @@ import {
   type DemandFigure,
   type DemandQuestion,
 } from '../../base/domain/actions/scaling.ts';
+import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import { REQUEST_GROUPS, UNATTRIBUTED_TEXT } from '../../base/domain/evidence/sources.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
@@ -20,8 +22,9 @@ import { PolledStore } from '../polled/polled-store.ts';
 import { type Account, MAX_DELAY_MS } from '../requests/account.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import type { MetricCounts } from '../requests/metric-counts.ts';
-import { noCounts, type RequestCounts } from '../requests/request-counts.ts';
+import { KEPT_MS, noCounts, type RequestCounts } from '../requests/request-counts.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
+import { SeriesSources } from '../triggers/series-sources.ts';
 import { QueueStore } from './queue-store.ts';
 import { troubledCallee } from './troubled-callee.ts';
 
@@ -248,12 +251,27 @@ const whyUnknown = (accounts: readonly Account[], nowMs: UnixMs): string => {
     : 'neither server spans nor `http.server.request.duration` are received from its pods; they must identify the pod (`k8s.pod.uid`). Run `kubectl homeostat doctor` to check the telemetry';
 };
 
+/** A surge also reads the metrics of the pods' queues. */
+const isUnattributed = (
+  use: Use,
+  { namespace, uid }: WorkloadRef,
+  { nowMs, queueSeconds }: DemandQuestion,
+): boolean =>
+  use(SeriesSources).of({
+    namespace,
+    workloads: [uid],
+    groups: queueSeconds === undefined ? REQUEST_GROUPS : [...REQUEST_GROUPS, 'other'],
+    sinceMs: nowMs - KEPT_MS,
+  }).isUnattributed;
+
 export const readDemand = (use: Use, query: DemandQuestion): Fact<DemandFigure> => {
   const { podUids, nowMs, queueSeconds } = query;
   const queue =
     queueSeconds === undefined ? undefined : use(QueueStore).sample(podUids, queueSeconds, nowMs);
   const present = podUids.flatMap((uid) => use(RequestLedger).open(uid) ?? []);
   const workload = present[0]?.facts.ref.workload;
+  // Scaling cannot ask before each change, and must not learn from such requests either.
+  if (workload && isUnattributed(use, workload, query)) return unknown(UNATTRIBUTED_TEXT);
   const groups = [...new Set(present.map(({ group }) => group))];
   for (const group of groups) group.scaledMs = nowMs;
   const gone = groups.flatMap(({ accounts }) =>

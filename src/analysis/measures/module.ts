@@ -11,7 +11,6 @@ import { entitiesOfPods } from '../metrics/pod-entities.ts';
 import { podLevels } from '../metrics/pod-levels.ts';
 import { comparedRequests } from '../requests/compared.ts';
 import { RequestLedger } from '../requests/ledger.ts';
-import { OtlpSenders } from '../triggers/otlp-senders.ts';
 import { cpuHistory } from './cpu-history.ts';
 import { measured, type QueriedPods } from './measured.ts';
 import { failsCallers, served } from './served.ts';
@@ -35,7 +34,6 @@ export const measures: Module = {
   start: (use) => {
     const [pods, graph, coverage] = [use(PodDirectory), use(GraphStore), use(CoverageStore)];
     const stores = { metrics: use(MetricView), requests: use(RequestLedger) };
-    const senders = use(OtlpSenders);
     return {
       queries: {
         red: (query) => {
@@ -49,15 +47,10 @@ export const measures: Module = {
           };
         },
         served: (query) => ({ kind: query.kind, ...served(query, podsIn(pods, query), use) }),
-        measured: (query) => {
-          const queried = podsIn(pods, query);
-          const podUids = queried.selected.map(({ podUid }) => podUid);
-          return {
-            kind: query.kind,
-            ...measured(query, queried, stores.metrics, coverage),
-            ...(senders.isOnlyPolled(query.metric, podUids) && { isPolled: true }),
-          };
-        },
+        measured: (query) => ({
+          kind: query.kind,
+          ...measured(query, podsIn(pods, query), stores.metrics, coverage),
+        }),
         'compared-requests': (query) => ({
           kind: query.kind,
           ...comparedRequests(stores.requests, query),

@@ -10,7 +10,7 @@ import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import type { Measured } from '../requests/definition.ts';
 import { isServerError } from '../requests/status-codes.ts';
-import { OtlpSenders } from '../triggers/otlp-senders.ts';
+import { SeriesSources } from '../triggers/series-sources.ts';
 import { backendOf, isSteady, isUnanswered } from './backend.ts';
 import { toRoutes, toService } from './failures/destination.ts';
 import { RouteFailures } from './failures/route-failures.ts';
@@ -75,6 +75,7 @@ export class MetricReports {
     const { claim, via = 'a proxy' } = first.series;
     const proxy = this.#proxies.of(claim, true, nowMs);
     if (proxy === undefined) return;
+    this.#use(SeriesSources).noteRoutes(claim, proxy, nowMs);
     const [{ counts }, name] = [proxyExporter(via), backendNameOf(first)];
     if (counts === 'calls') proxy.countedCallsMs = nowMs;
     const service = counts === 'totals' ? undefined : this.#routes.named(name);
@@ -97,6 +98,7 @@ export class MetricReports {
     const backend = backendOf(service, this.#use);
     const { kept, isBackendStarting } = withoutExpected(points, backend);
     if (kept.length === 0) return;
+    this.#use(SeriesSources).noteReport(claim, backend.workload, nowMs);
     const counted = kept.map((each) => ({
       status: statusOf(each),
       distribution: each.distribution,
@@ -117,7 +119,6 @@ export class MetricReports {
         isSplit: !isBackendStarting,
         sender: `${sender} ${serviceKey(service)}`,
         reporterUid: this.#use(PodDirectory).podUid(claim),
-        isPolled: this.#use(OtlpSenders).isBatchPolled,
         ...(claim.polled === via &&
           proxyExporter(via).counts === 'calls' && {
             polledBackend: {

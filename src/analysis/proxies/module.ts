@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { COMPARED_MS, ROUTE_GROUPS } from '../../base/domain/evidence/sources.ts';
+import type { StoppedRoute } from '../../base/domain/evidence/stopped-route.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { type MetricPoint, PROXY_METRIC } from '../../base/domain/telemetry/metrics.ts';
 import type { Batch } from '../../base/domain/telemetry/telemetry.ts';
 import type { Module } from '../core/module.ts';
 import { isRequest } from '../core/span.ts';
+import type { Use } from '../core/stores.ts';
 import { PolledStore } from '../polled/polled-store.ts';
-import { OtlpSenders } from '../triggers/otlp-senders.ts';
+import { SeriesSources } from '../triggers/series-sources.ts';
 import { Attribution } from './attribution.ts';
 import { RouteFailures } from './failures/route-failures.ts';
 import { MetricReports } from './metric-reports.ts';
 import { admitNginx } from './nginx.ts';
 import { Proxies } from './proxies.ts';
 import { isAttributed, RelayedSpans } from './relayed-spans.ts';
-import type { Report } from './report.ts';
 import { RouteTable } from './route-table.ts';
 import { SpanReports } from './span-reports.ts';
 import { RouteStops } from './stops/route-stops.ts';
@@ -26,7 +28,19 @@ export interface SourceOptions {
 
 const isProxyMetric = ({ series }: MetricPoint): boolean => series.quantity === PROXY_METRIC;
 
-const sourceOf = ({ via, isPolled }: Report): string => `${via} ${isPolled}`;
+const unattributedAmong = (
+  found: readonly Pick<StoppedRoute, 'workload' | 'sinceMs'>[],
+  use: Use,
+): readonly string[] =>
+  found.flatMap(({ workload: { namespace, uid }, sinceMs }) => {
+    const basis = {
+      namespace,
+      workloads: [uid],
+      groups: ROUTE_GROUPS,
+      sinceMs: sinceMs - COMPARED_MS,
+    };
+    return use(SeriesSources).of(basis).isUnattributed ? uid : [];
+  });
 
 const batchOf = (metrics: readonly MetricPoint[], receivedAtMs: UnixMs): Batch => ({
   signal: 'metrics',
@@ -90,21 +104,21 @@ export const proxies: Module<SourceOptions> = {
         }),
         'unmatched-traffic': ({ kind, nowMs }) => ({ kind, unmatched: failures.unmatched(nowMs) }),
         'unheard-proxies': ({ kind, nowMs }) => ({ kind, proxies: known.unheard.list(nowMs) }),
-        'stopped-routes': ({ kind, workloadUids }) => ({
-          kind,
-          ...stops.read(workloadUids),
-          shifted: shifts.all,
-        }),
+        'stopped-routes': ({ kind, workloadUids }) => {
+          const read = { ...stops.read(workloadUids), shifted: shifts.all };
+          const unattributed = unattributedAmong([...read.stopped, ...read.shifted], use);
+          return { kind, ...read, ...(unattributed.length > 0 && { unattributed }) };
+        },
         'good-shares': (query) => ({ kind: query.kind, ...shifts.goodShareOf(query) }),
       },
       // One source after the other, so that the second finds the requests counted.
       *derived(nowMs) {
         known.assess(nowMs);
         const reports = [...ofSpans.flush(nowMs), ...ofMetrics.flush()];
-        for (const same of Map.groupBy(reports, sourceOf).values()) {
-          use(OtlpSenders).beginBatch(same.every(({ isPolled }) => isPolled));
+        // The sources of the reports were noted when they arrived.
+        use(SeriesSources).isBatchPolled = false;
+        for (const same of Map.groupBy(reports, ({ via }) => via).values())
           yield batchOf(attribution.attribute(same, nowMs), nowMs);
-        }
       },
     };
   },

@@ -7,6 +7,7 @@
 import { type ContainerFacts, serviceKey } from '../../base/domain/cluster/entity.ts';
 import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
 import { refusalsOf } from '../../base/domain/telemetry/proxy-exporters.ts';
 import {
   type Batch,
@@ -21,6 +22,7 @@ import { Span } from '../core/span.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';
 import { CLIENT_CLOSED, isServerError } from '../requests/status-codes.ts';
+import { SeriesSources } from '../triggers/series-sources.ts';
 import { type Backend, backendOf, isUnanswered } from './backend.ts';
 import type { Route } from './backend-names.ts';
 import { toRoutes, toService } from './failures/destination.ts';
@@ -69,6 +71,7 @@ interface Call {
 }
 
 interface ProxySender {
+  readonly claim: IdentityClaim;
   readonly proxy: ReverseProxy;
   readonly workloadUid: string | undefined;
   readonly isProxy: boolean;
@@ -129,12 +132,27 @@ export class RelayedSpans {
     span.preview(rows, SPAN_KIND.server, senders, (sender, row) => {
       const read = this.#read(span, sender);
       if (read !== undefined) found.set(row, read);
-      if (sender.isProxy || sender.proxy.hasCalled)
-        this.#follow(span, sender.proxy, isAttributed(read) ? read : undefined, nowMs);
+      if (!(sender.isProxy || sender.proxy.hasCalled)) return;
+      const request = isAttributed(read) ? read : undefined;
+      this.#follow(span, sender.proxy, request, nowMs);
+      if (sender.claim.isUnattributed) this.#noteSources(sender, request, nowMs);
     });
     for (const sender of senders) if (sender) dropOldest(sender.calls, MAX_WAITING);
     this.#backends.clear();
     return found;
+  }
+
+  #noteSources(
+    { claim, proxy }: ProxySender,
+    request: RelayedRequest | undefined,
+    nowMs: UnixMs,
+  ): void {
+    const sources = this.#use(SeriesSources);
+    sources.noteRoutes(claim, proxy, nowMs);
+    sources.noteReport(claim, request?.backend.workload, nowMs);
+    // A Service that selects several workloads has none.
+    if (typeof request?.servedBy === 'object')
+      sources.noteReport(claim, request.servedBy.ref.workload, nowMs);
   }
 
   #follow(
@@ -173,7 +191,14 @@ export class RelayedSpans {
     if (proxy === undefined) return undefined;
     const calls = this.#calls.get(proxy) ?? new Map();
     this.#calls.set(proxy, calls);
-    return { proxy, isProxy, calls, refusals: refusalsOf(program), workloadUid: workload?.uid };
+    return {
+      claim,
+      proxy,
+      isProxy,
+      calls,
+      refusals: refusalsOf(program),
+      workloadUid: workload?.uid,
+    };
   }
 
   #read(

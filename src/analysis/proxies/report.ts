@@ -25,8 +25,6 @@ export interface Report {
   readonly isSplit: boolean;
   /** The proxy's pod, if this is from its metrics. */
   readonly reporterUid?: string | null;
-  /** It comes from Prometheus, and not over OTLP. */
-  readonly isPolled?: boolean;
   readonly polledBackend?: ProxyBackend;
   /** Reports with the same `via` and different senders are added up. */
   readonly via: string;

@@ -71,7 +71,7 @@ export class PeerCalls {
 
   takeSpan(span: Span): void {
     const member = this.#members.peek(span.sender.podUid ?? '');
-    if (member) take(member, span);
+    if (member && !span.sender.claim.isUnattributed) take(member, span);
   }
 
   /** The outcome for each direction with enough recent calls. */

@@ -4,6 +4,11 @@ import { isRootOf } from '../../base/domain/diagnosis/disturbance.ts';
 import type { ComparedRelease, WatchedRelease } from '../../base/domain/diagnosis/release.ts';
 import { type ReleaseSuspicion, suspicionOf } from '../../base/domain/diagnosis/release.ts';
 import { type Evidence, subjectKey } from '../../base/domain/evidence/evidence.ts';
+import {
+  COMPARED_MS,
+  REQUEST_GROUPS,
+  UNATTRIBUTED_TEXT,
+} from '../../base/domain/evidence/sources.ts';
 import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/messages/analysis.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
@@ -11,6 +16,7 @@ import type { Use } from '../core/stores.ts';
 import { DiagnosisCache } from '../diagnosis/diagnosis.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
+import { SeriesSources } from '../triggers/series-sources.ts';
 import { type WorkloadView, workloadView } from '../triggers/symptom.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { ReleaseWatch } from './release-watch.ts';
@@ -68,7 +74,14 @@ const reportOf = (
 ): ComparedRelease[] => {
   if (attempt === null) return [];
   const { id, result, startedAtMs, changedAtMs } = attempt;
-  const release = { workloadUid: watched.workload.uid, startedAtMs, ...id, ...result };
+  const { namespace, uid } = watched.workload;
+  const sinceMs = startedAtMs - COMPARED_MS;
+  const mayBeForged =
+    (result.reason === 'Errors' || result.reason === 'Slow') &&
+    use(SeriesSources).of({ namespace, workloads: [uid], groups: REQUEST_GROUPS, sinceMs })
+      .isUnattributed;
+  const message = mayBeForged ? `${result.message}; ${UNATTRIBUTED_TEXT}` : result.message;
+  const release = { workloadUid: watched.workload.uid, startedAtMs, ...id, ...result, message };
   const suspicion = watched.isBad ? undefined : suspicionAbout(use, watched, attempt, now);
   if (suspicion?.release.template === id.template) return [{ ...release, suspicion }];
   return watched.isWanted || now.nowMs - changedAtMs <= REPORTED_MS ? [release] : [];

@@ -4,9 +4,10 @@
  * workloads that report requests have any, so the table is bounded by the cluster.
  */
 
-import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
+import type { ContainerFacts, WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import { dropOldest } from '../../base/domain/runtime/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { WAITED_MS } from '../core/span.ts';
 import type { Account, AccountGroup } from './account.ts';
@@ -69,8 +70,11 @@ const periodOf = (point: Measured, nowMs: UnixMs) => {
 export class Callers {
   /** Gets each point whose caller may report on the workload. */
   onPoint: ((origin: PointOrigin, point: Measured, nowMs: UnixMs) => void) | null = null;
-  /** Called whenever a caller's report may count for a workload. */
-  onReport: ((workloadUid: string, source: 'span' | 'point', nowMs: UnixMs) => void) | null = null;
+  /** Hears of each report of a caller that may count for a workload. */
+  witness: {
+    noteReport(claim: IdentityClaim, workload: WorkloadRef, nowMs: UnixMs): void;
+    noteTracedCall(caller: ContainerFacts, workload: WorkloadRef): void;
+  } | null = null;
   readonly #pods: Pods;
   readonly #groups: ReadonlyMap<string, AccountGroup>;
   readonly #callees = new Map<string, Callee>();
@@ -93,9 +97,9 @@ export class Callers {
   }
 
   /** Opens the counts for a caller's span. `null`: the caller is of another tenant, or the workload has never reported a request. */
-  open(caller: Caller, workload: WorkloadRef, nowMs: UnixMs): Callee | null {
+  open(caller: Account, workload: WorkloadRef, nowMs: UnixMs): Callee | null {
     const callee = this.#open(caller, workload, nowMs);
-    if (callee !== null) this.onReport?.(workload.uid, 'span', nowMs);
+    if (callee !== null) this.witness?.noteTracedCall(caller.facts, workload);
     return callee;
   }
 
@@ -134,7 +138,7 @@ export class Callers {
     const { fromMs, toMs } = period;
     const callee = this.#open(caller, workload, nowMs);
     if (callee === null) return;
-    this.onReport?.(workload.uid, 'point', nowMs);
+    this.witness?.noteReport(point.series.claim, workload, nowMs);
     const { isOfProxy } = point.series;
     this.onPoint?.({ caller, workload, source }, point, nowMs);
     const attributes = new Map(point.series.attributes);

@@ -18,6 +18,7 @@ import { LiveView } from '../windows/live-view.ts';
 import { WindowStore } from '../windows/window-store.ts';
 import { ABSENCE_MS } from '../workloads/workload-store.ts';
 import { type DetectorInstance, DetectorInstances } from './detector-instances.ts';
+import { SeriesSources } from './series-sources.ts';
 
 const MESSAGE_CHARS = 256;
 /** A workload without telemetry is evaluated only this often, since the result cannot change. */
@@ -225,7 +226,8 @@ export class BoundTrigger {
   ): readonly (readonly [BoundTrigger, Evidence])[] {
     try {
       const faults = this.#shared.faultsOf(workload);
-      return detector.detect(view, evaluatedAtMs, faults).flatMap((evidence) => {
+      return detector.detect(view, evaluatedAtMs, faults).flatMap((found) => {
+        const evidence = view.use(SeriesSources).mark(found);
         const key = containerKey(evidence.subject.pod.uid, evidence.subject.container);
         if (!this.#keys.has(key)) {
           this.#fail('evidence about a container that the policy does not select');

@@ -5,37 +5,37 @@ import type { Detector } from '../core/detector.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { RequestLedger } from '../requests/ledger.ts';
-import { OtlpSenders } from './otlp-senders.ts';
+import { SeriesSources } from './series-sources.ts';
 import { Triggers } from './triggers.ts';
 
-/** Runs the detectors that policies name, and keeps their newest evidence. */
-export const triggers: Module<{
-  readonly detectors: readonly Detector[];
-  readonly trustsSenders?: boolean;
-}> = {
-  start: (use, { detectors, trustsSenders }) => {
+/** Runs the detectors that policies name, and keeps their newest evidence and the sources of its telemetry. */
+export const triggers: Module<{ readonly detectors: readonly Detector[] }> = {
+  start: (use, { detectors }) => {
     const store = new Triggers(detectors, use);
-    const senders = new OtlpSenders(use(PodDirectory), trustsSenders);
-    use(RequestLedger).callers.onReport = (workloadUid, source, nowMs) =>
-      senders.noteCall(workloadUid, source, nowMs);
+    const sources = new SeriesSources(use(PodDirectory));
+    use(RequestLedger).callers.witness = sources;
     return {
-      stores: [store, senders],
+      stores: [store, sources],
       admit: (batch) => {
-        senders.beginBatch(batch.isPolled === true);
+        sources.isBatchPolled = batch.isPolled === true;
         return batch;
       },
-      batch: ({ metrics = [] }, nowMs) => senders.notePoints(metrics, nowMs),
-      senders: (ofSpans, nowMs) => {
-        for (const { pod } of ofSpans) if (pod) senders.noteSpansOf(pod, nowMs);
+      batch: (batch, nowMs) => sources.noteBatch(batch, nowMs),
+      senders: (senders, nowMs) => {
+        for (const { claim, pod } of senders) sources.noteSpans(claim, pod, nowMs);
       },
-      expire: (nowMs) => senders.expire(nowMs),
+      expire: (nowMs) => sources.expire(nowMs),
+      saved: sources.saved,
       objects: (pods) => {
+        for (const each of pods)
+          if (each.kind === 'upsert' && each.containers[0]) sources.adopt(each.containers[0]);
         const all = store.all();
         for (const { key } of pods.flatMap(({ ended }) => ended))
           for (const trigger of all) trigger.forget(key);
       },
       wantedAttributes: () => store.wantedAttributes,
       queries: {
+        sources: (query) => ({ kind: query.kind, ...sources.of(query) }),
         evidence: ({ kind, trigger, podUid, container }) => ({
           kind,
           evidence: store.find(trigger)?.newest(containerKey(podUid, container)) ?? null,

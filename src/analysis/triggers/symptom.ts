@@ -29,15 +29,12 @@ import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 import { CONFIRMATIONS } from './confirmations.ts';
-import { OtlpSenders } from './otlp-senders.ts';
 import { RecalledFaults } from './recalled-faults.ts';
 
 /** For this long after firing, every evaluation is reported: the verification of an action reads them. */
 const AFTER_FIRING_MS = 900_000;
 /** Unchanged evidence is reported again after this time. */
 const RENEWAL_MS = 60_000;
-/** The quantities that Prometheus can provide. */
-const PROMETHEUS_QUANTITIES = /^(?:request|k8s\.pod\.volume)\./;
 const CONFIRMED = { unknown: 0, fine: 0, suspect: 1, firing: CONFIRMATIONS } as const;
 
 export interface WorkloadView {
@@ -272,25 +269,7 @@ class BoundWatch implements BoundDetector {
       Math.abs(nowMs - this.#reported.atMs) < RENEWAL_MS;
     if (isKnown && nowMs - this.#firedMs > AFTER_FIRING_MS) return [];
     this.#reported = { state: finding.state, subject: subject.ref, atMs: nowMs };
-    const { quantity } = this.#source;
-    const isPolled =
-      finding.state === 'firing' &&
-      PROMETHEUS_QUANTITIES.test(quantity) &&
-      view.use(OtlpSenders).isOnlyPolled(
-        quantity,
-        all.map(({ ref }) => ref.pod.uid),
-      );
-    const evidence = evidenceOf(
-      this.#source,
-      {
-        ...finding,
-        endedMs: this.#lastBadMs,
-        ...(isPolled && { measures: { ...finding.measures, polled: 1 } }),
-      },
-      subject,
-      nowMs,
-    );
-    return [evidence];
+    return [evidenceOf(this.#source, { ...finding, endedMs: this.#lastBadMs }, subject, nowMs)];
   }
 
   get hasFault(): boolean {

@@ -30,7 +30,6 @@ interface Ports {
 interface Answer {
   readonly all: Fact<Figures>;
   readonly others: Figures | null;
-  readonly isPolled?: boolean | undefined;
 }
 
 const queryRequests = async (
@@ -55,13 +54,13 @@ const queryMetric = async (
   { name: metric, attributes = {} }: NonNullable<Binding['metric']>,
   range: PodsRange,
 ): Promise<Answer> => {
-  const { all, others, isPolled } = await analysis.query({
+  const { all, others } = await analysis.query({
     kind: 'measured',
     ...range,
     metric,
     attributes,
   });
-  return { all, isPolled, others: others?.kind === 'known' ? others.value : null };
+  return { all, others: others?.kind === 'known' ? others.value : null };
 };
 
 const readOne = async (
@@ -79,7 +78,7 @@ const readOne = async (
   const { besides } = pods;
   const range = { ...pods, ...other, sinceMs, untilMs };
   try {
-    const { all, others, isPolled } =
+    const { all, others } =
       metric === undefined
         ? await queryRequests(ports, requests ?? {}, range)
         : await queryMetric(ports, metric, range);
@@ -89,7 +88,7 @@ const readOne = async (
         : unknown(`${all.missing} of ${kind} ${resourceName}, or it does not exist`);
     }
     const rest = others === null || besides === null ? null : { besides, figures: others };
-    return { ...all, value: { all: all.value, others: rest, ...(isPolled && { isPolled }) } };
+    return { ...all, value: { all: all.value, others: rest } };
   } catch (error) {
     return unknown(error instanceof Error ? error.message : 'telemetry is unavailable');
   }

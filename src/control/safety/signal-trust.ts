@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whether a rule may act on its trigger without approval depends on where the signal comes from. Pure. */
+/** Whether an action may run on a signal without approval depends on where the signal comes from. Pure. */
 
 import { because, type Clause, present } from '../../base/domain/actions/approval-case.ts';
 import { ALERT } from '../../base/domain/evidence/alert.ts';
 import { type Evidence, LOG_TEXT } from '../../base/domain/evidence/evidence.ts';
 import { restsOnResponses, UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
+import { type Sources, UNATTRIBUTED_TEXT } from '../../base/domain/evidence/sources.ts';
 import { BACKLOG } from '../../base/domain/telemetry/queue.ts';
 
 /** These detectors read the API server. */
@@ -12,29 +13,35 @@ export const API_SERVER_DETECTORS = [UNAVAILABLE, 'CrashLoop'];
 
 /** The administrator's settings. */
 export interface SignalTrust {
-  /** True if the receiver accepts telemetry only from authenticated senders. */
-  readonly isTelemetryAuthenticated?: boolean;
   readonly areAlertsTrusted?: boolean | undefined;
   readonly isPrometheusTrusted?: boolean | undefined;
 }
 
-type Signal = Partial<Pick<Evidence, 'detector' | 'outage' | 'measures' | 'symptom' | 'subject'>>;
-
-interface TrustFacts extends SignalTrust {
-  /** The workload that would be changed; missing: the one that the signal is about. */
-  readonly workload?: { readonly ref: { readonly uid: string } };
+export interface TrustFacts extends SignalTrust {
+  /** Of the telemetry that the action rests on. */
+  readonly sources?: Sources | undefined;
 }
 
-/** The source is known for each workload, so the symptom of a caller says nothing about the values of its backend. */
-const isPolled = ({ measures, subject }: Signal, { workload }: TrustFacts): boolean =>
-  measures?.['polled'] === 1 &&
-  (!workload || !subject || subject.workload?.uid === workload.ref.uid);
+type Signal = Partial<Pick<Evidence, 'detector' | 'outage'>>;
 
-const FROM_PROMETHEUS =
-  'its values come from Prometheus, and the chart value `prometheus.trusted` is not set';
+const UNATTRIBUTED: Clause = { reason: 'UntrustedSignal', text: UNATTRIBUTED_TEXT };
 
-const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
-  const { detector = '', outage } = signal;
+/** Applies to every action, and nothing waives it. The clause is always the same object, so a set has it once. */
+export const senderDoubt = ({ sources }: TrustFacts): Clause | null =>
+  sources?.isUnattributed ? UNATTRIBUTED : null;
+
+export const prometheusDoubt = (
+  { sources, isPrometheusTrusted }: TrustFacts,
+  isPolled = sources?.isPolled,
+): Clause | null =>
+  because(
+    'UntrustedSignal',
+    isPolled &&
+      !isPrometheusTrusted &&
+      'its values come from Prometheus, and the chart value `prometheus.trusted` is not set',
+  );
+
+const whyUntrusted = ({ detector = '', outage }: Signal, trust: TrustFacts): Clause | null => {
   if (detector === ALERT)
     return because(
       'UntrustedSignal',
@@ -49,21 +56,12 @@ const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
   // These outages, and `RouteBackend`, rest on telemetry.
   if (restsOnResponses(outage))
     return because('MayBeIntended', 'the responses may have been stopped on purpose');
-  if (detector === BACKLOG)
-    return because('UntrustedSignal', !trust.isPrometheusTrusted && FROM_PROMETHEUS);
-  if (
-    trust.isTelemetryAuthenticated ||
-    (API_SERVER_DETECTORS.includes(detector) && outage?.reason !== 'RouteBackend')
-  )
-    return null;
-  return because(
-    'UntrustedSignal',
-    isPolled(signal, trust)
-      ? !trust.isPrometheusTrusted && FROM_PROMETHEUS
-      : 'the senders of telemetry are not authenticated, which takes the chart value `otlp.auth`',
-  );
+  if (detector === BACKLOG) return prometheusDoubt(trust, true);
+  return API_SERVER_DETECTORS.includes(detector) && outage?.reason !== 'RouteBackend'
+    ? null
+    : prometheusDoubt(trust);
 };
 
-/** Returns a clause for each reason to ask. */
+/** Returns a clause for each reason why a rule or a waiver may not act on a signal. */
 export const signalDoubts = (signal: Signal, trust: TrustFacts): readonly Clause[] =>
-  present([whyUntrusted(signal, trust)]);
+  present([senderDoubt(trust), whyUntrusted(signal, trust)]);

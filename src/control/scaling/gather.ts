@@ -7,6 +7,7 @@ import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
 import type { DemandFigure, ReplicaOwner } from '../../base/domain/actions/scaling.ts';
 import { type Evidence, subjectKey } from '../../base/domain/evidence/evidence.ts';
 import type { Livelock } from '../../base/domain/evidence/livelock.ts';
+import { basisOf, type Sources } from '../../base/domain/evidence/sources.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { ownersByTarget, targetKey } from '../../kubernetes/objects/replica-owner.ts';
@@ -14,6 +15,7 @@ import { sampleSecondsFor } from '../../theory/control/queue-sample.ts';
 import { modeOf, watchedFacts } from '../change/watched-facts.ts';
 import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
 import { bothFacts, mapFact } from '../gather/reads.ts';
+import { orUnattributed, readSources } from '../gather/sources.ts';
 import { inStepMode } from '../safety/change-facts.ts';
 import type { AffectedWorkloadsIn } from './affected-workloads.ts';
 import type { ScalingClaim } from './claims.ts';
@@ -25,7 +27,7 @@ import {
   NOT_READ,
   removesPods,
 } from './decide/change.ts';
-import type { ScalingFacts } from './decide/facts.ts';
+import type { ScalingFacts, TriggerState } from './decide/facts.ts';
 import { areIdle } from './decide/idle-pods.ts';
 import { goalOf } from './decide/rules.ts';
 import { readNewestPod } from './newest-pod.ts';
@@ -166,14 +168,7 @@ export class NamespaceReader {
     });
     if (snapshot.namespace.kind === 'unknown') return snapshot.namespace;
     const pods = runningPods(workloadWithPods);
-    const triggers =
-      step.rule &&
-      triggerState(
-        step.rule,
-        this.#evidence(policy.metadata.uid, ref.uid),
-        this.#options,
-        snapshot.nowMs,
-      );
+    const triggers = step.rule && (await this.#triggers(step.rule, policy.metadata.uid, ref.uid));
     const newestPod = triggers?.firing && (await readNewestPod(this.#ports, pods));
     return mapFact(resolved, (owner) => ({
       hold,
@@ -222,12 +217,22 @@ export class NamespaceReader {
     return { invariantInputs, removal: bothFacts(...read, (budgets, cpu) => ({ budgets, cpu })) };
   }
 
-  #evidence(policyUid: string, workloadUid: string): readonly Evidence[] {
-    return (
-      this.#ports
-        .evidenceOf?.(policyUid)
-        .filter((each) => subjectKey(each) === workloadUid && !each.outage?.shift) ?? []
+  async #triggers(
+    rule: NonNullable<ScalingClaim['step']['rule']>,
+    policyUid: string,
+    workloadUid: string,
+  ): Promise<TriggerState> {
+    const evidence = (this.#ports.evidenceOf?.(policyUid) ?? []).filter(
+      (each) => subjectKey(each) === workloadUid && !each.outage?.shift,
     );
+    const sources = new Map<Evidence, Sources>();
+    for (const each of evidence.filter(({ firing }) => firing))
+      sources.set(
+        each,
+        orUnattributed(await readSources(this.#ports, basisOf(each), each.measures)),
+      );
+    const trustOf = (each: Evidence) => ({ ...this.#options, sources: sources.get(each) });
+    return triggerState(rule, evidence, trustOf, this.#ports.clock.wallMs());
   }
 
   async #withIdlePods(

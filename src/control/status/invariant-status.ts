@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Computes the status of an InvariantSpec. Pure. */
 
-import type { BoundTelemetry } from '../../api/binding.ts';
 import { type ConditionResult, conditionFor, withStalled } from '../../api/conditions.ts';
 import {
   exceptionFor,
@@ -9,6 +8,7 @@ import {
   type InvariantStatus,
 } from '../../api/invariant-spec.ts';
 import type { WorkloadFacts } from '../../base/domain/actions/healing.ts';
+import type { Sources } from '../../base/domain/evidence/sources.ts';
 import type { ConditionReason } from '../../base/domain/reasons/status.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { timeText } from '../../base/domain/runtime/clock.ts';
@@ -19,7 +19,8 @@ import type { InvariantResult } from '../safety/invariant.ts';
 export interface WorkloadEvaluation {
   readonly workload: WorkloadFacts;
   readonly result: InvariantResult;
-  readonly telemetry?: BoundTelemetry;
+  /** Of the telemetry behind a violation. */
+  readonly sources?: Sources | undefined;
 }
 
 type Row = NonNullable<InvariantStatus['workloads']>[number];

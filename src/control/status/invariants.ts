@@ -24,6 +24,7 @@ import { StepBudget } from '../safety/step-budget.ts';
 import { Histories } from './histories.ts';
 import { invariantStatus, type WorkloadEvaluation } from './invariant-status.ts';
 import type { StatusPorts } from './ports.ts';
+import { sourcesOfViolation } from './violation-sources.ts';
 import { ViolationIncidents } from './violations.ts';
 
 /** Time between two passes over the invariants of a namespace. It grows with the duration of a pass. */
@@ -118,8 +119,8 @@ export class InvariantStatuses {
         this.#pause(progress, pacer, steps),
       );
       if (signal.aborted) return;
-      const triggering = seen.evaluations.filter(({ workload, result, telemetry }) =>
-        this.#triggers?.note(invariant, workload, result, telemetry),
+      const triggering = seen.evaluations.filter(({ workload, result, sources }) =>
+        this.#triggers?.note(invariant, workload, result, sources),
       );
       const isFull = this.#violations.isFull(invariant);
       await this.#write(invariant, invariantStatus(invariant, { ...seen, isFull }, clock.wallMs()));
@@ -215,7 +216,10 @@ export class InvariantStatuses {
         evaluateInvariant(invariant, now, facts, budget);
       // Only a gate compares `faults`, and the list can be long.
       evaluations.push({
-        telemetry,
+        sources:
+          result.verdict === 'False'
+            ? await sourcesOfViolation(this.#ports, invariant, workload.ref, history !== undefined)
+            : undefined,
         workload,
         result: result.verdict === 'False' ? { ...result, faults: [] } : result,
       });

@@ -82,8 +82,6 @@ export class AnalysisLoop {
       limits: data.store,
       ...data.sources,
       seed: randomInt(2 ** 32),
-      authenticatesSenders: data.authenticatesSenders === true,
-      trustsSenders: Boolean(data.authenticatesSenders || data.requiresClientCertificates),
     });
     this.#normaliser = new Normaliser({
       ...data.declared,

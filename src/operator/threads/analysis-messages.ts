@@ -31,9 +31,6 @@ export interface AnalysisWorkerData {
   readonly queue: IngestQueueLimits;
   readonly store: StoreLimits;
   readonly sources?: SourceOptions | undefined;
-  /** The receiver accepts only listed senders. */
-  readonly authenticatesSenders?: boolean;
-  readonly requiresClientCertificates?: boolean;
   /**
    * One 64-bit counter: rows that entered a window of this worker. It outlives the worker, so that
    * what its death cost is known exactly.

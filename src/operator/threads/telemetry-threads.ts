@@ -146,8 +146,6 @@ class Telemetry implements TelemetryThreads {
         queue: queue ?? { maxJobs: 256, maxBytes: receiver.budgetBytes / 2 },
         store: store ?? DEFAULT_STORE_LIMITS,
         sources: options.sources,
-        authenticatesSenders: options.security?.sendersFile !== undefined,
-        requiresClientCertificates: options.security?.tls?.clientCaFile !== undefined,
       },
       spawn: spawnAnalysis ?? ((data) => this.#spawnAnalysis(data)),
       onReady: () => this.#join(),

@@ -122,7 +122,7 @@ describe('the blocker of a deadlock', () => {
   );
 
   it('does not keep its release from being rolled back for errors', async () => {
-    const world = await DeadlockWorld.start(BOTH_TRIGGERS, false);
+    const world = await DeadlockWorld.start(BOTH_TRIGGERS, 'polled');
     world.workloads.get('stock')!.rollOut();
     await world.pass(20);
     world.lock('Threads', first(world));
@@ -309,15 +309,17 @@ describe('mode Auto', () => {
   const ready = () => undefined;
 
   it.each([
-    ['Auto', 'a probe fails', false, ['stock'], notReady],
-    ['Auto', 'authenticated senders of two workloads agree', true, ['stock', 'cart'], ready],
-    ['Approve', 'senders are not authenticated', false, ['stock', 'cart'], ready],
-    ['Approve', 'only the workload itself says so', true, ['stock', 'stock'], ready],
-    ['Approve', 'only other workloads say so', true, ['cart', 'web'], ready],
-    ['Approve', 'only a sidecar is not Ready', false, ['stock'], sidecarNotReady],
-    ['Approve', 'the pod was never Ready', false, ['stock'], starting],
-  ])('becomes %s if %s', async (mode, _, isAuthenticated, witnesses, prepare) => {
-    const world = await DeadlockWorld.start({}, isAuthenticated);
+    ['Auto', 'a probe fails', 'polled', ['stock'], notReady],
+    ['Auto', 'known senders of two workloads agree', 'known', ['stock', 'cart'], ready],
+    ['Approve', 'they are unattributed', 'unattributed', ['stock', 'cart'], ready],
+    ['Approve', 'they are unattributed, and a probe fails', 'unattributed', ['stock'], notReady],
+    ['Approve', 'Prometheus is not trusted', 'polled', ['stock', 'cart'], ready],
+    ['Approve', 'only the workload itself says so', 'known', ['stock', 'stock'], ready],
+    ['Approve', 'only other workloads say so', 'known', ['cart', 'web'], ready],
+    ['Approve', 'only a sidecar is not Ready', 'known', ['stock'], sidecarNotReady],
+    ['Approve', 'the pod was never Ready', 'known', ['stock'], starting],
+  ] as const)('becomes %s if %s', async (mode, _, from, witnesses, prepare) => {
+    const world = await DeadlockWorld.start({}, from);
     world.witnesses = witnesses;
     prepare(world);
     const blocker = world.lock('Threads', first(world));
@@ -336,7 +338,7 @@ describe('mode Auto', () => {
   });
 
   it('stops waiting for approval once a probe fails', async () => {
-    const world = await DeadlockWorld.start({}, false);
+    const world = await DeadlockWorld.start({}, 'polled');
     const blocker = world.lock('Threads', first(world));
     await world.pass(6);
     notReady(world);
@@ -349,7 +351,7 @@ it.each([
   ['DryRun', ['DryRun Simulated DryRunPassed']],
   ['Observe', []],
 ])('mode %s changes nothing', async (mode, outcomes) => {
-  const world = await DeadlockWorld.start({ mode }, false);
+  const world = await DeadlockWorld.start({ mode }, 'polled');
   world.lock('Threads', world.pods('stock'));
   await world.pass(15);
   expect(world.outcomes()).toEqual(outcomes);

@@ -32,9 +32,8 @@ const sample = (pod: string, asDouble: number, atMs: number) => ({
 });
 
 /** The first three pods leak, and reach their limit after 16 minutes. */
-const leaking = async (actions: readonly object[], { policy, trust }: Json = {}) => {
+const leaking = async (actions: readonly object[], { policy, isUnattributed }: Json = {}) => {
   const rules = await RuleStage.of(actions, {
-    trust: trust ?? { isTelemetryAuthenticated: true },
     policy: { triggers: [{ name: 'leak', memoryLeak: {} }], ...policy },
     adjust: ({ spec }: Json) => Object.assign(spec, { replicas: 3 }),
   });
@@ -83,7 +82,10 @@ const leaking = async (actions: readonly object[], { policy, trust }: Json = {})
       .filter(({ process }) => process)
       .map(measure);
     const body = Buffer.from(JSON.stringify({ resourceMetrics }));
-    return world.hasTelemetry ? ([{ signal: 'metrics', contentType: 'json', body }] as Json) : [];
+    const speaksFor = isUnattributed ? undefined : '*';
+    return world.hasTelemetry
+      ? ([{ signal: 'metrics', contentType: 'json', body, speaksFor }] as Json)
+      : [];
   };
   return world;
 };
@@ -91,7 +93,7 @@ const leaking = async (actions: readonly object[], { policy, trust }: Json = {})
 describe('a rule on a leak', () => {
   it('restarts all pods after one approval, also if the operator restarts', async () => {
     const { stage, rules, until, resolved } = await leaking([ALL, ONE], {
-      trust: { isTelemetryAuthenticated: false },
+      isUnattributed: true,
     });
     await (await until(() => stage.action)).run(40);
     expect([rules.results, stage.incident.reason]).toEqual([

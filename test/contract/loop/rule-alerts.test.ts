@@ -118,16 +118,18 @@ it('waits for the next start of the pods that its Job has cured', async () => {
 });
 
 it.each([
-  [true, true, 'Auto'],
-  [true, false, 'Approve'],
-  [false, true, 'Approve'],
+  ['Prometheus', true, 'Auto'],
+  ['Prometheus', false, 'Approve'],
+  ['a known sender', false, 'Auto'],
+  ['an unattributed sender', true, 'Approve'],
 ])(
-  'on a gauge that is polled (%s), with `prometheus.trusted` %s, has mode %s',
-  async (isPolled, isPrometheusTrusted, mode) => {
+  'on a gauge from %s, with `prometheus.trusted` %s, has mode %s',
+  async (from, isPrometheusTrusted, mode) => {
+    const [isPolled, isUnattributed] = [from === 'Prometheus', from.includes('unattributed')];
     const triggers = [{ name: 'stuck', invariantViolated: { name: 'web' } }];
     const { stage } = await RuleStage.of([RUNBOOK], {
       policy: { triggers },
-      trust: { isTelemetryAuthenticated: false, isPrometheusTrusted },
+      trust: { isPrometheusTrusted },
     });
     const quantity = 'gauge:queue_depth';
     const spec = invariantSpecSchema(registered.invariants).parse({
@@ -146,8 +148,7 @@ it.each([
     await stage.run(90, () => {
       const timeMs = stage.clock.wallMs();
       const metrics = stage.cluster.podsOf('web').map(({ name: podName }) => {
-        // A sender of OTLP can set `polled` too.
-        const claim = { namespace: 'shop', podName, polled: 'declared' };
+        const claim = { namespace: 'shop', podName, ...(isUnattributed && { isUnattributed }) };
         return {
           kind: 'level',
           timeMs,
@@ -188,25 +189,32 @@ it('links to its runbook only for a receiver that lists the host', async () => {
 });
 
 it.each([
-  [true, 'Auto'],
-  [false, 'Approve'],
-])(
-  'on a full volume that is polled (%s), with `prometheus.trusted`, has mode %s',
-  async (isPolled, mode) => {
-    const { stage } = await RuleStage.of([RUNBOOK], {
-      policy: { triggers: [{ name: 'stuck', volumeFilling: {} }] },
-      trust: { isTelemetryAuthenticated: false, isPrometheusTrusted: true },
-    });
-    const { engine, telemetry, cluster, clock } = stage as Json;
-    const ingest = engine.ingest.bind(engine);
-    engine.ingest = (batch: Json, nowMs: number) => ingest({ ...batch, isPolled }, nowMs);
-    stage.telemetry = () => {
-      const body = volumeMetrics([cluster.podsOf('web')[0].name], 0, clock.wallMs());
-      return [
-        ...telemetry(),
-        { signal: 'metrics', contentType: 'json', body: Buffer.from(JSON.stringify(body)) },
-      ];
-    };
-    expect(modes(await stage.run(180, () => stage.action))).toEqual([`web ${mode}`]);
-  },
-);
+  ['Prometheus', 'Auto'],
+  ['a known sender', 'Auto'],
+  ['an unattributed sender', 'Approve'],
+])('on a full volume from %s, with `prometheus.trusted`, has mode %s', async (from, mode) => {
+  const [isPolled, speaksFor] = [
+    from === 'Prometheus',
+    from.includes('unattributed') ? undefined : '*',
+  ];
+  const { stage } = await RuleStage.of([RUNBOOK], {
+    policy: { triggers: [{ name: 'stuck', volumeFilling: {} }] },
+    trust: { isPrometheusTrusted: true },
+  });
+  const { engine, telemetry, cluster, clock } = stage as Json;
+  const ingest = engine.ingest.bind(engine);
+  engine.ingest = (batch: Json, nowMs: number) => ingest({ ...batch, isPolled }, nowMs);
+  stage.telemetry = () => {
+    const body = volumeMetrics([cluster.podsOf('web')[0].name], 0, clock.wallMs());
+    return [
+      ...telemetry(),
+      {
+        signal: 'metrics',
+        contentType: 'json',
+        body: Buffer.from(JSON.stringify(body)),
+        speaksFor,
+      },
+    ];
+  };
+  expect(modes(await stage.run(180, () => stage.action))).toEqual([`web ${mode}`]);
+});

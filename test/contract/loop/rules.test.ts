@@ -215,7 +215,7 @@ describe('a rule', () => {
       ],
       {
         policy: { triggers },
-        trust: { isTelemetryAuthenticated: false },
+        trust: { isPrometheusTrusted: false },
       },
     );
     freeze(rules.stage);

@@ -32,6 +32,20 @@ const addInvariant = ({ server }: ScalingWorld, rule: object, resourceName = 'we
   );
 
 describe('the demand', () => {
+  it('from an unattributed sender moves no replica, until a known one has replaced it', async () => {
+    const world = new ScalingWorld({ autoscale: { maxReplicas: 20, surge: true } });
+    const { replicas } = await world.run(60).then(() => world);
+    world.pipeline = each(() => ({ isUnattributed: true }));
+    await world.run(180, 300);
+    expect([world.replicas, world.status]).toMatchObject([
+      replicas,
+      { reason: 'StaleData', message: expect.stringContaining('otlp.trustedSenders') },
+    ]);
+    world.pipeline = (spans) => spans;
+    await world.run(720, 300);
+    expect(world.replicas).toBeGreaterThan(replicas);
+  });
+
   it('of a ramp has its pods asked for before it comes, though figures are 15 s old', async () => {
     const world = new ScalingWorld();
     await world.run(60);

@@ -31,8 +31,6 @@ const STABLE_NAME = ['db.system.name'];
 export interface ConcurrencyOptions {
   /** Hash seed; senders must not be able to guess it. */
   readonly seed?: number;
-  /** The receiver rejects unauthenticated senders. */
-  readonly authenticatesSenders?: boolean;
   /** Reveals sampling, when metrics count more requests than spans. Most samplers do not declare it. */
   readonly requests?: Pick<RequestLedger, 'find'>;
   /** Memory for all workloads together; see `UNITS`. */
@@ -43,7 +41,6 @@ interface ObservedPod {
   readonly workload: WorkloadRequests;
   readonly pod: PodState;
   readonly probePaths: readonly string[];
-  readonly isAuthenticated: boolean;
 }
 
 /** The kind of request that a span encloses, if any. */
@@ -110,7 +107,7 @@ export class ObservationStore {
   takeSenders(senders: readonly Sender[], nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     this.#called = new Map();
-    this.#senders = senders.map(({ claim, language, pod: facts }) => {
+    this.#senders = senders.map(({ language, pod: facts }) => {
       const workload = this.#workloads.peek(facts?.ref.workload?.uid ?? '');
       if (facts === undefined || workload === undefined) return null;
       const pod = workload.pod(facts.ref.pod.uid);
@@ -122,8 +119,6 @@ export class ObservationStore {
         workload,
         pod,
         probePaths: facts.probePaths ?? [],
-        isAuthenticated:
-          this.#options.authenticatesSenders === true || claim.speaksFor !== undefined,
       };
     });
   }
@@ -131,7 +126,7 @@ export class ObservationStore {
   takeSpan(span: Span): void {
     const sender = this.#senders[span.sender.index];
     if (!sender) return;
-    const { workload, pod, probePaths, isAuthenticated } = sender;
+    const { workload, pod, probePaths } = sender;
     const nowMs = this.#nowMs;
     const trace = workload.open(pod, span, nowMs);
     if (trace === null) return;
@@ -140,7 +135,7 @@ export class ObservationStore {
     const step = this.#reader.step(span);
     if (step?.kind === 'database') this.#noteStatement(pod, step, span);
     const { id: spanId, parentId, weight } = span;
-    workload.add(trace, { spanId, parentId, head, step, weight, isAuthenticated }, nowMs);
+    workload.add(trace, { spanId, parentId, head, step, weight }, nowMs);
   }
 
   /** Delivers settled requests, and stops observing workloads that are no longer read. */

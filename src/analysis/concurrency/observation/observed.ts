@@ -130,8 +130,6 @@ export interface ObservedRequest {
   readonly isComplete: boolean;
   /** Requests that it represents; above 1 when traces are sampled. */
   readonly weight: number;
-  /** All its spans came from authenticated senders. */
-  readonly isAuthenticated: boolean;
   /** When its newest span arrived, by the operator's clock. */
   readonly arrivedMs: UnixMs;
 }

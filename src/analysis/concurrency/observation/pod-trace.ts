@@ -23,7 +23,6 @@ export interface ReadSpan {
   readonly head: RequestHead | null;
   readonly step: Step | null;
   readonly weight: number;
-  readonly isAuthenticated: boolean;
 }
 
 /** A node of a trace's linked list. There are many traces of a few spans each, so maps would dominate the memory. */
@@ -124,7 +123,6 @@ export class PodTrace {
   #steps = 0;
   #gapMs: UnixMs;
   #weight = 1;
-  #isAuthenticated = true;
 
   /** @param gapMs spans that arrived until then may be missing */
   constructor(podUid: string, traceId: string, samplingHash: number, gapMs: UnixMs) {
@@ -160,7 +158,6 @@ export class PodTrace {
     }
     this.arrivedMs = nowMs;
     this.#weight = Math.max(this.#weight, weight);
-    this.#isAuthenticated &&= span.isAuthenticated;
     const held = { spanId, parentId, head, step, arrivedMs: nowMs, isDelivered: false, next: null };
     if (this.#last === null) this.#first = held;
     else this.#last.next = held;
@@ -250,7 +247,6 @@ export class PodTrace {
       isInTransaction: isInTransaction(steps),
       isComplete: startMs > this.#gapMs,
       weight: this.#weight,
-      isAuthenticated: this.#isAuthenticated,
       arrivedMs: this.arrivedMs,
     };
   }

@@ -24,14 +24,7 @@ import { parseSql } from './sql-statement.ts';
 /** The fields of a request that come from its enclosing span. */
 export type RequestHead = Omit<
   ObservedRequest,
-  | 'podUid'
-  | 'traceId'
-  | 'steps'
-  | 'isInTransaction'
-  | 'isComplete'
-  | 'weight'
-  | 'isAuthenticated'
-  | 'arrivedMs'
+  'podUid' | 'traceId' | 'steps' | 'isInTransaction' | 'isComplete' | 'weight' | 'arrivedMs'
 >;
 
 /** Finds the workload behind the peer of a span. */

@@ -18,6 +18,7 @@ import type { ComparedRelease, WatchedRelease } from '../diagnosis/release.ts';
 import type { Evidence, TriggerRef } from '../evidence/evidence.ts';
 import type { FailingRoute, UnmatchedTraffic } from '../evidence/failing-route.ts';
 import type { FieldRevert, Livelock } from '../evidence/livelock.ts';
+import type { Basis, Sources } from '../evidence/sources.ts';
 import type { GoodShare, GoodShareQuery, Shift, StoppedRoute } from '../evidence/stopped-route.ts';
 import type { UnixMs } from '../runtime/clock.ts';
 import type { OtherCluster } from '../telemetry/cluster-labels.ts';
@@ -115,6 +116,8 @@ export interface Queries {
     readonly asks: { readonly trigger: TriggerRef; readonly workloadUid: string };
     readonly answer: { readonly evidence: Evidence | null };
   };
+  /** Whether any of some telemetry may have come from an unattributed sender, or from Prometheus. */
+  readonly sources: { readonly asks: Basis; readonly answer: Required<Sources> };
   /** Samples of a container newer than a time. */
   readonly samples: {
     readonly asks: ContainerId & { readonly sinceMs: UnixMs };
@@ -218,7 +221,6 @@ export interface Queries {
     };
     readonly answer: {
       readonly all: Fact<Figures>;
-      readonly isPolled?: boolean;
       readonly others: Fact<Figures> | null;
     };
   };
@@ -338,6 +340,8 @@ export interface Queries {
       readonly stopped: readonly StoppedRoute[];
       readonly shifted: readonly Shift[];
       readonly serving: readonly string[];
+      /** The uids of the workloads whose stop or shift may rest on unattributed telemetry. */
+      readonly unattributed?: readonly string[];
     };
   };
   /** Whether the good responses of a workload are back at the share that they had before a fault. */

@@ -151,8 +151,8 @@ export const APPROVAL_REASONS = {
     example: 'A rule matches a logged text.',
   },
   UntrustedSignal: {
-    when: 'The evidence comes from senders, alerts or a Prometheus that the administrator has not declared trusted.',
-    example: '`prometheus.trusted` is not set.',
+    when: 'The evidence may come from a sender that could not be identified. Or a rule or a waiver would act on alerts or a Prometheus that the administrator has not declared trusted.',
+    example: 'A mesh hides the address of the sender.',
   },
   WaiverUnchecked: {
     when: 'The admission policy that checks who sets `waive` is missing, changed or unreadable, or the policy is older than it and not confirmed.',

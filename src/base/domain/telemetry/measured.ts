@@ -45,8 +45,6 @@ export const countFigure = (
 /** The statistics of a set of pods. */
 export interface Measured {
   readonly all: Figures;
-  /** All its values were read from Prometheus. */
-  readonly isPolled?: boolean;
   /** The same without the pod in `besides`. `null` if no pod is singled out, or if the telemetry is not per pod. */
   readonly others: { readonly besides: string; readonly figures: Figures } | null;
 }

@@ -4,13 +4,13 @@
  * through `note`. Every five seconds, `round` stores the newest one for each trigger and workload.
  */
 
-import type { BoundTelemetry } from '../../../api/binding.ts';
 import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../../api/invariant-spec.ts';
 import { invariantTrigger } from '../../../api/remediation-rule.ts';
 import type { WorkloadFacts } from '../../../base/domain/actions/healing.ts';
 import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import type { Evidence, TriggerRef } from '../../../base/domain/evidence/evidence.ts';
+import { type Sources, withSources } from '../../../base/domain/evidence/sources.ts';
 import type { Clock, UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { oncePer } from '../../../base/domain/runtime/once-per.ts';
 import { durationMs } from '../../../base/domain/text/duration.ts';
@@ -32,17 +32,8 @@ interface Reading extends Pick<InvariantResult, 'verdict' | 'values'> {
   readonly sinceMs: UnixMs;
   readonly samples: number;
   readonly firing: boolean;
-  readonly isPolled?: boolean;
+  readonly sources?: Sources | undefined;
 }
-
-/**
- * Returns whether all data of an InvariantSpec is polled. Any expression can also read `requests`, which may be pushed
- * over OTLP, so the spec is searched for that word. In JSON, the word may directly follow an escape such as `\n`.
- */
-const readsOnlyPrometheus = (spec: InvariantSpec['spec'], telemetry: BoundTelemetry): boolean =>
-  telemetry.size > 0 &&
-  [...telemetry.values()].every((each) => each.kind === 'known' && each.value.isPolled) &&
-  !/(?:\b|\\[fnrt])requests\b/.test(JSON.stringify(spec));
 
 const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
   spec.triggers.flatMap((each) => {
@@ -78,10 +69,10 @@ const NOT_EVALUATED: Reading = {
 const evidenceOf = (
   { name, trigger }: ReturnType<typeof triggersOf>[number],
   workload: WorkloadRef,
-  { verdict, values, atMs, sinceMs, samples, firing, isPolled }: Reading,
+  { verdict, values, atMs, sinceMs, samples, firing, sources = {} }: Reading,
 ): Evidence => {
   const { classification, text } = WORDING_BY_VERDICT[verdict];
-  return {
+  const evidence: Evidence = {
     detector: invariantTrigger.id,
     trigger,
     subject: { pod: { namespace: workload.namespace, name: '', uid: '' }, workload, container: '' },
@@ -100,8 +91,9 @@ const evidenceOf = (
       type: 'Other',
       topic: `InvariantSpec ${name} ${text}`,
     },
-    measures: { confirmations: Number(verdict === 'False'), ...(isPolled && { polled: 1 }) },
+    measures: { confirmations: Number(verdict === 'False') },
   };
+  return withSources(evidence, sources);
 };
 
 export class InvariantTriggers {
@@ -122,7 +114,7 @@ export class InvariantTriggers {
     { metadata, spec, status }: InvariantSpec,
     { ref }: WorkloadFacts,
     { verdict, values }: InvariantResult,
-    telemetry: BoundTelemetry = new Map(),
+    sources?: Sources,
   ): boolean {
     const key = `${metadata.name}/${ref.uid}`;
     const before = this.#readings.get(key);
@@ -138,7 +130,6 @@ export class InvariantTriggers {
         ? before
         : { sinceMs: row ? Date.parse(row.since) : atMs, samples: 0 };
     const firing = verdict === 'False' && atMs - sinceMs >= durationMs(spec.for);
-    const isPolled = firing && readsOnlyPrometheus(spec, telemetry);
     this.#readings.set(key, {
       verdict,
       values,
@@ -146,7 +137,7 @@ export class InvariantTriggers {
       sinceMs,
       samples: samples + 1,
       firing,
-      isPolled,
+      sources,
     });
     return true;
   }

@@ -61,7 +61,7 @@ import type { Hold } from '../../gitops/suspension.ts';
 import type { Objection } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
-import type { SignalTrust } from '../../safety/signal-trust.ts';
+import type { TrustFacts } from '../../safety/signal-trust.ts';
 import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
 import type { OomKill } from '../diagnose/limits/oom-kills.ts';
 import type { MigrationLogs } from '../diagnose/release/migration-logs.ts';
@@ -102,7 +102,7 @@ export interface JobRun extends Pick<SeenJob, 'name' | 'createdMs'> {
 }
 
 /** The live facts an action is computed from. */
-export interface ActionFacts<Params = unknown> extends SignalTrust {
+export interface ActionFacts<Params = unknown> extends TrustFacts {
   readonly nowMs: UnixMs;
   readonly target: PodFacts;
   /** The same pod as the API server returned it, for fields that only one action reads. */

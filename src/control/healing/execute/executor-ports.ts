@@ -112,8 +112,6 @@ export interface ExecutionPorts {
 /** Settings of execution. */
 export interface ExecutionOptions extends StoreOptions, NamespaceSettings {
   readonly operatorMaxMode: Mode;
-  /** True if the receiver accepts telemetry only from authenticated senders. */
-  readonly isTelemetryAuthenticated?: boolean;
   /** True if a rule may act on an alert without approval. */
   readonly areAlertsTrusted?: boolean;
   /** True if a rule may act without approval on an invariant over metrics from Prometheus. */

@@ -6,14 +6,16 @@ import {
   type Clauses,
   caseOf,
 } from '../../../base/domain/actions/approval-case.ts';
+import { senderDoubt } from '../../safety/signal-trust.ts';
 import type { Action, ActionFacts } from './action.ts';
 import { imageDoubt } from './images/known.ts';
 import { actedRecently } from './shared/alone.ts';
 import { schemaAtRisk } from './shared/schema-at-risk.ts';
 
-/** The reasons that the action gives itself, and the doubts about new pods, which apply to any action. */
+/** The reasons that the action gives itself, and the doubts about senders and new pods, which apply to any action. */
 const clausesOfAction = (action: Action, facts: ActionFacts): Clauses => [
-  ...(action.whyAsk?.(facts) ?? []),
+  // A rule lists the doubt about senders itself.
+  ...new Set([...(action.whyAsk?.(facts) ?? []), senderDoubt(facts)]),
   because('NewImage', imageDoubt(action, facts)),
   because('Migration', schemaAtRisk(action, facts)),
 ];

@@ -17,7 +17,7 @@ import { type EvidenceRow, isLeftOver } from './diagnosis.ts';
 import { asShown, causingOutage, type IncidentFacts, isCountedCrash, isLeak } from './facts.ts';
 import { mainImpactText } from './problem.ts';
 import { suspectsRestart } from './release.ts';
-import { type Summary, summaryOf } from './summary.ts';
+import { type Summary, summaryOf, withSenderDoubt } from './summary.ts';
 import { blamedChange } from './suspect.ts';
 import { type Reading, withClockTimes } from './time.ts';
 import { afterTrial, limitName } from './trial.ts';
@@ -149,9 +149,11 @@ export const shortFormOf = (
       : withOutage(line, facts);
   return {
     ...summary,
-    cause:
+    cause: withSenderDoubt(
       withClockTimes(cause, reading) +
-      (diagnosis.contradiction ? ` But ${diagnosis.contradiction}.` : ''),
+        (diagnosis.contradiction ? ` But ${diagnosis.contradiction}.` : ''),
+      facts,
+    ),
     impact: mainImpactText(facts, line.shown.concat(row ?? []), reading) || summary.impact,
     ...(error && { error: withClockTimes(error, reading) }),
   };

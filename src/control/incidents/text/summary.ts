@@ -15,6 +15,8 @@
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import type { FaultKind } from '../../../base/domain/diagnosis/fault.ts';
 import { OUTAGE_TITLES } from '../../../base/domain/evidence/outage.ts';
+import { UNATTRIBUTED_TEXT } from '../../../base/domain/evidence/sources.ts';
+import { isAwaitingApproval } from '../../../kubernetes/objects/healing-action.ts';
 import { findingTitle } from '../concurrency-text.ts';
 import { notServingIn } from '../not-serving.ts';
 import { causeOf } from './cause.ts';
@@ -35,7 +37,7 @@ import { blamedChange, isWholeDeploy } from './suspect.ts';
 import { type Reading, withClockTimes } from './time.ts';
 import { PROGRAM, todoOf } from './todo.ts';
 import { afterTrial } from './trial.ts';
-import { inWords } from './words.ts';
+import { inWords, sentences } from './words.ts';
 
 /** An Incident in short. Any part of it may quote a workload, so it is text and never markup. */
 export interface Summary {
@@ -178,12 +180,22 @@ const correctedLines = (facts: IncidentFacts, detail: string): Partial<Summary> 
   };
 };
 
+/** Says that the evidence may be forged, unless a request for approval says so already. */
+export const withSenderDoubt = (cause: string, { status, actions }: IncidentFacts): string =>
+  status.evidence?.some(({ measures }) => measures?.['unattributed']) &&
+  !actions.some(
+    (each) =>
+      isAwaitingApproval(each) && each.spec.approvalCase?.reasons.includes('UntrustedSignal'),
+  )
+    ? sentences(cause, UNATTRIBUTED_TEXT)
+    : cause;
+
 /** Writes the summary. @param program how the reader calls the plugin */
 export const summaryOf = (stored: IncidentFacts, reading: Reading, program = PROGRAM): Summary => {
   const facts = asShown(stored);
   const { text, shown, confidence } = causeOf(facts, reading);
   const { todo, commands } = todoOf(facts, reading, program);
-  return {
+  const lines = {
     title: victimTitle(facts) ?? shiftTitle(facts.status) ?? titleOf(facts),
     cause: confidence ? `${text} ${confidence}` : text,
     impact: impactText(facts, shown, reading),
@@ -193,6 +205,7 @@ export const summaryOf = (stored: IncidentFacts, reading: Reading, program = PRO
     ...correctedLines(facts, text),
     ...platformLines(facts, reading),
   };
+  return { ...lines, cause: withSenderDoubt(lines.cause, facts) };
 };
 
 /** The lines that are present, each with its label. */

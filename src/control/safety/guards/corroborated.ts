@@ -55,7 +55,7 @@ const checkDeadlock = ({ plan, approvalReason }: GuardInput): Verdict =>
 export const corroborated: Guard<'corroborated'> = {
   id: 'corroborated',
   title:
-    'Does metrics.k8s.io show the same growth, or was the container OOMKilled in that time? For room, and once the original limit is passed: does it show that level? If it is the only source: is the action a restart, which then asks? For a symptom: is the pod not Ready, is approval required, or is the action a rollback? For a deadlock: does a probe fail, do authenticated senders of two workloads agree, or is approval required?',
+    'Does metrics.k8s.io show the same growth, or was the container OOMKilled in that time? For room, and once the original limit is passed: does it show that level? If it is the only source: is the action a restart, which then asks? For a symptom: is the pod not Ready, is approval required, or is the action a rollback? For a deadlock: does a probe fail, do known senders of two workloads agree, or is approval required?',
   check: (input) => {
     const { nowMs, plan, corroboration } = input;
     if (plan.diagnosis.cause === DEADLOCK && !isUndo(plan.step.action)) return checkDeadlock(input);

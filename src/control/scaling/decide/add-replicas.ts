@@ -14,7 +14,7 @@ import {
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import { durationMs } from '../../../base/domain/text/duration.ts';
 import { maxStalenessMs } from '../../safety/evidence-age.ts';
-import { API_SERVER_DETECTORS, type SignalTrust, signalDoubts } from '../../safety/signal-trust.ts';
+import { API_SERVER_DETECTORS, signalDoubts, type TrustFacts } from '../../safety/signal-trust.ts';
 import type { ScalingFacts, TriggerState } from './facts.ts';
 import {
   currentOf,
@@ -44,7 +44,7 @@ export const replicaRuleOf = (steps: readonly PolicyActionStep[]): ScalingStep |
 export const triggerState = (
   { triggers }: Rule,
   evidence: readonly Evidence[],
-  trust: SignalTrust,
+  trustOf: (evidence: Evidence) => TrustFacts,
   nowMs: number,
 ): TriggerState => {
   const own = evidence.filter(({ trigger }) => triggers.includes(trigger.trigger));
@@ -60,7 +60,7 @@ export const triggerState = (
       const { name, doubt } = alert ?? {};
       const doubts = [
         ...(doubt ? [`the alert ${name} ${doubt}`] : []),
-        ...signalDoubts(each, trust).map(({ text }) => text),
+        ...signalDoubts(each, trustOf(each)).map(({ text }) => text),
       ];
       const cause = name ? `alert ${name}` : `trigger ${each.trigger.trigger}`;
       return { cause, doubts, unknownAlert: unknownAlertText(alert) };

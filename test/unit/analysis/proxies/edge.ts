@@ -33,6 +33,7 @@ export class Edge {
   readonly fired: Evidence[] = [];
   nowMs = NOW_MS;
   speaksFor = ['edge'];
+  isProxyUnattributed = false;
   unwatched = '';
   hasClasses = false;
   /** Of each tenant, in five seconds. */
@@ -155,7 +156,9 @@ export class Edge {
     { status, pod }: { status: number; pod: string | null },
     count: number,
   ): void {
-    const proxy = { podUid: 'edge-1', speaksFor: this.speaksFor };
+    const proxy = this.isProxyUnattributed
+      ? { podUid: 'edge-1', isUnattributed: true as const }
+      : { podUid: 'edge-1', speaksFor: this.speaksFor };
     const code = [STATUS, this.hasClasses && status >= 500 ? '5xx' : String(status)] as const;
     const send = (span: Omit<TestSpan, 'trace'>): void => {
       const shared = {

@@ -6,6 +6,7 @@ import { selectorMatches } from '../../../../base/domain/cluster/label-selector.
 import { isLasting } from '../../../../base/domain/evidence/deadlock.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { prometheusDoubt } from '../../../safety/signal-trust.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
 /**
@@ -22,10 +23,10 @@ const failsProbe = ({ rawTarget, container }: ActionFacts): boolean => {
 /**
  * Says why the restart of a deadlocked pod needs approval in every mode; `null` if it does not, or if there is no
  * lasting deadlock. A call cycle always needs approval. Any other deadlock needs a second source: a failing probe, or
- * authenticated telemetry from both the workload and another one.
+ * telemetry from both the workload and another one.
  */
 export const unconfirmedDeadlock = (facts: ActionFacts): string | null => {
-  const { evidence, target, workload, isTelemetryAuthenticated } = facts;
+  const { evidence, target, workload } = facts;
   const deadlock = evidence?.deadlock;
   if (!isLasting(deadlock)) return null;
   if (deadlock.kind === 'Cycle') {
@@ -34,8 +35,8 @@ export const unconfirmedDeadlock = (facts: ActionFacts): string | null => {
   }
   if (failsProbe(facts)) return null;
   const unconfirmed = `no probe of pod ${target.name} fails`;
-  if (isTelemetryAuthenticated !== true)
-    return `${unconfirmed}, and the senders of telemetry are not authenticated`;
+  const doubt = prometheusDoubt(facts);
+  if (doubt) return `${unconfirmed}; ${doubt.text}`;
   const witnesses = new Set(deadlock.witnesses);
   return witnesses.has(workload.ref.uid) && witnesses.size > 1
     ? null

@@ -19,6 +19,7 @@ import {
   type TriggerRef,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { type Outage, UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import { basisOf, withSources } from '../../../../base/domain/evidence/sources.ts';
 import { type MonoMs, timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
@@ -276,7 +277,10 @@ export class Availability {
       if (finding === null) return evidenceOf(trigger, workload, REPORTED_WITH_OTHER_JOB, nowMs);
       if (finding === undefined) return evidenceOf(trigger, workload, verdict, nowMs);
       const explained = this.#platform.explained(uid, finding);
-      return evidenceOf(trigger, workload, { ...verdict, finding: explained }, nowMs);
+      const found = evidenceOf(trigger, workload, { ...verdict, finding: explained }, nowMs);
+      return this.#stops.isUnattributed(workload.ref) && basisOf(found).groups.length > 0
+        ? withSources(found, { isUnattributed: true })
+        : found;
     });
     this.#store.add(
       evidence.filter((each) => this.#shouldStore(each)).map((each) => this.#withReplicas(each)),

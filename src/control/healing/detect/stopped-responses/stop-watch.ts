@@ -9,6 +9,7 @@
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
 import type { Shift, StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
+import type { AnalysisAnswer } from '../../../../base/domain/messages/analysis.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
@@ -38,13 +39,7 @@ export class StopWatch {
   readonly #eventsOf: EventsOf;
   /** By the uid of the workload. */
   readonly #findings = new Map<string, StopFinding>();
-  #lastResult:
-    | {
-        readonly stopped: readonly StoppedRoute[];
-        readonly shifted: readonly Shift[];
-        readonly serving: readonly string[];
-      }
-    | undefined;
+  #lastResult: Omit<AnalysisAnswer<'stopped-routes'>, 'kind'> | undefined;
   #isQuerying = false;
 
   constructor(ports: Ports, eventsOf: EventsOf) {
@@ -55,6 +50,11 @@ export class StopWatch {
 
   of({ uid }: WorkloadRef): Readonly<StopFinding> | undefined {
     return this.#findings.get(uid);
+  }
+
+  /** Whether the stopped or shifted responses of a workload may come from an unattributed sender. */
+  isUnattributed({ uid }: WorkloadRef): boolean {
+    return this.#lastResult?.unattributed?.includes(uid) === true;
   }
 
   /** Returns the routes of a workload that have stopped, whether or not a change explains that. */

@@ -112,7 +112,8 @@ export const gatherApproval = async (
         'only a queue shows the fault, and that also grows when more is published or a consumer is paused',
     ),
   ]);
-  if (action?.whyAsk === undefined && planClauses.length === 0) return {};
+  const isUnattributed = input.kind === 'known' && input.value.sources?.isUnattributed;
+  if (action?.whyAsk === undefined && planClauses.length === 0 && !isUnattributed) return {};
   if (input.kind === 'unknown') return { approvalReason: input };
   const asking = (approvalCase: ApprovalCase) => ({
     approvalReason: mapFact(input, () => reasonText(approvalCase)),

@@ -13,6 +13,7 @@ import { type Fact, known } from '../../../../base/domain/actions/fact.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { whyWaiversUnchecked } from '../../../change/approval/waiver-author.ts';
 import { bothFacts, mapFact, sharingReads } from '../../../gather/reads.ts';
+import { readSources } from '../../../gather/sources.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { oomKillsOf } from '../../diagnose/limits/oom-kills.ts';
 import { changesAround } from '../../diagnose/release/changes.ts';
@@ -20,6 +21,7 @@ import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
 import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
 import { gatherApproval } from './approval.ts';
+import { basisOfPlan } from './basis.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherClues } from './clues.ts';
 import { readAll } from './common-reads.ts';
@@ -57,6 +59,8 @@ const gatherOne = async (
     readAll(request, ports, options),
     action?.withValues && readRevertFacts(ports, options, request),
   ]);
+  const basis = basisOfPlan(plan, read.cause.kind === 'known' ? read.cause.value : null);
+  const sources = await readSources(ports, basis, plan.diagnosis.evidence.measures);
   const together = await Promise.all(others);
   const nowMs = ports.clock.wallMs();
 
@@ -72,7 +76,6 @@ const gatherOne = async (
         : ports.group?.(plan.target.workload.uid)) !== undefined,
     inGit: ports.inGit?.(plan.target.workload.namespace, plan.incident),
     deploy: deployFacts(ports, plan, { ...read, records, revertSecret: options.revertSecret }),
-    isTelemetryAuthenticated: options.isTelemetryAuthenticated === true,
     areAlertsTrusted: options.areAlertsTrusted,
     isPrometheusTrusted: options.isPrometheusTrusted,
     together: together.flatMap(({ input }) => (input.kind === 'known' ? [input.value.target] : [])),
@@ -80,8 +83,9 @@ const gatherOne = async (
   const withRevert = revertFacts
     ? bothFacts(common, revertFacts, (facts, revert) => ({ ...facts, revert }))
     : common;
-  const withContext = mapFact(withRevert, (facts) => ({
+  const withContext = bothFacts(withRevert, sources, (facts, ofTelemetry) => ({
     ...facts,
+    sources: ofTelemetry,
     cpu: facts.target.containers.flatMap(
       ({ name }) => ports.metrics.cpu?.(facts.target.uid, name) ?? [],
     ),

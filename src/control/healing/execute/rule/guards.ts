@@ -128,7 +128,7 @@ export const RULE_GUARDS: Action['guards'] = {
   ),
   corroborated: {
     exempt:
-      'because a rule asks for approval unless its signal is authenticated; a memory leak must still be confirmed',
+      'because a rule asks for approval unless its signal comes from a known or trusted source; a memory leak must still be confirmed',
   },
   notInhibited: ruleGuard('Also for a workload that only waits in a deadlock.', notDeadlockVictim),
   confident: ruleGuard(

@@ -188,10 +188,7 @@ describe('the observation of requests', () => {
       partition: '2',
       offset: 0,
     };
-    expect(finished).toMatchObject([
-      { message, weight: 1, isAuthenticated: false },
-      { weight: 2, isAuthenticated: true },
-    ]);
+    expect(finished).toMatchObject([{ message, weight: 1 }, { weight: 2 }]);
     expect(seen.isSampled).toBe(true);
   });
 });
@@ -253,7 +250,6 @@ describe('the memory for requests', () => {
           head,
           step: head ? null : step,
           weight: 1,
-          isAuthenticated: false,
         };
         if (trace !== null) workload.add(trace, span, nowMs);
       }

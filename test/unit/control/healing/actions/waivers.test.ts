@@ -36,7 +36,7 @@ const stage = (): Json => {
   }));
   const evidence = {
     detector: 'ErrorRate',
-    measures: { polled: 1 },
+    measures: {},
     symptom: { sinceMs: DEPLOYED_MS, traceIds: [] },
   };
   const facts = {
@@ -53,6 +53,7 @@ const stage = (): Json => {
     history: [],
     minHealthy: '51%',
     sinceMs: DEPLOYED_MS + 5_000,
+    sources: { isPolled: true },
     isPrometheusTrusted: true,
     configMapReads: [{ name: 'web', readMs: NOW }],
     evidence,
@@ -67,6 +68,7 @@ const OF_ALL: readonly Risk[] = [
   ['DataAtRisk', ({ facts }) => (facts.target.runsStore = true)],
   ['ServiceGap', ({ facts }) => (facts.workload.rollout.strategy = 'Recreate')],
   ['EarlierFix', ({ facts }) => facts.history.push(recordAged(MINUTE))],
+  ['UntrustedSignal', ({ facts }) => (facts.sources.isUnattributed = true)],
   ['MayBeIntended', ({ plan }) => Object.assign(plan, { askedFor: 'MayBeIntended' })],
 ];
 
