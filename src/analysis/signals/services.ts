@@ -135,6 +135,13 @@ export class Services {
     return { service, podUid };
   }
 
+  /** The workload to which {@link ofClaim} joins a claim that has no pod. */
+  workloadByName(claim: IdentityClaim): WorkloadRef | null {
+    const { serviceName: name = '', serviceNamespace: namespace = '' } = claim;
+    const key = keyOf({ kind: 'service', namespace, name, system: '' });
+    return this.#workloadReporting(name, homeOf(claim), key);
+  }
+
   /**
    * Finds or creates the service that a caller refers to. `null`: the quota is used up.
    * @param runBy the workload behind the called address

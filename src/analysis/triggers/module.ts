@@ -5,6 +5,7 @@ import type { Detector } from '../core/detector.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { RequestLedger } from '../requests/ledger.ts';
+import { SignalStore } from '../signals/signal-store.ts';
 import { SeriesSources } from './series-sources.ts';
 import { Triggers } from './triggers.ts';
 
@@ -12,7 +13,7 @@ import { Triggers } from './triggers.ts';
 export const triggers: Module<{ readonly detectors: readonly Detector[] }> = {
   start: (use, { detectors }) => {
     const store = new Triggers(detectors, use);
-    const sources = new SeriesSources(use(PodDirectory));
+    const sources = new SeriesSources(use(PodDirectory), use(SignalStore).parties);
     use(RequestLedger).callers.witness = sources;
     return {
       stores: [store, sources],
@@ -22,7 +23,7 @@ export const triggers: Module<{ readonly detectors: readonly Detector[] }> = {
       },
       batch: (batch, nowMs) => sources.noteBatch(batch, nowMs),
       senders: (senders, nowMs) => {
-        for (const { claim, pod } of senders) sources.noteSpans(claim, pod, nowMs);
+        for (const { claim } of senders) sources.noteSpans(claim, nowMs);
       },
       expire: (nowMs) => sources.expire(nowMs),
       saved: sources.saved,

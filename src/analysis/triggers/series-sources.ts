@@ -23,6 +23,7 @@ import { timeMs } from '../core/saved-schemas.ts';
 import type { SavedState } from '../core/saved-state.ts';
 import { throttle } from '../core/throttle.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
+import type { Services } from '../signals/services.ts';
 
 /** No basis reaches further back. */
 const KEPT_MS = 86_400_000;
@@ -66,12 +67,14 @@ export class SeriesSources {
   /** Whether the points that are being counted come from Prometheus. */
   isBatchPolled = false;
   readonly #pods: PodDirectory;
+  readonly #services: Pick<Services, 'workloadByName'>;
   readonly #unattributed: LastSeen = new Map();
   readonly #polled: LastSeen = new Map();
   readonly #isSweepDue = throttle(SWEEP_MS);
 
-  constructor(pods: PodDirectory) {
+  constructor(pods: PodDirectory, services: Pick<Services, 'workloadByName'>) {
     this.#pods = pods;
+    this.#services = services;
   }
 
   /** Notes all of a batch but its spans. */
@@ -83,9 +86,9 @@ export class SeriesSources {
     const open = (claim: IdentityClaim): Times | undefined => {
       if (claim === lastClaim) return times;
       const seen = this.#seenFor(claim);
-      const pod = seen && this.#pods.containersOf(this.#pods.podUid(claim) ?? '')[0];
+      const owner = seen && this.#ownerOfClaim(claim);
       lastClaim = claim;
-      times = seen && pod && timesOf(seen, ownerOf(pod));
+      times = seen && owner ? timesOf(seen, owner) : undefined;
       return times;
     };
     const noteAll = (rows: readonly { readonly claim: IdentityClaim }[], group: SeriesGroup) => {
@@ -104,8 +107,9 @@ export class SeriesSources {
     if (isPolled) timesOf(this.#polled, { uid: EVERYWHERE, namespace: '' }).routes = nowMs;
   }
 
-  noteSpans(claim: IdentityClaim, pod: ContainerFacts | undefined, nowMs: UnixMs): void {
-    if (claim.isUnattributed && pod) timesOf(this.#unattributed, ownerOf(pod)).spans = nowMs;
+  noteSpans(claim: IdentityClaim, nowMs: UnixMs): void {
+    const owner = claim.isUnattributed && this.#ownerOfClaim(claim);
+    if (owner) timesOf(this.#unattributed, owner).spans = nowMs;
   }
 
   /** A caller or a proxy has reported on the requests of a workload. */
@@ -180,6 +184,13 @@ export class SeriesSources {
       merge(timesOf(this.#unattributed, { uid, namespace }), times);
     },
   };
+
+  /** The diagnosis also uses what names only the service of a workload. */
+  #ownerOfClaim(claim: IdentityClaim): Owner | null {
+    const [pod] = this.#pods.containersOf(this.#pods.podUid(claim) ?? '');
+    if (pod) return ownerOf(pod);
+    return claim.isUnattributed ? this.#services.workloadByName(claim) : null;
+  }
 
   #seenFor({ isUnattributed }: IdentityClaim): LastSeen | undefined {
     if (this.isBatchPolled) return this.#polled;

@@ -153,6 +153,19 @@ it('a stray span counts for errors that begin soon after it, and not for later o
   expect([after(600), after(960)]).toEqual([['unattributed'], []]);
 });
 
+it.each([
+  ['a', true],
+  ['b', false],
+])('what names only its service, in the namespace %s, counts for it: %s', (namespace, counts) => {
+  const cluster = new Cluster();
+  const { engine, nowMs } = cluster;
+  const own = { trace: 1, id: 1, podUid: 'a-1', service: 'shop', claimsService: true };
+  const spans = spanRows([{ ...own, kind: 'server', startMs: nowMs - 100 }], new TestSymbols());
+  engine.ingest({ ...EMPTY, signal: 'traces', spans, receivedAtMs: nowMs }, nowMs);
+  cluster.sendPoint({ namespace, serviceName: 'shop' }, REQUESTS);
+  expect(cluster.isUnattributed('requests')).toBe(counts);
+});
+
 describe.each(['metrics', 'spans'] as const)('behind a proxy that sends %s', (signal) => {
   it.each([
     [false, []],
