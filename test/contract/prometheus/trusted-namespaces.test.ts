@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { readAlerts } from '../../../src/ingestion/prometheus/alerts.ts';
 import { PrometheusPoller } from '../../../src/ingestion/prometheus/poller.ts';
 import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
+import { Telemetry } from '../../../src/offline/watch/telemetry.ts';
 import { ModelPrometheus } from '../../soak/telemetry/model-prometheus.ts';
 
 const NOW_MS = 1_700_000_000_000;
@@ -31,6 +32,15 @@ const ALERTS = [
   { alertname: 'Relayed', namespace: 'monitoring', exported_namespace: 'shop' },
 ].map((labels) => ({ labels, startsAt: '2023-11-14T00:00:00Z', status: { state: 'active' } }));
 
+const scraped = () => {
+  const store = new ModelPrometheus();
+  for (const [name, labels] of Object.entries(SERIES)) {
+    const series = store.series(name, labels);
+    for (let step = 0; step <= 24; step++) series.append(NOW_MS + 15_000 * (step - 20), 100 + step);
+  }
+  return store;
+};
+
 it.each([
   [TRUSTED_NAMESPACES, ['memory', 'volumes', 'micrometer'], ['monitoring'], ['Own']],
   [
@@ -42,12 +52,7 @@ it.each([
 ])(
   'with trust in %j reads %j, and names %j as ignored',
   async (trustedNamespaces, read, ignored, alerts) => {
-    const store = new ModelPrometheus();
-    for (const [name, labels] of Object.entries(SERIES)) {
-      const series = store.series(name, labels);
-      for (let step = 0; step <= 24; step++)
-        series.append(NOW_MS + 15_000 * (step - 20), 100 + step);
-    }
+    const store = scraped();
     const poller = new PrometheusPoller(
       store,
       { matchLabels: {}, trustedNamespaces },
@@ -61,3 +66,23 @@ it.each([
     expect(firing.get('shop')?.map(({ name }) => name)).toEqual(alerts);
   },
 );
+
+it.each([
+  [[], [expect.stringMatching(/monitoring.*--trust/)]],
+  [['monitoring'], []],
+])('with trust in %j, `watch` says what it ignores', async (trustedNamespaces, expected) => {
+  const stopped = new AbortController();
+  // It begins 20 minutes in the past.
+  const clock = {
+    wallMs: () => NOW_MS + 20 * 60_000,
+    monoMs: () => 0,
+    sleep: async () => stopped.abort(),
+  };
+  const filter = { matchLabels: {}, trustedNamespaces };
+  const telemetry = new Telemetry(
+    { prometheus: scraped(), alertmanager: undefined, filter },
+    clock,
+  );
+  await telemetry.follow(() => ['shop'], stopped.signal);
+  expect([...telemetry.problems.values()]).toEqual(expected);
+});
