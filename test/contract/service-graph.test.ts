@@ -30,6 +30,7 @@ const start = async () => {
     clock: systemClock,
     grpc: ANY,
     http: ANY,
+    security: { trustedSenders: ['127.0.0.1'] },
     onIncident: () => undefined,
     receiver: { bodyBytes: 2 ** 20, budgetBytes: 2 ** 24 },
     spawnAnalysis: (workerData) => {

@@ -56,6 +56,7 @@ const startThreads = async (change: Partial<TelemetryThreadsOptions> = {}): Prom
     clock: { ...systemClock, monoMs: () => systemClock.monoMs() * 10_000 },
     grpc: { ...LOCAL, setting: 'grpc' },
     http: { ...LOCAL, setting: 'http' },
+    security: { trustedSenders: ['127.0.0.1'] },
     receiver: { bodyBytes: MIB, budgetBytes: 8 * MIB },
     onIncident: (incident) => incidents.push(incident),
     spawnAnalysis: (workerData) => {

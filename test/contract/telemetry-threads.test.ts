@@ -56,6 +56,7 @@ const start = async (
     clock: systemClock,
     grpc: { ...LOCAL, setting: 'grpc' },
     http: { ...LOCAL, setting: 'http' },
+    security: { trustedSenders: ['127.0.0.1'] },
     receiver: { bodyBytes: MIB, budgetBytes: 8 * MIB },
     onIncident: (incident) => incidents.push(incident),
     spawnAnalysis: (workerData) => {

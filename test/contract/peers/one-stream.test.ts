@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two and three replicas: where a request goes, who answers it, and what the sender is told.
+import { Agent } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { sharedMonoMs } from '../../../src/ingestion/otlp/peers/peer-messages.ts';
 import type { ReceiverAnswer } from '../../../src/ingestion/otlp/server/port-messages.ts';
 import { call, frame, GRPC_PATHS, open } from '../../fixtures/otlp/grpc-client.ts';
+import { send as post } from '../../fixtures/otlp/http-client.ts';
 import { DEADLINE } from '../../patience.ts';
 import { behind, leaderless, leading, Replica, type ReplicaOptions, send } from './replicas.ts';
 
@@ -129,7 +132,7 @@ describe('a request to the standby', () => {
   it('keeps its bytes, its encoding, its signal and what its sender may speak for', async () => {
     const { leader, standby } = await pair();
     const body = gzipSync('one');
-    for (const speaksFor of [undefined, [], ['shop', 'läden', 'b'.repeat(63)]] as const) {
+    for (const speaksFor of [undefined, '*', [], ['shop', 'läden', 'b'.repeat(63)]] as const) {
       const job = {
         signal: 'logs',
         contentType: 'protobuf',
@@ -144,6 +147,30 @@ describe('a request to the standby', () => {
       expect(got?.speaksFor).toEqual(speaksFor);
       expect(leader.taken.at(-1)).toBe(body.toString());
     }
+  });
+
+  it('is attributed by the replica that has its connection, never by the channel', async () => {
+    const { leader, standby } = await pair();
+    const pod = { namespace: 'shop', serviceAccount: 'web' };
+    const { senders } = standby.receiver.context;
+    senders.onProofWanted = (namespace) => {
+      senders.onProofWanted = () => {};
+      setImmediate(() => senders.update({ proof: { namespace, atMs: sharedMonoMs() } }));
+    };
+    senders.update({
+      pods: [{ ...pod, uid: 'u', name: 'web-1', addresses: ['127.0.0.2'], createdAtMs: 0 }],
+    });
+    for (const localAddress of ['127.0.0.2', '127.0.0.3'])
+      await post(standby.receiver.httpPort, {
+        body: Buffer.from('one'),
+        agent: new Agent({ localAddress }),
+      });
+    await vi.waitFor(() => expect(standby.jobs).toHaveLength(2), DEADLINE);
+    for (const { jobs } of [leader, standby])
+      expect(jobs.map(({ speaksFor, sender }) => [speaksFor, sender])).toEqual([
+        [['shop'], { ...pod, kind: 'pod', pod: 'web-1' }],
+        [undefined, { kind: 'address', address: '127.0.0.3' }],
+      ]);
   });
 
   it('is refused when its sender may speak for more than the channel carries', async () => {
@@ -250,7 +277,11 @@ describe('the marker', () => {
   it('means nothing on the ports for senders', async () => {
     const { leader, standby } = await pair();
     for (const mark of ['relay', 'copy']) {
-      const headers = { 'homeostat-forwarded': mark, 'homeostat-speaks-for': '["kube-system"]' };
+      const headers = {
+        'homeostat-forwarded': mark,
+        'homeostat-speaks-for': '["kube-system"]',
+        'homeostat-trusted': 'true',
+      };
       expect((await send(standby, mark, headers)).status).toBe(200);
     }
     // The leader was asked, and nothing was taken for more than it is.

@@ -61,6 +61,13 @@ describe('readConfig', () => {
       'set --otlp-tls-cert and --otlp-tls-key too',
     ],
     ['a path that is not absolute', ['--otlp-senders', 'senders.yaml'], '--otlp-senders'],
+    [
+      'a sender without a namespace',
+      ['--otlp-trusted-senders', 'a/b,collector'],
+      '"collector" must be',
+    ],
+    ['every ServiceAccount', ['--otlp-trusted-senders', 'otel/*'], '--otlp-trusted-senders'],
+    ['a range that does not exist', ['--otlp-relays', '10.0.0.0/33'], '--otlp-relays'],
     ['namespace queries without TLS', ['--namespace-query-address', ':8443'], 'set all three'],
     ['every origin', ['--otlp-cors-origins', '*'], '--otlp-cors-origins'],
     ['an origin with a path', ['--otlp-cors-origins', 'https://a.com/b'], '--otlp-cors-origins'],

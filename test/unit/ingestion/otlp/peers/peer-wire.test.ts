@@ -14,7 +14,13 @@ const request = fc.record(
     signal: fc.constantFrom('traces' as const, 'metrics' as const, 'logs' as const),
     contentType: fc.constantFrom('protobuf' as const, 'json' as const),
     encoding: fc.constantFrom('', 'identity', 'gzip', 'zstd'),
-    speaksFor: fc.array(fc.string({ unit: 'grapheme' })),
+    speaksFor: fc.oneof(fc.array(fc.string({ unit: 'grapheme' })), fc.constant('*' as const)),
+    sender: fc.constantFrom(
+      { kind: 'credential' as const, name: 'läden' },
+      { kind: 'address' as const, address: 'fd00::1' },
+      { kind: 'pod' as const, namespace: 'shop', serviceAccount: 'web', pod: 'web-1' },
+    ),
+    isRelay: fc.constant(true as const),
   },
   { requiredKeys: ['signal', 'contentType', 'encoding'] },
 );

@@ -208,7 +208,7 @@ describe('Normaliser, gauges', () => {
     const second = of('b', NOW + 1);
     expect(second.gauges).toEqual([]);
     expect(second.rivals).toEqual([
-      { ...first, timeMs: NOW + 1, sender: expect.not.stringMatching(`^${first?.sender}$`) },
+      { ...first, timeMs: NOW + 1, sender: expect.toSatisfy((sender) => sender !== first?.sender) },
     ]);
     expect(of('a', NOW + 1_000)).toMatchObject({ gauges: [{ sender: first?.sender }] });
   });
@@ -262,7 +262,12 @@ describe('Normaliser, identity', () => {
       'k8s.container.name': 'x'.repeat(254),
       'service.name': 'unknown_service:node',
     }).batch.gauges[0]?.claim;
-    expect(claim).toEqual({ podUid: 'uid-1', podName: 'web-1', namespace: 'shop' });
+    expect(claim).toEqual({
+      podUid: 'uid-1',
+      podName: 'web-1',
+      namespace: 'shop',
+      speaksFor: ['shop'],
+    });
   });
 
   it('takes the last of duplicate keys, and strings only', () => {
@@ -291,7 +296,7 @@ describe('Normaliser, the sum over a pod', () => {
     normaliser: Normaliser,
     timeMs: number,
     container: string,
-    speaksFor?: readonly string[],
+    speaksFor?: readonly string[] | 'unattributed',
   ) => {
     const own = metricsRequest([gauge(WORKING_SET, [point(timeMs)])], {
       ...POD,
@@ -311,8 +316,9 @@ describe('Normaliser, the sum over a pod', () => {
     expect(values(knowing(), NOW, 'wrong')).toEqual([9]);
   });
 
-  it('is not silenced by a sender that may speak for less than its own sender', () => {
-    expect(values(new Normaliser(), NOW, 'web', ['shop'])).toEqual([9]);
+  it('is silenced only by a known sender of its namespace', () => {
+    expect(values(new Normaliser(), NOW, 'web', ['shop'])).toEqual([]);
+    expect(values(new Normaliser(), NOW, 'web', 'unattributed')).toEqual([9]);
     expect(values(new Normaliser(), NOW, 'web', ['blog'])).toEqual([9]);
   });
 });
