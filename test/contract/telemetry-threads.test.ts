@@ -359,6 +359,8 @@ describe('telemetry threads', () => {
           peerPort: 5_003,
           setPeers: (seen) => void views.push([number, seen]),
           serveState: () => undefined,
+          setAddresses: () => undefined,
+          onProofWanted: () => undefined,
           fetchState: async () => null,
           setIssuerKeys: (seen) => void issuerKeys.push([number, seen]),
           httpPort: 5_002,
@@ -374,6 +376,8 @@ describe('telemetry threads', () => {
     });
     await vi.waitFor(() => expect(attached).toEqual([1]), DEADLINE);
     rig.threads.setPeers(view);
+    const resend = vi.fn();
+    rig.threads.addresses = { resend, prove: async () => {} };
     for (const each of [published, null]) rig.threads.setIssuerKeys(each);
     deaths[0]!.resolve(new Error('planted'));
     await vi.waitFor(() => expect(attached).toEqual([1, 3]), DEADLINE);
@@ -382,6 +386,7 @@ describe('telemetry threads', () => {
       [1, view],
       [3, view],
     ]);
+    expect(resend).toHaveBeenCalledOnce();
     // And it has the keys that were read last.
     expect(issuerKeys).toEqual([
       [1, published],
@@ -420,6 +425,8 @@ describe('telemetry threads', () => {
           peerPort: 0,
           setPeers: () => undefined,
           serveState: () => undefined,
+          setAddresses: () => undefined,
+          onProofWanted: () => undefined,
           fetchState: async () => null,
           setIssuerKeys: () => undefined,
           attach: (port) => port.close(),

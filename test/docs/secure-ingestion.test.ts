@@ -34,8 +34,8 @@ describe('docs/howto/secure-ingestion.md', () => {
     );
     expect(list.senders.map(({ sender }) => sender)).toEqual([
       { name: 'shop-collector', speaksFor: ['shop', 'shop-staging'] },
-      { name: 'gateway' },
-      { name: 'node-agent' },
+      { name: 'gateway', speaksFor: '*' },
+      { name: 'node-agent', speaksFor: '*' },
     ]);
     expect(list.trustDomain).toBe('cluster.local');
   });

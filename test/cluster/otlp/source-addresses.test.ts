@@ -35,7 +35,7 @@ beforeAll(async () => {
     await apply(cluster, [{ apiVersion: 'v1', kind: 'ServiceAccount', metadata }]);
     await apply(cluster, [{ apiVersion: 'v1', kind: 'Pod', metadata, spec }]);
     const patch = JSON.stringify({ status: { podIP: address, podIPs: [{ ip: address }] } });
-    await cluster.kubectl(
+    await cluster.kubectl([
       '-n',
       namespace,
       'patch',
@@ -45,7 +45,7 @@ beforeAll(async () => {
       '--type=merge',
       '-p',
       patch,
-    );
+    ]);
   }
   operator = await startOperatorProcess({
     kubeconfig: await cluster.kubeconfigFor({

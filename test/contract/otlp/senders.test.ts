@@ -40,6 +40,8 @@ const start = async (options: Options = {}): Promise<{ rig: Rig; secret: Mounted
   const secret = await mountSecret({ 'senders.yaml': LIST, 'shop.token': `${SHOP}\n` });
   opened.push(() => secret.remove());
   const rig = await startRig({
+    // So that the claims of a sender for all namespaces are not narrowed.
+    normaliser: { trustedNamespaces: ['shop'] },
     ...options,
     limits: { drainTimeoutMs: 500 },
     security: {
@@ -137,9 +139,13 @@ describe('the receiver with a list of senders', () => {
     const secret = await mountSecret({ 'senders.yaml': 'senders: [{}]' });
     opened.push(() => secret.remove());
     const security = { sendersFile: secret.path('senders.yaml') };
-    await expect(startRig({ security })).rejects.toThrow(
-      'the list of OTLP senders: senders[0].name',
-    );
+    await expect(
+      startRig({
+        // So that the claims of a sender for all namespaces are not narrowed.
+        normaliser: { trustedNamespaces: ['shop'] },
+        security,
+      }),
+    ).rejects.toThrow('the list of OTLP senders: senders[0].name');
   });
 });
 
@@ -224,6 +230,8 @@ describe('the receiver and a sender that keeps its requests open', () => {
     const secret = await mountSecret({ 'senders.yaml': LIST, 'shop.token': SHOP });
     opened.push(() => secret.remove());
     const rig = await startRig({
+      // So that the claims of a sender for all namespaces are not narrowed.
+      normaliser: { trustedNamespaces: ['shop'] },
       limits: { requests: 8, drainTimeoutMs: 500 },
       security: { sendersFile: secret.path('senders.yaml') },
     });
@@ -247,6 +255,8 @@ describe('the receiver and a sender that keeps its requests open', () => {
     const secret = await mountSecret({ 'senders.yaml': LIST, 'shop.token': SHOP });
     opened.push(() => secret.remove());
     const rig = await startRig({
+      // So that the claims of a sender for all namespaces are not narrowed.
+      normaliser: { trustedNamespaces: ['shop'] },
       limits: { requests: 4, drainTimeoutMs: 500 },
       security: { sendersFile: secret.path('senders.yaml') },
     });

@@ -41,7 +41,12 @@ const mountList = async (list = LIST) => {
 const start = async (list = LIST) => {
   const secret = await mountList(list);
   const security = { sendersFile: secret.path('senders.yaml'), reloadIntervalMs: 10 };
-  const rig = await startRig({ limits: { drainTimeoutMs: 500 }, security });
+  const rig = await startRig({
+    // So that the claims of a sender for all namespaces are not narrowed.
+    normaliser: { trustedNamespaces: ['shop'] },
+    limits: { drainTimeoutMs: 500 },
+    security,
+  });
   opened.push(() => rig.stop());
   const session = await open(rig.grpcPort);
   opened.push(() => session.destroy());

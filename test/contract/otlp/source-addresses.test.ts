@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { Agent } from 'node:http';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
+import { request } from 'node:https';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +14,7 @@ import { sharedMonoMs } from '../../../src/ingestion/otlp/peers/peer-messages.ts
 import type { ExportJob } from '../../../src/ingestion/otlp/server/port-messages.ts';
 import type { ReceiverSecurity } from '../../../src/ingestion/otlp/trust/receiver-security.ts';
 import { call, frame, GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';
-import { send } from '../../fixtures/otlp/http-client.ts';
+import { PROTOBUF, send } from '../../fixtures/otlp/http-client.ts';
 import { receiverSuite } from '../../fixtures/otlp/receiver-suite.ts';
 import { DEADLINE } from '../../patience.ts';
 import { createPki } from '../../rig/control-plane/pki.ts';
@@ -132,11 +133,26 @@ describe('a sender without a credential', () => {
     const ca = await readFile(pki.cluster.certFile);
     const plain = await setUp({ tls: { certFile, keyFile } });
     await plain.whileProving('shop', grpc(sessionFrom(SHOP, plain.rig.grpcPort, { ca })));
+    const [port, headers] = [plain.rig.httpPort, PROTOBUF];
+    const post = request({
+      host: '127.0.0.1',
+      port,
+      path: '/v1/logs',
+      method: 'POST',
+      headers,
+      ca,
+      localAddress: COLLECTOR,
+      agent: false,
+    });
+    post.end(BODY);
+    (await plain.whileProving('otel', once(post, 'response')))[0].resume();
+    expect(BODY.equals(Buffer.from(plain.jobs[1]!.body))).toBe(true);
     const mutual = await setUp({ tls: { certFile, keyFile, clientCaFile: pki.cluster.certFile } });
     const [cert, key] = [await readFile(client.certFile), await readFile(client.keyFile)];
     await grpc(sessionFrom(SHOP, mutual.rig.grpcPort, { ca, cert, key }));
     expect(said([...plain.jobs, ...mutual.jobs])).toEqual([
       [['shop'], 'pod'],
+      ['*', 'pod'],
       ['*', 'credential'],
     ]);
   });

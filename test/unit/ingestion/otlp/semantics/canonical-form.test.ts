@@ -334,7 +334,7 @@ describe('a source', () => {
         limitBytes: 1 << 20,
       } as const;
       expect(decodeRequest(job, columns).kind).toBe('decoded');
-      return normaliser.normalise(columns, NOW).metrics![0]!.series.sender;
+      return normaliser.normalise(columns, NOW, '*').metrics![0]!.series.sender;
     };
     const log = logsRequest([{ timeUnixNano: nano(NOW) }], RESOURCE);
     const other = logsRequest([{ timeUnixNano: nano(NOW) }], { 'service.name': 'other' });

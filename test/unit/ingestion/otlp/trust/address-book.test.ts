@@ -126,7 +126,7 @@ describe('a connection from the address of a pod', () => {
     book.update({ gone: ['uid-shop'] });
     time.nowMs += LINGER_MS - 1;
     expect(send(book.open(ADDRESS))).toBeNull();
-    time.nowMs += 1;
+    time.nowMs += STATUS_LAG_MS;
     expect(send(book.open(ADDRESS))).toEqual(unattributed());
   });
 });

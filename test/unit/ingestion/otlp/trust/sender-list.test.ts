@@ -33,7 +33,7 @@ spiffe: { trustDomain: cluster.local }
       trustDomain: 'cluster.local',
       senders: [
         {
-          sender: { name: 'a' },
+          sender: { name: 'a', speaksFor: '*' },
           proofs: { tokens: [TOKEN, OTHER].map((token) => hash('sha256', token, 'buffer')) },
         },
         {
@@ -50,7 +50,12 @@ spiffe: { trustDomain: cluster.local }
     const list = await listOf(`{ serviceAccounts: { audience: homeostat }, senders: [${listed}] }`);
     expect(list).toMatchObject({
       serviceAccounts: { audience: 'homeostat' },
-      senders: [{ sender: { name: 'a' }, proofs: { serviceAccount: 'telemetry/node-collector' } }],
+      senders: [
+        {
+          sender: { name: 'a', speaksFor: '*' },
+          proofs: { serviceAccount: 'telemetry/node-collector' },
+        },
+      ],
     });
     const some = await listOf('serviceAccounts: { audience: "https://x/y", namespaces: [b, a] }');
     expect(some.serviceAccounts).toEqual({ audience: 'https://x/y', namespaces: ['a', 'b'] });
