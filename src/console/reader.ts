@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Where the console's data comes from: a cluster now, or a recording at one time. No read throws; it says what is missing. */
 
+import type { IncidentInvestigation } from '../api/incident-investigation.ts';
 import type { ManualFix, ObjectDifference } from '../base/domain/actions/revert.ts';
 import type { Series, SeriesQuery } from '../base/domain/messages/series.ts';
 import type { UnixMs } from '../base/domain/runtime/clock.ts';
@@ -104,6 +105,11 @@ export interface Reader {
   manualFix?(action: ObjectId): ManualFix | undefined;
   /** A recording has no Events and no logs. */
   pods?(workload: WorkloadId): Promise<PodsView>;
+  /** Reads the line of a stored error from its pod's log, with the user's permissions. */
+  wholeLine?(
+    workload: WorkloadId,
+    error: IncidentInvestigation['errors'][number],
+  ): Promise<Part<string>>;
   /** The pods alone. */
   podRows?(workload: WorkloadId): Promise<PodsView['pods']>;
   podTotals?(namespace: string): Promise<Part<TotalsByOwner>>;

@@ -65,7 +65,7 @@ const PARAMS = {
     sort: z.string().optional(),
     health: z.string().optional(),
   }),
-  incident: objectId.extend(link),
+  incident: objectId.extend({ ...link, live: z.enum(['false']).optional() }),
   approvals: filter.extend(link),
   map: filter.extend({ focus: z.string().max(4_096).optional() }),
   workload: objectId.extend({ kind: objectName }),
@@ -202,8 +202,7 @@ const seriesOf = async (
   return mapPart(live, (series) => fillFrom(linesAbout(incident, series), earlier));
 };
 
-/** Present pods say nothing about an Incident that is over. */
-const podsOf = ({ reader, settings }: ScreenData, found: AnyIncident) => {
+const podsOf = ({ reader }: ScreenData, found: AnyIncident) => {
   const { metadata, spec, status } = found;
   const { kind, name } = spec.subject.workload;
   const isDown =
@@ -211,12 +210,16 @@ const podsOf = ({ reader, settings }: ScreenData, found: AnyIncident) => {
     status?.harm?.pods?.ready === 0 ||
     status?.harm?.contained ||
     status?.problems?.some(({ detector }) => detector === 'CrashLoop');
-  return isDown && isUnresolved(found) && !settings.hidesValues
-    ? reader.pods?.({ namespace: metadata.namespace, kind, name })
-    : null;
+  return isDown ? reader.pods?.({ namespace: metadata.namespace, kind, name }) : null;
 };
 
-const incident: Screen<'incident'> = async (data, { namespace, name, ...params }) => {
+const wholeLinesOf = ({ reader }: ScreenData, found: AnyIncident) => {
+  const workload = { ...found.spec.subject.workload, namespace: found.metadata.namespace };
+  const errors = found.status?.investigation?.errors;
+  return Promise.all((errors ?? []).flatMap((error) => reader.wholeLine?.(workload, error) ?? []));
+};
+
+const incident: Screen<'incident'> = async (data, { namespace, name, live: wanted, ...params }) => {
   const { reader, settings } = data;
   const [incidents, all] = await Promise.all([data.incidents(), data.actions()]);
   const found = incidents.value?.find(({ metadata }) => metadata.name === name);
@@ -226,12 +229,15 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
     return { ...(await data.base()), incident: { missing: incidents.missing ?? missing } };
   }
   const actions = mapPart(all, (each) => actionsByIncident(each)(found));
-  const [series, coverage, { pending, outcomes }, live, fix] = await Promise.all([
+  // Present pods and logs say nothing about an Incident that is over.
+  const isLive = wanted !== 'false' && isUnresolved(found) && !settings.hidesValues;
+  const [series, coverage, { pending, outcomes }, live, fix, wholeLines] = await Promise.all([
     isOpenedByTrigger(found) ? seriesOf(data, found, actions.value ?? []) : null,
     found.status?.diagnosis?.chain.length ? reader.coverage() : null,
     incidentRequests(data, params, found, actions.value ?? []),
-    podsOf(data, found),
+    isLive ? podsOf(data, found) : null,
     fixOf(data, found, actions.value ?? []),
+    isLive ? wholeLinesOf(data, found) : [],
   ]);
   const facts = {
     incident: found,
@@ -248,6 +254,7 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
     incident: { value: incidentDetail(facts, settings) },
     extras: { ...extrasOf(found), fix },
     ...(live && { live }),
+    ...(wholeLines.length > 0 && { wholeLines }),
   };
 };
 

@@ -403,3 +403,31 @@ describe('the service map', () => {
     );
   });
 });
+
+it('shows the whole line of an error as plain text, or why it cannot', async () => {
+  const errors = ['*', '*'].map((quote) => ({
+    text: 'web logged a new error.',
+    quote: `no account for ${quote}`,
+  }));
+  const line = 'ERROR no account for <b>Mara Lindqvist</b>';
+  const missing = { what: 'the line', reason: 'Forbidden', message: 'no', command: null } as const;
+  await open(SCREENS.incident, {
+    ...FULL,
+    incident: {
+      ...FULL.incident,
+      extras: {
+        investigation: { errors, path: [], checked: [] },
+        isWholeDeploy: false,
+        victims: [],
+      },
+      wholeLines: [{ value: line }, { missing }],
+    },
+  });
+  const parts = page.locator('[data-part="whole-line"]');
+  await parts.nth(1).waitFor();
+  expect(await parts.allTextContents()).toEqual([
+    expect.stringContaining(line),
+    expect.stringContaining('pods/log'),
+  ]);
+  await page.screenshot({ path: '/tmp/text/shot.png', fullPage: true }); // TMP
+});

@@ -10,7 +10,9 @@ import {
 } from '../../base/domain/evidence/alert.ts';
 import { REPORT_ONLY } from '../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { withoutData } from '../../base/domain/telemetry/logs/quote/without-data.ts';
 import type { Alert } from '../../base/domain/telemetry/polled.ts';
+import { textQuote } from '../../base/domain/telemetry/quotation.ts';
 import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../triggers/symptom.ts';
 import { AlertStore, type KnownAlerts } from './alert-store.ts';
 import { matchAlert } from './match.ts';
@@ -43,7 +45,7 @@ const descriptionOf = ({ name, summary, unevaluated }: Alert, state: keyof typeo
   // Its own summary describes the condition, which may be false.
   if (unevaluated)
     return `${start}, but ${unevaluated.rule === name ? 'it' : unevaluated.rule} ${UNEVALUATED_TEXTS[unevaluated.why]}`;
-  return summary ? `${start}: ${summary}` : start;
+  return summary ? `${start}: ${textQuote(withoutData(summary))}` : start;
 };
 
 const present = (

@@ -5,10 +5,15 @@ import type { Party } from '../../base/domain/diagnosis/fault.ts';
 import type { ObservationType } from '../../base/domain/evidence/observation.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { lookupOf } from '../../base/domain/telemetry/logs/lookup-errors.ts';
+import { logQuote, textQuote } from '../../base/domain/telemetry/quotation.ts';
 import { significant, wholePercent } from '../../base/domain/text/format.ts';
 import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
-import { evidenceOfRun, isRunOngoing, type ServiceLogs } from '../signals/logs/log-patterns.ts';
-import { shownTemplate } from '../signals/logs/template.ts';
+import {
+  evidenceOfRun,
+  isRunOngoing,
+  quoteOfPattern,
+  type ServiceLogs,
+} from '../signals/logs/log-patterns.ts';
 import { mayImplicate } from '../signals/services.ts';
 import {
   HARMLESS_ADOPT_MS,
@@ -49,15 +54,21 @@ const rejectedOf = ({ measure, witnesses }: ShiftedSignal): ObservationSource['r
   )?.[0];
 };
 
+/** A status code alone has no text of the program. */
+const STATUS_ALONE = /^HTTP \d+$/;
+
+const quoted = (error: string): string =>
+  STATUS_ALONE.test(error) ? `"${error}"` : textQuote(error);
+
 const failing = (subject: string, s: ShiftedSignal): string => {
   const error = detailOf(s);
-  return error === undefined ? subject : `${subject} with "${error}"`;
+  return error === undefined ? subject : `${subject} with ${quoted(error)}`;
 };
 
 const afterCalls = (s: ShiftedSignal): string => {
   const rejected = rejectedOf(s);
   if (rejected !== undefined)
-    return `, after ${rejected.by?.name ?? 'a call'} answered "${rejected.code}"`;
+    return `, after ${rejected.by?.name ?? 'a call'} answered ${quoted(rejected.code)}`;
   return s.witnesses.some((each) => each.rejected) ? '' : ', though none of its calls does';
 };
 
@@ -147,7 +158,7 @@ export const isHearsay = ({ party, callee }: ShiftedSignal): boolean =>
 
 const typeOf = (signal: ShiftedSignal): ObservationType => {
   const error = ERROR_MEASURES.includes(signal.measure) ? detailOf(signal) : undefined;
-  if (error !== undefined) return /^HTTP \d+$/.test(error) ? 'Status' : 'Error';
+  if (error !== undefined) return STATUS_ALONE.test(error) ? 'Status' : 'Error';
   return signal.measure === 'countedErrors' ? 'Measurement' : 'Other';
 };
 
@@ -207,12 +218,13 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
 
 /** Returns the warnings and errors that a service has begun to log. */
 export const logFindings = (at: Party, logs: ServiceLogs, nowMs: UnixMs): readonly Finding[] =>
-  logs.patterns.flatMap(({ level, words, run }) => {
+  logs.patterns.flatMap((pattern) => {
+    const { level, name, run } = pattern;
     const { fromMs, lines, witnesses } = run;
     const { onsetMs = fromMs } = run;
     if (level === 'info' || nowMs - onsetMs > HARMLESS_ADOPT_MS || hasCeased(run, nowMs)) return [];
     if (!isRunOngoing(run, logs)) return [];
-    const template = shownTemplate(words);
+    const quote = quoteOfPattern(pattern);
     return {
       at,
       family: 'logs',
@@ -221,8 +233,8 @@ export const logFindings = (at: Party, logs: ServiceLogs, nowMs: UnixMs): readon
       isFading: nowMs - run.toMs > 2 * SLOT_MS + (run.toMs - fromMs) / run.times,
       among: level === 'error' ? 1 : WARNINGS,
       onsetMs,
-      text: `it has begun to log the ${level} "${template}", ${lines} so far`,
-      wording: { type: 'Error', brief: template, topic: `log ${template}` },
+      text: `it has begun to log the ${level} ${quote}, ${lines} so far`,
+      wording: { type: 'Error', brief: quote, topic: `log ${logQuote(name)}` },
       namespace: at.workload?.namespace,
       traceIds: traceIdsOf(witnesses),
       podUids: podsOf(witnesses),

@@ -8,6 +8,7 @@ import type { WorkloadRef } from '../../base/domain/cluster/entity.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
 import { CALL_METRIC, type MetricPoint } from '../../base/domain/telemetry/metrics.ts';
+import { logQuote } from '../../base/domain/telemetry/quotation.ts';
 import type { GraphNode } from '../../base/domain/telemetry/service-graph.ts';
 import { type Batch, type LogLine, SPAN_TRAIT } from '../../base/domain/telemetry/telemetry.ts';
 import type { Visit } from '../../theory/flow/path.ts';
@@ -25,7 +26,7 @@ import type { TraceSpan } from './held-spans.ts';
 import { Levels } from './levels.ts';
 import { LogOrder } from './logs/log-order.ts';
 import type { LogPatterns } from './logs/log-patterns.ts';
-import { classifyRun, shownName } from './logs/log-patterns.ts';
+import { classifyRun } from './logs/log-patterns.ts';
 import { placeOf } from './logs/template.ts';
 import {
   type CountedCalls,
@@ -347,13 +348,13 @@ export class SignalStore {
     const traceId = ids === null ? null : traceWordsOf(ids);
     const pattern = this.logs.add(service, level, text, { timeMs, podUid, traceId });
     if (pattern !== null) classifyRun(pattern, line);
-    const name = placeOf(text) ?? (pattern === null ? undefined : shownName(pattern));
+    const name = placeOf(text) ?? pattern?.name;
     if (ids === null || trace === null || name === undefined) return;
     open.addLine(trace, {
       spanId: ids.id,
       service,
       timeMs,
-      name: copyOf(`the log line "${name}"`),
+      name: copyOf(`the log line ${logQuote(name)}`),
       namespace: service.workload?.namespace,
     });
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads a cluster for the console, with the user's own credentials. */
 
+import type { IncidentInvestigation } from '../../api/incident-investigation.ts';
 import type { ObjectDifference } from '../../base/domain/actions/revert.ts';
 import type { Series, SeriesQuery } from '../../base/domain/messages/series.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
@@ -29,7 +30,7 @@ import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
 import type { OperatorLink, Presence } from './operator-link.ts';
 import { bindCommand, type Caller, explainFailure, grantCommand } from './remedies.ts';
 import type { WatchedLists } from './watched-lists.ts';
-import { POD_LOGS, readPodRows, readPods, readPodTotals } from './workload-pods.ts';
+import { POD_LOGS, readPodRows, readPods, readPodTotals, readWholeLine } from './workload-pods.ts';
 
 /** How long a result is reused. Pages fetch again every five seconds, and should get a new one then. */
 const KEEP_MS = {
@@ -146,6 +147,13 @@ export class LiveReader implements Reader {
 
   pods(workload: WorkloadId): Promise<PodsView> {
     return readPods(this.#podSource(workload), workload);
+  }
+
+  wholeLine(
+    workload: WorkloadId,
+    error: IncidentInvestigation['errors'][number],
+  ): Promise<Part<string>> {
+    return readWholeLine(this.#podSource(workload), workload.namespace, error);
   }
 
   podRows(workload: WorkloadId): Promise<PodsView['pods']> {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the pods, Events and log of a workload with the user's credentials. Each needs its own permission, and may be missing alone. */
 
+import type { IncidentInvestigation } from '../../api/incident-investigation.ts';
 import { selectorText } from '../../base/domain/cluster/label-selector.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
-import { errorLine, exitReasonLines, quoteOf } from '../../base/domain/telemetry/log-text.ts';
+import { errorLine } from '../../base/domain/telemetry/log-text.ts';
+import { wholeLineOf } from '../../base/domain/telemetry/logs/records.ts';
 import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import type { Part, Rows, WorkloadId } from '../../console/model/parts.ts';
 import type { EventRow, LogSource, PodsView } from '../../console/model/pods.ts';
@@ -19,7 +21,7 @@ import {
   troubledFirst,
 } from '../../console/views/pods.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
-import { readLogEnd } from '../../kubernetes/client/container-log.ts';
+import { readLogEnd, readLogPart } from '../../kubernetes/client/container-log.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { type ListQuery, listPages } from '../../kubernetes/client/watch/list.ts';
 import { selectorAt } from '../../kubernetes/objects/selecting-facts.ts';
@@ -27,7 +29,10 @@ import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 import { workloadTypeOf } from './kinds.ts';
 
-const SHOWN = { lines: 15, earlierLines: 4 } as const;
+const SHOWN_LINES = 15;
+const SEARCHED_PODS = 2;
+/** The container has no previous run, the pod was deleted, or its node has removed the log. */
+const GONE = [400, 404, 410];
 /** The buttons of a request are on the same screen. */
 const DEADLINE_MS = 4_000;
 export const POD_LOGS: ResourceType = { ...BUILT_IN.pods, resource: 'pods/log' };
@@ -62,9 +67,8 @@ const firstOf = async <Row>(
 
 /** A stack trace may have pushed its error out of the last lines. */
 const shownLines = (lines: readonly string[]): readonly string[] => {
-  const end = lines.slice(-SHOWN.lines).map(quoteOf);
-  const earlier = exitReasonLines(lines, SHOWN.earlierLines).filter((line) => !end.includes(line));
-  return earlier.length === 0 ? end : [...earlier, '…', ...end];
+  const [end, error] = [lines.slice(-SHOWN_LINES), errorLine(lines)];
+  return error === undefined || end.includes(error) ? end : [error, '…', ...end];
 };
 
 const logOf = async ({ cluster, read }: Source, namespace: string, from: LogSource) => {
@@ -85,6 +89,36 @@ const logOf = async ({ cluster, read }: Source, namespace: string, from: LogSour
     tellingLine: errorLine(result.value?.value ?? []),
     command: `kubectl logs ${pod} -c ${shellQuoted(container)} -n ${namespace}${previous ? ' --previous' : ''}`,
   };
+};
+
+/** Finds the line of a stored error again, in the present or the previous log of a pod that has logged it. */
+export const readWholeLine = async (
+  { cluster, read }: Source,
+  namespace: string,
+  { pods, container, line, errorClass }: IncidentInvestigation['errors'][number],
+): Promise<Part<string>> => {
+  const what = `the whole line in the log of ${pods[0]}/${container}`;
+  const places = pods
+    .slice(0, SEARCHED_PODS)
+    .flatMap((pod) => [false, true].map((previous) => ({ namespace, pod, container, previous })));
+  const found = await read(`${what} with ${line ?? errorClass}`, POD_LOGS, async () => {
+    for (const place of places) {
+      const log = await readLogPart(cluster, place).catch((error: { code?: number }) => {
+        if (GONE.includes(error.code ?? 0)) return '';
+        throw error;
+      });
+      // With `no-log-quotes`, only the class is stored.
+      const whole = wholeLineOf(log, ({ quote, classes }) =>
+        line === undefined ? classes[0] === errorClass : quote === line,
+      );
+      if (whole !== undefined) return whole;
+    }
+    return undefined;
+  });
+  if (found.missing) return { missing: { ...found.missing, what } };
+  if (found.value !== undefined) return { value: found.value };
+  const message = 'The line is no longer at the end of the log, or its pod was deleted.';
+  return { missing: { what, reason: 'NotFound', message, command: null } };
 };
 
 const firstPods = async ({ cluster, read, nowMs }: Source, workload: WorkloadId) => {

@@ -128,7 +128,9 @@ const answerOn = async (
   printed: Map<string, ReadonlySet<string>>,
 ) => {
   const utcOffset = String(-new Date().getTimezoneOffset());
-  const { incident, extras } = await readView('incident', { namespace, name, utcOffset }, source);
+  // Logs that are read live keep their data, and are not printed.
+  const params = { namespace, name, utcOffset, live: 'false' };
+  const { incident, extras } = await readView('incident', params, source);
   if (incident.value === undefined) return [];
   const { plots, postMortem, approvals, outcomes, ...detail } = incident.value;
   const wait = extras?.fix ? undefined : waitOf(incident.value, source);

@@ -189,4 +189,6 @@ export interface IncidentView extends ViewBase {
   };
   /** While its workload is unavailable or crashes. */
   readonly live?: PodsView;
+  /** The first errors of the investigation with their data. They are read with the user's permissions, and never stored. */
+  readonly wholeLines?: readonly Part<string>[];
 }

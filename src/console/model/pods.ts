@@ -39,7 +39,7 @@ export interface PodsView {
   readonly pods: Part<Rows<PodRow>>;
   /** Warnings first, then the newest. */
   readonly events: Part<Rows<EventRow>>;
-  /** Masked. `null`: no container in trouble has run. */
+  /** Without credentials, but with its data. `null`: no container in trouble has run. */
   readonly log:
     | (LogSource & {
         readonly lines: Part<readonly string[]>;

@@ -5,6 +5,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
+import { withoutLogQuotes } from '../../base/domain/telemetry/quotation.ts';
 import { ordinaryNoun, remedyOf } from '../../kubernetes/objects/approval-request.ts';
 import { isAwaitingApproval } from '../../kubernetes/objects/healing-action.ts';
 import { publicChangeText } from '../gitops/source-text.ts';
@@ -147,9 +148,10 @@ export const notificationOf = (
     incidents.findLast(({ status }) => status.state === news) ??
     incidents.findLast(({ status }) => status.state !== 'Resolved') ??
     (incidents.at(-1) as TrackedIncident);
+  const allowed = <T>(data: T): T => (route.quotesLogs ? data : withoutLogQuotes(data));
   const questions =
-    news === 'Resolved' ? [] : problem.waiting.map((each) => promptOf(each, consoleUrl));
-  const { needsCodeFixSince, ...rest } = visibleStatus(last, route);
+    news === 'Resolved' ? [] : allowed(problem.waiting.map((each) => promptOf(each, consoleUrl)));
+  const { needsCodeFixSince, ...rest } = allowed(visibleStatus(last, route));
   // One message says that the code needs a fix. An alert is a state, so it keeps saying it.
   const status = news === 'Recurring' || alerts ? { ...rest, needsCodeFixSince } : rest;
   const { status: shown, ...runbook } = withRunbookLink(status, route);
@@ -170,7 +172,7 @@ export const notificationOf = (
     cluster,
     isBack,
     ...subject,
-    ...detailsOf(facts, questions, nowMs),
+    ...allowed(detailsOf(facts, questions, nowMs)),
     // The message of an Incident that awaits approval only repeats the command in `questions`.
     ...(news === 'Asked' && questions.length > 0 && { doing: '' }),
     ...(affected.length > 0 && { affected }),

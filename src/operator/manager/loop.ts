@@ -26,6 +26,10 @@ import { HealingController } from '../../control/healing/controller.ts';
 import { Availability } from '../../control/healing/detect/availability/availability.ts';
 import { EvidenceStore } from '../../control/healing/detect/evidence-store.ts';
 import { InvariantTriggers } from '../../control/healing/detect/invariant-triggers.ts';
+import {
+  withheldEvidence,
+  withholdsIn,
+} from '../../control/healing/detect/investigate/withheld.ts';
 import { PlatformWatch } from '../../control/healing/detect/platform/platform-watch.ts';
 import { QueueConsumers } from '../../control/healing/detect/queues/consumers.ts';
 import { ResourceMetricsPoll } from '../../control/healing/detect/resource-metrics-poll.ts';
@@ -232,7 +236,8 @@ export class Loop {
     this.#background = this.#createBackgroundTasks();
     this.#notices = new NotificationController(ports, options.operatorNamespace);
     ports.analysis.onEvidence((evidence) => {
-      this.#evidenceStore.add(evidence);
+      const withholds = withholdsIn(ports.state);
+      this.#evidenceStore.add(evidence.map((each) => withheldEvidence(each, withholds)));
       if (evidence.some(({ firing }) => firing)) this.#healMeanwhile();
     });
   }

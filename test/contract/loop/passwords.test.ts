@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Plants a password in every input that is quoted, and searches every output.
+// Plants passwords and personal values in every input that is quoted, and searches every output.
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { NO_LOG_QUOTES } from '../../../src/base/domain/cluster/marks.ts';
 import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
+import { Cluster } from '../../../src/cli/cluster.ts';
+import { Call } from '../../../src/cli/mcp/call.ts';
+import { TOOLS } from '../../../src/cli/mcp/tools.ts';
+import type { Asked } from '../../../src/cli/subcommand.ts';
 import { sourceView } from '../../../src/console/views/incident.ts';
 import { eventOf } from '../../../src/console/views/pods.ts';
 import { pullRequestTexts } from '../../../src/control/gitops/pull-request-text.ts';
@@ -22,6 +28,22 @@ import { ours, RevertStage } from './revert-stage.ts';
 /** Nothing but its place shows that it is a password. */
 const X = 'zorbquux';
 const LOG = printedCredentials(2, 24);
+/** Texts with personal values, which `LEAK` finds as it does the passwords. */
+const personalTexts = (seed: number, count: number): readonly string[] => {
+  const name = fc.constantFrom('zorb quux', 'Zorb Quux', 'ZORB QUUX', 'zorb.quux', 'Quux, Zörb');
+  const form = fc.constantFrom(
+    'could not notify patient NAME: timeout',
+    'login failed for app:NAME',
+    'search failed for NAME',
+    'cannot deliver to 12 NAME Street',
+    'cannot save ticket, note: call NAME before noon',
+    'open /srv/data/NAME/a.txt: permission denied',
+    'order rejected for "NAME"',
+  );
+  const text = fc.tuple(form, name).map(([line, value]) => line.replace('NAME', value));
+  return fc.sample(text, { seed, numRuns: count });
+};
+const PRINTED = [...LOG, ...personalTexts(1, 8)];
 const LEAK_IN_CONTEXT = new RegExp(`(?:${LEAK.source})(?<=(.{0,120}))`, 'i');
 const EVENTS = { group: '', resource: 'events' };
 const OURS = ['incidents', 'healingactions', 'healingpolicies'].map(ours);
@@ -37,19 +59,54 @@ const RECEIVERS = parseReceivers(
   }),
 );
 
-/** Runs a subcommand for its text and its JSON. */
-const printed = async (
-  { server, clock }: OutageStage | RevertStage,
-  argv: readonly string[],
-  refusals: readonly Refusal[] = [],
-) => {
+/** The objects of a stage as a client reads them. Every pod has logged all planted texts. */
+const transportOf = ({ server }: OutageStage | RevertStage, refusals: readonly Refusal[] = []) => {
   const objects = [...SCANNED, { group: '', resource: 'namespaces' }, ...OURS].flatMap((type) =>
     server.all(type).map((object: Json) => ({ in: type.resource, object })),
   );
   const logs = server
     .all(PODS)
-    .map(({ metadata }) => [`/api/v1/namespaces/shop/pods/${metadata.name}/log`, LOG.join('\n')]);
-  const transport = new CannedTransport(objects, refusals, Object.fromEntries(logs));
+    .map(({ metadata }) => [
+      `/api/v1/namespaces/shop/pods/${metadata.name}/log`,
+      PRINTED.join('\n'),
+    ]);
+  return new CannedTransport(objects, refusals, { ...USER, ...Object.fromEntries(logs) });
+};
+
+const USER = {
+  '/apis/authentication.k8s.io/v1/selfsubjectreviews': { status: { userInfo: { username: 'a' } } },
+};
+
+/** Calls every tool of the MCP server, and `get_incident` for each Incident. */
+const mcpResults = (stage: OutageStage, workload: string) => {
+  const transport: unknown = transportOf(stage);
+  const cluster = async () =>
+    new Cluster(transport as Cluster['transport'], { namespace: 'shop', server: '' });
+  const asked = {
+    namespace: 'shop',
+    program: 'homeostat',
+    options: {},
+    cluster,
+    now: () => stage.clock.wallMs(),
+  } as unknown as Asked;
+  const operator = { operatorNamespace: 'homeostat-system', operatorUrl: null };
+  const incidents = stage.incidents.map(({ metadata: { name } }) => ({ namespace: 'shop', name }));
+  const calls = TOOLS.flatMap(({ name, input, run }) =>
+    (({ get_incident: incidents, why: [{ workload }] })[name] ?? [{}]).map((args) => {
+      const call = new Call(asked, operator, new AbortController().signal);
+      return call.resultOf(() => run(input.parse(args) as never, call));
+    }),
+  );
+  return Promise.all(calls);
+};
+
+/** Runs a subcommand for its text and its JSON. */
+const printed = async (
+  stage: OutageStage | RevertStage,
+  argv: readonly string[],
+  refusals: readonly Refusal[] = [],
+) => {
+  const [transport, { clock }] = [transportOf(stage, refusals), stage];
   const said = await Promise.all(
     [[], ['-o', 'json']].map((more) =>
       say(transport, [...argv, '-n', 'shop', ...more], { now: () => clock.wallMs() }),
@@ -86,7 +143,7 @@ const ofMessages = async () => {
     'FailedMount',
     `mount -o user=a,pass=${X} failed: access denied`,
   );
-  for (const [index, text] of LOG.slice(0, 6).entries()) {
+  for (const [index, text] of [...LOG.slice(0, 6), ...personalTexts(2, 3)].entries()) {
     broken(`probe${index}`).event(
       `probe${index}-1`,
       'Unhealthy',
@@ -94,7 +151,7 @@ const ofMessages = async () => {
     );
     broken(`crash${index}`, { waiting: ['CrashLoopBackOff'], lastTermination: 'Error' });
     server.update(PODS, { namespace: 'shop', name: `crash${index}-1` }, ({ status }: Json) => {
-      status.containerStatuses[0].lastState.terminated.message = LOG[6 + index];
+      status.containerStatuses[0].lastState.terminated.message = index < 6 ? LOG[6 + index] : text;
     });
   }
   const message = `admission webhook "a" denied the request: {"name":"A","value":"${X}"}`;
@@ -118,7 +175,12 @@ const ofMessages = async () => {
     scan: await printed(stage, ['scan']),
     why: await printed(stage, ['why', 'deployment/exec']),
     explain: await printed(stage, ['explain', `incident/${quoting[0]?.metadata.name}`]),
-    console: server.all(EVENTS).map((each: Json) => eventOf(each, Object({}), pods)),
+    mcp: await mcpResults(stage, 'probe6'),
+    // The console shows Events as they are to those who may list them.
+    console: server
+      .all(EVENTS)
+      .filter(({ involvedObject }: Json) => !/^probe[6-8]/.test(involvedObject.name))
+      .map((each: Json) => eventOf(each, Object({}), pods)),
     refusal: apiErrorFromStatus({ message }, 400).message,
   };
 };
@@ -196,7 +258,7 @@ const ofRollback = async () => {
   };
 };
 
-it('no output has a password', async () => {
+it('no output has a password or a personal value', async () => {
   const outputs = { ...(await ofMessages()), ...(await ofRollback()) };
   for (const [name, output] of Object.entries(outputs)) {
     const text = JSON.stringify(output);
@@ -243,16 +305,50 @@ const request = (service: string, endMs: number, texts: readonly string[], isFai
   ];
 };
 
+const QUOTING = parseReceivers(
+  JSON.stringify({
+    receivers: [{ name: 'chat', webhook: { url: 'http://chat.test' }, quoteLogs: true }],
+  }),
+);
+
+/** Fails all requests of one workload for each list of texts, and returns what the operator has put out. */
+const ofTelemetry = async (
+  texts: readonly (readonly string[])[],
+  prepare = (_: OutageStage) => {},
+) => {
+  const stage = new OutageStage([
+    { name: 'errors', errorRate: {} },
+    { name: 'logs', newLogPattern: {} },
+  ]);
+  onTestFinished(() => stage.stop());
+  stage.receivers = RECEIVERS;
+  prepare(stage);
+  for (const index of texts.keys()) stage.workload(`web${index}`, 1).pod(`web${index}-1`);
+  const traffic = (isFailed: boolean) => () => {
+    const times = Array.from({ length: 10 }, (_, at) => stage.clock.wallMs() - 500 * at);
+    const items = texts.flatMap((own, index) =>
+      times.flatMap((ms) => request(`web${index}`, ms, own, isFailed)),
+    );
+    return [...Map.groupBy(items, ({ signal }) => signal)].map(([signal, own]) => ({
+      signal,
+      body: bodyOf(signal, own, 'shop'),
+      contentType: 'json' as const,
+    }));
+  };
+  await stage.run(150, traffic(false));
+  await stage.run(150, traffic(true));
+  const { requests, notified, outputs, checkpoint, incidents } = stage;
+  const explained = await Promise.all(
+    incidents.map(({ metadata }) => printed(stage, ['explain', `incident/${metadata.name}`])),
+  );
+  const mcp = await mcpResults(stage, 'web0');
+  return { stored: [requests, outputs], notified, checkpoint, explained, mcp };
+};
+
 it.each(Array.from({ length: ofLength(1, 10) }, (_, seed) => seed))(
-  'no output has a password from telemetry, seed %i',
+  'no output has a password or a personal value from telemetry, seed %i',
   async (seed) => {
-    const stage = new OutageStage([
-      { name: 'errors', errorRate: {} },
-      { name: 'logs', newLogPattern: {} },
-    ]);
-    onTestFinished(() => stage.stop());
-    stage.receivers = RECEIVERS;
-    const texts = [
+    const outputs = await ofTelemetry([
       [
         `cannot connect with config {User:app Pass:${X} Host:db}`,
         `login failed, pass: ${X}`,
@@ -260,36 +356,46 @@ it.each(Array.from({ length: ofLength(1, 10) }, (_, seed) => seed))(
         'GET',
       ],
       ...[1, 2, 3].map((index) => printedCredentials(10 * seed + index, 5)),
-    ];
-    for (const index of texts.keys()) stage.workload(`web${index}`, 1).pod(`web${index}-1`);
-    const traffic = (isFailed: boolean) => () => {
-      const times = Array.from({ length: 10 }, (_, at) => stage.clock.wallMs() - 500 * at);
-      const items = texts.flatMap((own, index) =>
-        times.flatMap((ms) => request(`web${index}`, ms, own, isFailed)),
-      );
-      return [...Map.groupBy(items, ({ signal }) => signal)].map(([signal, own]) => ({
-        signal,
-        body: bodyOf(signal, own, 'shop'),
-        contentType: 'json' as const,
-      }));
-    };
-    await stage.run(150, traffic(false));
-    await stage.run(150, traffic(true));
-    const { requests, notified, outputs, checkpoint, incidents } = stage;
-    const explained = await Promise.all(
-      incidents.map(({ metadata }) => printed(stage, ['explain', `incident/${metadata.name}`])),
-    );
-    for (const [name, output] of Object.entries({
-      stored: [requests, outputs],
-      notified,
-      checkpoint,
-      explained,
-    })) {
+      ...['GET /users/zorb.quux', 'send invoice to Zorb Quux'].map((name, index) => [
+        ...personalTexts(2 * seed + index, 3),
+        name,
+        '/customers/zorb',
+      ]),
+    ]);
+    for (const [name, output] of Object.entries(outputs)) {
       const text = JSON.stringify(output);
       expect.soft(text.match(LEAK_IN_CONTEXT)?.[1], name).toBeUndefined();
       expect
-        .soft(/(?:login failed pass|User app Pass) \*/.test(text), `${name} quotes an input`)
-        .toBe(true);
+        .soft(text, `${name} quotes an input`)
+        .toMatch(/login failed pass \*|cannot connect with config/);
     }
+  },
+);
+
+const forbidQuotes = ({ server }: OutageStage): void =>
+  void server.update(
+    { group: '', resource: 'namespaces' },
+    { name: 'shop' },
+    ({ metadata }: Json) => {
+      metadata.annotations = { [NO_LOG_QUOTES]: 'true' };
+    },
+  );
+
+it.each([
+  ['by default', RECEIVERS, false, ['ledger', 'voucher'], ['voucher']],
+  ['with quoteLogs', QUOTING, false, ['ledger', 'voucher'], ['ledger', 'voucher']],
+  ['with no-log-quotes', QUOTING, true, [], []],
+])(
+  'quotes an OTLP log and a span %s',
+  async (_, receivers, isMarked, inObjects, inNotifications) => {
+    const texts = ['cannot lock the ledger', 'voucher is missing', '', 'GET'];
+    const { stored, notified } = await ofTelemetry([texts], (stage) => {
+      stage.receivers = receivers;
+      if (isMarked) forbidQuotes(stage);
+    });
+    const quotedIn = (output: unknown) =>
+      ['ledger', 'voucher'].filter((word) => JSON.stringify(output).includes(word));
+    expect(notified).not.toEqual([]);
+    expect([quotedIn(stored), quotedIn(notified)]).toEqual([inObjects, inNotifications]);
   },
 );

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, it, onTestFinished } from 'vitest';
+import { loggedErrors } from '../../../src/base/domain/telemetry/logs/records.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { liveBackend } from '../../../src/cli/ui/live.ts';
 import { operatorOptionsOf } from '../../../src/cli/ui/options.ts';
@@ -141,6 +142,34 @@ it("shows the pods to a user without Events and logs, and offers the chart's rol
     events: denied('-n shop --clusterrole=ops-viewer'),
     log: { lines: denied('--resource=pods/log') },
   });
+});
+
+const LOGGED = 'ERROR could not notify patient mara lindqvist, password=hunter2';
+const LOG_PATH = '/api/v1/namespaces/shop/pods/web/log';
+
+it.each([
+  ['finds it', LOGGED, [], { value: LOGGED.replace('hunter2', 'REDACTED') }],
+  ['says that it is gone', 'ERROR disk full', [], { missing: { reason: 'NotFound' } }],
+  ['says that its pod is gone', '', [404], { missing: { reason: 'NotFound' } }],
+  ['says that the user may not', LOGGED, [403], { missing: { reason: 'Forbidden' } }],
+])('reads the whole line of a stored error, and %s', async (_, log, codes, expected) => {
+  const refusals = codes.map((code) => ({ path: /log$/, code, message: 'no' }));
+  const transport: unknown = new CannedTransport([], refusals, { ...USER, [LOG_PATH]: log });
+  const namespace = 'shop';
+  const cluster = new Cluster(transport as Cluster['transport'], { namespace, server: '' });
+  const backend = liveBackend(cluster, { ...SETTINGS, operatorUrl: null, isWatching: false });
+  onTestFinished(() => backend.close());
+  const error = {
+    workload: 'Deployment/web',
+    container: 'app',
+    line: loggedErrors(LOGGED)[0]?.quote ?? '',
+    history: 'New',
+    pods: ['web'],
+    continues: true,
+    cleanPods: 0,
+  };
+  const workload = { namespace, kind: 'Deployment', name: 'web' };
+  expect(await backend.reader({}).wholeLine?.(workload, error)).toMatchObject(expected);
 });
 
 it('takes a URL in --operator, as the other subcommands do', () => {

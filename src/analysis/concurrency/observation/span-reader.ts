@@ -4,6 +4,7 @@
 import { LRUCache } from 'lru-cache';
 import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import type { HashValue } from '../../../base/domain/runtime/hash-value.ts';
+import { nameWithoutData } from '../../../base/domain/telemetry/logs/quote/span-name.ts';
 import {
   CONCURRENCY_ATTRIBUTE as ATTRIBUTE,
   PEER_KIND,
@@ -147,7 +148,10 @@ export class SpanReader {
   /** Lets the requests of a route share their strings. */
   readonly #routes = new LRUCache<string, Pick<RequestHead, 'method' | 'route'>, string>({
     max: CACHED,
-    memoMethod: (route, _, { context: method }) => ({ method, route: redact(route) }),
+    memoMethod: (route, _, { context: method }) => ({
+      method,
+      route: nameWithoutData(redact(route)),
+    }),
   });
   readonly #names = new LRUCache<string, SpanName>({ max: CACHED, memoMethod: readName });
   readonly #readSql = (text: string): Statement => this.#hashValues(parseSql(text));

@@ -4,6 +4,7 @@
 import type { Quote } from '../../../base/domain/diagnosis/disturbance.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { loggedErrors } from '../../../base/domain/telemetry/logs/records.ts';
+import { logQuote } from '../../../base/domain/telemetry/quotation.ts';
 import type { LogLevel, LogLine } from '../../../base/domain/telemetry/telemetry.ts';
 import {
   ESTABLISHED,
@@ -16,10 +17,11 @@ import { Quota, withReserve } from '../../core/quota.ts';
 import { IDLE_MS, type KnownService } from '../services.ts';
 import type { ObservationSource } from '../signals.ts';
 import {
+  commonQuote,
+  digestOf,
   isAlike,
   merged,
-  shownTemplate,
-  withoutSavedCredentials,
+  nameOf,
   wordsOf,
   wordsOfFields,
 } from './template.ts';
@@ -47,14 +49,20 @@ export interface LogRun {
   times: number;
   /** The newest lines, as examples. */
   witnesses: readonly ObservationSource[];
-  /** What the first line of its newest slot says. */
-  error?: { readonly slot: number; readonly fields: Pick<Quote, 'errors' | 'hosts'> };
+  error?: {
+    readonly slot: number;
+    /** What the first line of its newest slot says. */
+    readonly fields: Pick<Quote, 'errors' | 'hosts'>;
+    /** What the first lines of its slots have in common, without data. */
+    readonly quote: string | undefined;
+  };
 }
 
 export interface LogPattern {
   readonly level: LogLevel;
-  /** The template of the first line, which identifies it. */
-  name: string;
+  /** The template of the first line, without data. It identifies the pattern. */
+  readonly name: string;
+  /** For matching lines. They may be data, so they are never shown, and saved only as digests. */
   words: readonly string[];
   readonly firstMs: UnixMs;
   /** The newest run. */
@@ -141,21 +149,14 @@ export const classifyRun = (
   const cause = line.exception ? `\nCaused by: ${line.exception()}` : '';
   const all = loggedErrors(line.text() + cause, 'error');
   const { classes, host } = all.findLast((each) => each.classes.length > 0) ?? {};
+  const [earlier, own] = [run.error?.quote, all[0]?.quote];
+  const quote = earlier && own ? commonQuote(earlier, own) : own;
   const fields = { ...(classes && { errors: classes }), ...(host && { hosts: [host] }) };
-  run.error = { slot: run.toSlot, fields };
+  run.error = { slot: run.toSlot, fields, quote };
 };
 
-const SHOWN_NAMES = new WeakMap<LogPattern, { readonly name: string; readonly shown: string }>();
-
-/** The name of a pattern without data. Every traced line needs it, so it is remembered. */
-export const shownName = (pattern: LogPattern): string => {
-  const { name } = pattern;
-  const known = SHOWN_NAMES.get(pattern);
-  if (known?.name === name) return known.shown;
-  const shown = shownTemplate(name.split(' '));
-  SHOWN_NAMES.set(pattern, { name, shown });
-  return shown;
-};
+export const quoteOfPattern = ({ name, run }: LogPattern): string =>
+  logQuote(run.error?.quote ?? name);
 
 export class LogPatterns {
   readonly books = new Map<KnownService, ServiceLogs>();
@@ -203,9 +204,9 @@ export class LogPatterns {
         return null;
       }
       const run = runFrom(timeMs, log.slots, 0);
-      pattern = { level, name: words.join(' '), words, firstMs: timeMs, run };
+      pattern = { level, name: nameOf(line), words, firstMs: timeMs, run };
       log.patterns.push(pattern);
-    } else if (pattern.run.lines === 0) pattern.name = withoutSavedCredentials(pattern.name, line);
+    }
     pattern.words = merged(pattern.words, words);
     if (!isRunOngoing(pattern.run, log)) pattern.run = runAfter(pattern.run, log, timeMs);
     const { run } = pattern;
@@ -222,6 +223,7 @@ export class LogPatterns {
     if (log === undefined) return undefined;
     const patterns = log.patterns.map(({ run, ...pattern }) => ({
       ...pattern,
+      words: pattern.words.map(digestOf),
       usualTimes: usualTimesAfter(run),
       toMs: run.toMs,
       onsetMs: isRunOngoing(run, log) ? (run.onsetMs ?? run.fromMs) : undefined,
@@ -239,7 +241,8 @@ export class LogPatterns {
       if (!this.quota.take(service.tenant)) break;
       // An ended run of one slot, which is added back to `usualTimes` when the next run begins.
       const run = runFrom(toMs, log.slots - PAUSE.slots, Math.max(0, usualTimes - 1));
-      log.patterns.push({ ...pattern, run: { ...run, onsetMs } });
+      // Earlier releases saved names with data.
+      log.patterns.push({ ...pattern, name: nameOf(pattern.name), run: { ...run, onsetMs } });
     }
     this.books.set(service, log);
     const uid = service.workload?.uid;

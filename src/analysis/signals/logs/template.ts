@@ -4,12 +4,16 @@
  * lines whose words mostly agree share a template, and the words in which they differ are masked too.
  */
 
+import { valueHasher } from '../../../base/domain/runtime/hash-value.ts';
+import { maskedLines, quoteOf } from '../../../base/domain/telemetry/log-text.ts';
 import { fieldsOf } from '../../../base/domain/telemetry/logs/fields.ts';
-import { withoutData } from '../../../base/domain/telemetry/logs/quote/without-data.ts';
-import { hasCredential, redact } from '../../../base/domain/text/redact.ts';
+import { redact } from '../../../base/domain/text/redact.ts';
 import { MASK } from '../../../base/domain/text/redaction/rule.ts';
 
 const ANY = '*';
+const DIGEST = '#';
+/** The seed is fixed, because digests are saved. */
+const hashWord = valueHasher(0);
 const MAX_WORDS = 16;
 /** JSON keys whose value is the message. */
 const MESSAGE = /"(?:msg|message)"\s*:\s*"((?:[^"\\]|\\.)*)/;
@@ -19,9 +23,6 @@ const VALUE = new RegExp(String.raw`[\d@/]|^.{41}|${MASK}`);
 /** `Cart#31`, `cart.go:31` */
 const SOURCE_LOCATION =
   /\b[a-z]\w{0,63}(?:#|\.(?:go|java|kt|py|rb|rs|[jt]s|cs|cc|cpp|php):)\d{1,5}\b/i;
-
-/** The first words of a line that has passed `redact`, without values. */
-export const constantWordsOf = (line: string): string[] => wordsIn(messageIn(line));
 
 /** The first words of a line, without credentials and other values. */
 export const wordsOf = (line: string): string[] => wordsIn(redact(messageIn(line)));
@@ -33,10 +34,11 @@ export const wordsOfFields = (line: string): string[] | undefined => {
   return text === ' ' ? undefined : wordsIn(redact(text));
 };
 
-const messageIn = (line: string): string =>
+export const messageIn = (line: string): string =>
   (MESSAGE.exec(line)?.[1] ?? line).split('\n', 1)[0] ?? '';
 
-const wordsIn = (message: string): string[] =>
+/** The first words of a message that has passed `redact`, without values. */
+export const wordsIn = (message: string): string[] =>
   message
     .replace(QUOTED, ANY)
     .split(BETWEEN)
@@ -45,8 +47,24 @@ const wordsIn = (message: string): string[] =>
     .filter((word, at, all) => word !== ANY || all[at - 1] !== ANY)
     .slice(0, MAX_WORDS);
 
-/** A template as it is shown. Its own words stay as they are, since saved templates must go on matching their lines. */
-export const shownTemplate = (words: readonly string[]): string => withoutData(words.join(' '));
+/** Names a template by the words of a line. The data is dropped first, since only the whole line shows what is data. */
+export const nameOf = (line: string): string => {
+  const [first = ''] = maskedLines(line.split('\n', 1)[0] ?? '', Infinity);
+  return wordsIn(quoteOf(first)).join(' ');
+};
+
+/** One byte of a word's hash: enough to tell templates apart, and too little to find the word. No word has a digit. */
+export const digestOf = (word: string): string =>
+  word === ANY || /^#\d+$/.test(word) ? word : DIGEST + (hashWord(word) % 256);
+
+const isSame = (own: string | undefined, word: string | undefined): boolean =>
+  own === word || (own?.[0] === DIGEST && word !== undefined && own === digestOf(word));
+
+/** Masks the words in which two quotes of one template differ, since those are values. */
+export const commonQuote = (earlier: string, quote: string): string => {
+  const [a, b] = [earlier.split(' '), quote.split(' ')];
+  return a.length === b.length ? merged(a, b).join(' ') : earlier;
+};
 
 /** The source location that a line names. */
 export const placeOf = (line: string): string | undefined => {
@@ -55,16 +73,12 @@ export const placeOf = (line: string): string | undefined => {
   return place?.includes('#') ? SOURCE_LOCATION.exec(redact(line))?.[0] : place;
 };
 
-/** Earlier releases saved names with credentials. A new line of the template shows where they are. */
-export const withoutSavedCredentials = (name: string, line: string): string =>
-  hasCredential(line) ? merged(name.split(' '), wordsOf(line)).join(' ') : name;
-
 /** True when the first two words match and at most about a quarter of all words differ. */
 export const isAlike = (template: readonly string[], words: readonly string[]): boolean => {
   let [same, other] = [0, 0];
   for (let at = 0; at < Math.max(template.length, words.length); at += 1) {
     if (template[at] === ANY) continue;
-    if (template[at] === words[at]) same += 1;
+    if (isSame(template[at], words[at])) same += 1;
     else if (at < 2) return false;
     else other += 1;
   }
@@ -73,4 +87,4 @@ export const isAlike = (template: readonly string[], words: readonly string[]): 
 
 /** Masks the words of a template in which a line differs. */
 export const merged = (template: readonly string[], words: readonly string[]): string[] =>
-  template.map((word, at) => (word === words[at] ? word : ANY));
+  template.map((word, at) => (isSame(word, words[at]) ? (words[at] ?? ANY) : ANY));

@@ -10,14 +10,14 @@ import {
   type LogPattern,
   LogPatterns,
   type LogRun,
+  quoteOfPattern,
   type ServiceLogs,
 } from '../../signals/logs/log-patterns.ts';
-import { isAlike, shownTemplate } from '../../signals/logs/template.ts';
+import { digestOf, isAlike } from '../../signals/logs/template.ts';
 import { traceIdsOf } from '../../signals/signals.ts';
 import {
   defineSymptom,
   type Finding,
-  faultKey,
   type Recheck,
   type Watch,
   type WorkloadView,
@@ -65,13 +65,12 @@ class PatternWatch implements Watch {
 
   /** After an operator restart the pattern is in the baseline. It ends after several recorded intervals of silence. */
   recheck({ key, measures: { pauseMs = 0 } }: RecordedFault): Recheck {
-    const words = key?.split(' ');
+    const words = key?.split(' ').map(digestOf);
     const isRecorded = (each: LogPattern): boolean =>
       this.#levels.includes(each.level) &&
       (words === undefined ||
-        faultKey(shownTemplate(each.words)) === key ||
-        isAlike(words, each.words) ||
-        isAlike(each.words, words));
+        isAlike(words, each.words.map(digestOf)) ||
+        isAlike(each.words.map(digestOf), words));
     const quiet = (): Recheck => observedFor(Math.max(TWO_EXPORTS_MS, MIN_SLOTS * pauseMs));
     let [hasPaused, newestMs] = [quiet(), 0];
     return (seen, nowMs) => {
@@ -112,13 +111,13 @@ class PatternWatch implements Watch {
         : { state: 'fine', summary: 'no new pattern recurs in its logs', seen };
     }
     const { level, words, run } = most;
-    const template = shownTemplate(words);
+    const quote = quoteOfPattern(most);
     return {
       state: 'firing',
       classification: 'new-pattern',
-      summary: `it has logged the new ${level} "${template}" at least ${run.lines} times`,
-      wording: { type: 'Error', brief: template },
-      key: template,
+      summary: `it has logged the new ${level} ${quote} at least ${run.lines} times`,
+      wording: { type: 'Error', brief: quote },
+      key: words.map(digestOf).join(' '),
       seen,
       sinceMs: run.fromMs,
       traceIds: traceIdsOf(run.witnesses),

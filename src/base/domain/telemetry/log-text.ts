@@ -84,13 +84,12 @@ export const exitReasonLines = (lines: readonly string[], count: number): readon
     .map(quoteOf);
 };
 
-/** Quotes the line that most likely says why a program has ended; `undefined` if none reports an error. */
-export const errorLine = (lines: readonly string[]): string | undefined =>
-  rankedErrors(lines).slice(0, 1).map(quoteOf)[0];
+/** Returns the line that most likely says why a program has ended, with its data; `undefined` if none reports an error. */
+export const errorLine = (lines: readonly string[]): string | undefined => rankedErrors(lines)[0];
 
 /** Like {@link errorLine}, but falls back to the last line. The result still has user data: never store or show it. */
 export const endingLine = (lines: readonly string[]): string | undefined =>
-  rankedErrors(lines)[0] ?? lines.at(-1);
+  errorLine(lines) ?? lines.at(-1);
 
 /** Returns the error class of a line, if any. It is shown instead of the line where quotes are forbidden. */
 export const classOfLine = (maskedLine: string): ErrorClass | undefined =>

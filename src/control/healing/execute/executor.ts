@@ -38,6 +38,7 @@ import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import { verdictOf } from '../../safety/guard-table.ts';
 import { actions as registered } from '../actions/index.ts';
 import { needsValues, withStoredValues } from '../actions/revert/stored-values.ts';
+import { withheldEvidence } from '../detect/investigate/withheld.ts';
 import { JobReader } from '../diagnose/release/jobs.ts';
 import { withVerifiedAlerts } from '../plan/rule-alerts.ts';
 import type { Action } from './action.ts';
@@ -347,7 +348,7 @@ export class Executor {
       const { evidence } = await (isAboutContainer
         ? analysis.query({ kind: 'evidence', trigger, podUid: uid, container })
         : analysis.query({ kind: 'symptom', trigger, workloadUid: symptomUidOf(record) }));
-      return evidence;
+      return evidence && withheldEvidence(evidence, this.#ports.withholds ?? (() => false));
     } catch {
       return null;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { randomInt } from 'node:crypto';
+import { nameWithoutData } from '../../../base/domain/telemetry/logs/quote/span-name.ts';
 import { redact } from '../../../base/domain/text/redact.ts';
 import { tailWord } from './tail-word.ts';
 
@@ -154,7 +155,7 @@ export class SymbolTable {
   /** The text of a symbol as it may be shown. Each is masked once, not for every span. */
   redacted(symbol: number): string {
     if (symbol > this.#symbols) return '';
-    this.#redacted[symbol] ??= redact(this.text(symbol));
+    this.#redacted[symbol] ??= nameWithoutData(redact(this.text(symbol)));
     return this.#redacted[symbol];
   }
 

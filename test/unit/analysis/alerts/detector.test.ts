@@ -65,6 +65,13 @@ it('has no evidence without Alertmanager if its trigger has reportOnly', () => {
 });
 
 describe('Alert', () => {
+  it('quotes a summary without its data', async () => {
+    const web = watched();
+    const annotations = { summary: 'payments fail for mara lindqvist' };
+    await poll(web, 30, [{ ...firing({ deployment: 'web' }), annotations }]);
+    expect(web.evidence?.summary).toContain('“payments fail for *”');
+  });
+
   it.each<[string, Labels, object, string]>([
     ['its Deployment', { deployment: 'web', pod: 'kube-state-metrics-0' }, {}, 'firing'],
     ['one of its pods', { pod: 'b' }, {}, 'firing'],

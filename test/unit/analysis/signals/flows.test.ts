@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { PodDirectory } from '../../../../src/analysis/core/pod-directory.ts';
 import { Changes } from '../../../../src/analysis/signals/changes.ts';
 import { classifyRun, LogPatterns } from '../../../../src/analysis/signals/logs/log-patterns.ts';
+import { commonQuote } from '../../../../src/analysis/signals/logs/template.ts';
 import { OpenTraces, type Trace } from '../../../../src/analysis/signals/open-traces.ts';
 import { IDLE_MS, type KnownService, Services } from '../../../../src/analysis/signals/services.ts';
 import { Signals } from '../../../../src/analysis/signals/signals.ts';
@@ -190,12 +191,29 @@ describe('the knowledge of flows', () => {
   });
 
   it.each([
-    ['login refused, password: hunter for ann', 'login refused password * for ann'],
+    ['login refused, password: hunter for ann', 'login refused password *'],
     ['bad header Authorization: Bearer abcDEF', 'bad header Authorization *'],
-    ['refused {apiKey: abcDEF, mode: fast}', 'refused apiKey * mode fast'],
+    ['refused {apiKey: abcDEF, mode: fast}', 'refused *'],
     ['cannot parse "cut off sec', 'cannot parse *'],
     ['the token has expired', 'the token has expired'],
   ])('keeps no secret of the line %j', (line, template) => {
     expect(new LogPatterns().add(anyone(), 'error', line, WITNESS)?.name).toBe(template);
+  });
+
+  it('saves no word of data, and still knows the template after a restore', () => {
+    const [before, after, party] = [new LogPatterns(), new LogPatterns(), anyone()];
+    before.add(party, 'error', 'Benutzer lindqvist nicht gefunden', WITNESS);
+    const saved = before.save(party);
+    expect(JSON.stringify(saved)).not.toContain('lindqvist');
+    if (saved) after.restore(party, saved);
+    const [restored] = after.books.get(party)?.patterns ?? [];
+    expect(after.add(party, 'error', 'Festplatte ist leider voll', WITNESS)).not.toBe(restored);
+    expect(after.add(party, 'error', 'Benutzer lindqvist nicht gefunden', WITNESS)).toBe(restored);
+  });
+
+  it('quotes only the words that the lines of a template share', () => {
+    expect(commonQuote('no seat in first class', 'no seat in business class')).toBe(
+      'no seat in * class',
+    );
   });
 });

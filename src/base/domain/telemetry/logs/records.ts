@@ -105,6 +105,7 @@ const parseRawLog = (log: string, level?: Level) => {
   );
   return {
     ...rest,
+    lines: errors.map(({ line }) => lines[line]?.replace(TIMESTAMP, '') ?? ''),
     timeOf,
     errors: errors.map((error) => ({ ...timeOf(error), ...toLoggedError(error) })),
   };
@@ -116,6 +117,16 @@ const parseRawLog = (log: string, level?: Level) => {
  */
 export const loggedErrors = (log: string, level?: Level): readonly LoggedError[] =>
   parseRawLog(log, level).errors;
+
+/** Returns the newest line of a log that has a certain error. It keeps its data: show it only to who may read that log. */
+export const wholeLineOf = (
+  log: string,
+  isWanted: (error: LoggedError) => boolean,
+): string | undefined => {
+  const { errors, lines } = parseRawLog(log);
+  const line = lines[errors.findLastIndex(isWanted)];
+  return line && masked(line);
+};
 
 /** Returns the errors, the states that hold at the end of the log, and the requests that have failed. */
 export const readLog = (log: string) => {

@@ -121,7 +121,7 @@ export const CREDENTIALS: readonly RedactionRule[] = [
   // Redis Sentinel's `auth-pass main hunter2`, SQL's `IDENTIFIED BY 'hunter2'`, and PDO's arguments in a PHP stack trace.
   rule(
     ['auth-pass', 'identified ', 'pdo-', ':5432:'],
-    pattern`(auth-pass \S{1,64} |identified (?:with \w{1,64} )?by (?:password )?(?!\?))${VALUE}`,
+    pattern`(auth-pass \S{1,64} |(?<!revision )identified (?:with \w{1,64} )?by (?:password )?(?!\?))${VALUE}`,
     pattern`(PDO->__construct\('[^']{0,256}', '[^']{0,64}', )(?:${QUOTED})`,
     // A line of .pgpass.
     /(:5432:[\w*-]{1,63}:[\w*-]{1,63}:)\S+/g,

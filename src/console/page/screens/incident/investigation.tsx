@@ -1,10 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { InvestigationView } from '../../../model/incident.ts';
+import type { Part } from '../../../model/parts.ts';
 import { Card } from '../../ui/card.tsx';
 import { Status } from '../../ui/status.tsx';
 
+const WholeLine = ({ line: { value, missing } }: { line: Part<string> }) => {
+  if (missing === undefined)
+    return (
+      <div data-part="whole-line">
+        <p class="muted small">The whole line, read from the log with your permissions:</p>
+        <samp>{value}</samp>
+      </div>
+    );
+  const isForbidden = missing.reason === 'Forbidden';
+  return (
+    <p class="muted small" data-part="whole-line">
+      {isForbidden
+        ? 'To see the whole line, you need the permission to get pods/log.'
+        : missing.message}
+    </p>
+  );
+};
+
+type Props = InvestigationView & { readonly wholeLines: readonly Part<string>[] };
+
 /** What the logs, probes and backends showed, and what could not be read. */
-export const Investigation = ({ errors, path, checked }: InvestigationView) =>
+export const Investigation = ({ errors, path, checked, wholeLines }: Props) =>
   errors.length + path.length + checked.length === 0 ? null : (
     <Card title="Investigation">
       {errors.length > 0 && (
@@ -14,6 +35,7 @@ export const Investigation = ({ errors, path, checked }: InvestigationView) =>
             <div key={index} class="log-line">
               <p>{text}</p>
               {quote && <samp>{quote}</samp>}
+              {wholeLines[index] && <WholeLine line={wholeLines[index]} />}
             </div>
           ))}
         </div>

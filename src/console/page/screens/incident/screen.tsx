@@ -273,7 +273,9 @@ const Incident = ({ incident, view }: { incident: IncidentDetail; view: Incident
   return (
     <>
       <Lead {...incident} extras={extras} logLine={logLineOf(view)} />
-      {extras?.investigation && <Investigation {...extras.investigation} />}
+      {extras?.investigation && (
+        <Investigation {...extras.investigation} wholeLines={view.wholeLines ?? []} />
+      )}
       {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">

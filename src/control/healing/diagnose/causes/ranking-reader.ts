@@ -11,6 +11,7 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
+import { withheldDisturbance, withholdsIn } from '../../detect/investigate/withheld.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { ChangeTracker } from '../changes/tracker.ts';
 import { isOutage } from '../faults/outages.ts';
@@ -27,10 +28,13 @@ export class RankingReader {
   }
 
   async read(symptoms: readonly Evidence[]): Promise<readonly Disturbance[]> {
-    const { analysis, clock } = this.#ports;
+    const { analysis, clock, state } = this.#ports;
     await this.#readCallees(symptoms);
     const nowMs = clock.wallMs();
-    const query = async () => (await analysis.query({ kind: 'disturbances', nowMs })).disturbances;
+    const query = async () => {
+      const { disturbances } = await analysis.query({ kind: 'disturbances', nowMs });
+      return disturbances.map((each) => withheldDisturbance(each, withholdsIn(state)));
+    };
     // Kubernetes reports the reason for an outage, so outages alone need no ranking.
     const ranking = symptoms.every(isOutage) ? [] : await query();
     const hasSentChanges = await this.#changes.sendToAnalysis(ranking);

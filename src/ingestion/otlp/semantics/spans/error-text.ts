@@ -4,7 +4,7 @@
  * looks for the words of a failed connection in it.
  */
 
-import { constantWordsOf } from '../../../../analysis/signals/logs/template.ts';
+import { messageIn, wordsIn } from '../../../../analysis/signals/logs/template.ts';
 import { HashCache } from '../../../../base/domain/runtime/hash-cache.ts';
 import { valueHasher } from '../../../../base/domain/runtime/hash-value.ts';
 import {
@@ -16,6 +16,7 @@ import {
   DNS_SERVER_FAULT,
   NOT_RESOLVED,
 } from '../../../../base/domain/telemetry/logs/lookup-errors.ts';
+import { withoutData } from '../../../../base/domain/telemetry/logs/quote/without-data.ts';
 import { redact } from '../../../../base/domain/text/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
 import { HASH_SEED, leadingText } from '../attribute-text.ts';
@@ -102,8 +103,21 @@ const knownErrorOf = (message: string, redacted: string): string | undefined => 
   return host === undefined ? fault : `${kind} (${host})`;
 };
 
+/** The filter is slow, and errors mostly differ only in these values. So it sees each form of an error once. */
+const VARYING =
+  /"[^"]*(?:"|$)|(?<![^\s[\](){},;:=|])[^\s[\](){},;:=|\d@/]*[\d@/][^\s[\](){},;:=|]*/g;
+const FORMS = new HashCache<string>(512);
+const hashMessage = valueHasher(HASH_SEED);
+
+const formWithoutData = (line: string): string => {
+  const form = line.replace(VARYING, '*');
+  const hash = hashMessage(form);
+  return FORMS.get(hash) ?? FORMS.set(hash, withoutData(form));
+};
+
 const withoutValues = (redacted: string): string => {
-  const words = constantWordsOf(redacted.replace(QUOTED, ' * ').replace(/[^\P{C}\n]/gu, ' '))
+  const line = messageIn(redacted).replace(QUOTED, ' * ').replace(/\p{C}/gu, ' ');
+  const words = wordsIn(formWithoutData(line))
     .map((word) => (NAME_OR_ID.test(word) ? '*' : word))
     .filter((word, at, all) => word !== '*' || (at > 0 && all[at - 1] !== '*'));
   return words.some((word) => /\p{L}/u.test(word)) ? words.join(' ') : '';
@@ -126,7 +140,6 @@ const summaryOf = (message: string): string => {
 
 /** Masking is slow, and most errors repeat. */
 const SUMMARIES = new HashCache<string>(512);
-const hashMessage = valueHasher(HASH_SEED);
 
 const masked = (message: string): string => {
   const hash = hashMessage(message);

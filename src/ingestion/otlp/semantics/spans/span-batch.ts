@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { nameWithoutData } from '../../../../base/domain/telemetry/logs/quote/span-name.ts';
 import {
   type ByteRange,
   SPAN_KIND,
@@ -170,7 +171,8 @@ export class SpanBatch implements SpanRows {
     const columns = this.#columns;
     if (columns === null) return '';
     const { nameOffset, nameLength } = columns.spans;
-    return redact(columns.text(nameOffset[row]!, Math.min(MAX_NAME_BYTES, nameLength[row]!)));
+    const name = columns.text(nameOffset[row]!, Math.min(MAX_NAME_BYTES, nameLength[row]!));
+    return nameWithoutData(redact(name));
   }
 
   statement(row: number): ByteRange | null {

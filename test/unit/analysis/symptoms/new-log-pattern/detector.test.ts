@@ -9,7 +9,7 @@ const settled = () => new Watched('NewLogPattern').run(90, USUAL);
 describe('NewLogPattern', () => {
   it('names the template and the pod, and again when it comes back', () => {
     const web = settled().run(40, ({ ref }) => (ref.pod.uid === 'b' ? NEW : USUAL));
-    expect(web.evidence?.summary).toContain('"cannot write block *"');
+    expect(web.evidence?.summary).toContain('«cannot write block *»');
     expect(web.evidence?.subject.pod.uid).toBe('b');
     expect(web.run(60, USUAL).state).toBe('fine');
     expect(web.run(30, NEW).state).toBe('firing');

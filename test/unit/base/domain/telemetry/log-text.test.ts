@@ -72,11 +72,11 @@ describe('a masked log', () => {
 
 it('the telling lines are the errors above a long stack, else the end', () => {
   const stack = Array.from({ length: 50 }, (_, at) => `  at Error.fail (app.js:${at})`);
-  expect(exitReasonLines(['starting', 'Error: no PORT', ...stack, 'bye'], 3)).toEqual([
+  expect(exitReasonLines(['starting', 'Error: no PORT', ...stack, 'done'], 3)).toEqual([
     'Error: no PORT',
-    'bye',
+    'done',
   ]);
-  expect(exitReasonLines(['a', 'b', 'c'], 2)).toEqual(['b', 'c']);
+  expect(exitReasonLines(['one', 'two', 'three'], 2)).toEqual(['two', 'three']);
 });
 
 it.each([

@@ -5,7 +5,8 @@
  */
 import { MASK } from '../../../text/redaction/rule.ts';
 import { type Context, DROPPED, namesCode } from './context.ts';
-import { hasOnlyKnownWords, isIdentifier, isProgramFile } from './words.ts';
+import { isAmbiguous, isPersonalNoun } from './vocabulary.ts';
+import { isIdentifier, isProgramFile, knownPartsOf } from './words.ts';
 
 const LOCAL_ADDRESS = /^(?:127\.|0\.0\.0\.0$|::1?$)/;
 const PRIVATE_ADDRESS = /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|f[cd][\da-f]{2}:)/i;
@@ -26,38 +27,45 @@ export const isBackendAddress = (ip: string, { before, after, server }: Context)
   return ip.toLowerCase() === server || (port > 0 && PRIVATE_ADDRESS.test(ip));
 };
 
-const isRouteWord = (segment: string, index: number): boolean =>
-  hasOnlyKnownWords(segment) || (index === 1 && /^[a-z]{1,16}$/.test(segment));
+/** Keeps the known words of a segment. After `users` or the like, a word that is also a name is one. */
+const knownSegment = (segment: string, index: number, all: readonly string[]): string => {
+  if (/^[.~]*$/.test(segment)) return segment;
+  const isName = isAmbiguous(segment) && isPersonalNoun(all[index - 1] ?? '');
+  return isName || /[@%]|^\d+$/.test(segment) ? DROPPED : knownPartsOf(segment);
+};
 
-/** A client chooses the path of a request, so only its first word and common words stay. */
-const requestPath = (path: string): string =>
-  path
-    .split('/')
-    .map((segment, index) => (isRouteWord(segment, index) ? segment : DROPPED))
-    .join('/');
+/** A client chooses the path of a request, so only known words stay. */
+const requestPath = (path: string): string => path.split('/').map(knownSegment).join('/');
 
+/** Directories of programs and their settings. Below `/var/lib` and the like, only the first name is a program's. */
+const PROGRAM_DIRECTORY =
+  /^\/(?:etc|usr|opt|lib|lib64|bin|sbin|proc|sys|dev|run|bitnami|var\/run)\/|\/(?:node_modules|site-packages|vendor|config)\//;
+const STATE_DIRECTORY = /^\/var\/(?:lib|log|cache)\//;
 /** The files below these directories belong to the program's users. */
 const USERS_DIRECTORY =
-  /^(?:uploads?|customers?|users|accounts|avatars|attachments|documents|invoices|exports|profiles|sessions|tenants)$/i;
-const DOCUMENT = /\.(?:pdf|docx?|xlsx?|odt|jpe?g|png|gif|heic|webp|mp[34]|eml|vcf)$/i;
+  /^(?:uploads?|avatars|attachments|documents|invoices|exports|media|files)$/i;
+const DOCUMENT = /\.(?:pdf|docx?|xlsx?|csv|odt|jpe?g|png|gif|heic|webp|mp[34]|eml|vcf)$/i;
 /** The `@` of a package scope, and the version in `pq@v1.10.9`. */
 const PACKAGE_MARKS = /^@|@v?\d+\.\d+\.\d+$/g;
 
-/** Keeps the segments of a file path that look like code or configuration, and drops those that may name a user. */
-const filePath = (path: string): string => {
+/** Keeps the names in the path of a program's file. Of any other file, only known words stay. */
+const filePath = (path: string, isOfProgram = false): string => {
   const segments = path.split('/');
-  const isCode = /\.(?:[cm]?[jt]sx?|py|rb|go|php|erb|html)$/.test(path);
-  const usersDirectoryIndex = isCode
-    ? -1
-    : segments.findIndex((segment) => USERS_DIRECTORY.test(segment));
+  const isCode = isProgramFile(path);
+  const hasNames = isOfProgram || isCode || PROGRAM_DIRECTORY.test(path);
+  const usersIndex = segments.findIndex(
+    (segment) => isPersonalNoun(segment) || USERS_DIRECTORY.test(segment),
+  );
   const shownSegment = (segment: string, index: number): string => {
     const extension = DOCUMENT.exec(segment)?.[0];
-    if (/^[.~]*$/.test(segment) || hasOnlyKnownWords(segment)) return segment;
     if (extension !== undefined) return DROPPED + extension;
-    const isHome = index === 2 && segments[1] === 'home';
-    if (isHome || (usersDirectoryIndex >= 0 && index > usersDirectoryIndex)) return DROPPED;
-    const isShortNumber = /^\d{1,5}$/.test(segment);
-    return isShortNumber || isIdentifier(segment.replace(PACKAGE_MARKS, '')) ? segment : DROPPED;
+    const isOfUser =
+      usersIndex >= 0 &&
+      (isCode ? index === usersIndex + 1 && index < segments.length - 1 : index > usersIndex);
+    const mayBeName = !isOfUser && (hasNames || (index === 3 && STATE_DIRECTORY.test(path)));
+    return mayBeName && isIdentifier(segment.replace(PACKAGE_MARKS, ''))
+      ? segment
+      : knownSegment(segment, index, segments);
   };
   return segments.map(shownSegment).join('/');
 };
@@ -74,16 +82,16 @@ const WORDS_WITH_SLASH = /^(?:HTTP\/\d(?:\.\d)?|[iI]\/[oO]|[nN]\/[aA]|\d{1,2}\/\
 export const pathWithoutData = (path: string, context: Context): string => {
   if (WORDS_WITH_SLASH.test(path)) return path;
   if (REQUEST_BEFORE.test(context.before)) return requestPath(path);
-  const isFile =
-    FILE_SYSTEM.test(path) || isProgramFile(path) || context.isAboutFile || namesCode(context);
-  if (isFile) return filePath(path);
+  if (namesCode(context)) return filePath(path, true);
+  if (FILE_SYSTEM.test(path) || isProgramFile(path) || context.isAboutFile) return filePath(path);
   // Java writes `db/10.0.0.5:5432`.
-  const [, name, ip] = /^([a-z\d.-]*)\/(\d+(?:\.\d+){3})$/.exec(path) ?? [];
-  if (ip !== undefined) return `${name}/${isBackendAddress(ip, context) ? ip : DROPPED}`;
+  const [, name = '', ip] = /^([a-z\d.-]*)\/(\d+(?:\.\d+){3})$/.exec(path) ?? [];
+  if (ip !== undefined)
+    return isBackendAddress(ip, context) ? path : `${knownPartsOf(name)}/${DROPPED}`;
   return requestPath(path);
 };
 
-export const urlWithoutData = (url: string, context: Context): string => {
+export const urlWithoutData = (url: string): string => {
   const [, scheme = '', authority = '', path = '', rest = ''] =
     /^([^/]*\/\/)([^/?#]*)([^?#]*)(.*)$/s.exec(url) ?? [];
   if (scheme === 'file://') return scheme + filePath(path);
@@ -91,6 +99,6 @@ export const urlWithoutData = (url: string, context: Context): string => {
   const login = host === authority ? '' : `${MASK}@`;
   // The path of a database's URL is its name.
   const namesDatabase = !/^(?:http|ws|s3|gs|ftp)/i.test(scheme) && /^\/[\w-]*$/.test(path);
-  const shownPath = namesDatabase ? pathWithoutData(path, context) : requestPath(path);
+  const shownPath = namesDatabase ? filePath(path, true) : requestPath(path);
   return scheme + login + host + shownPath + (rest === '' ? '' : rest.charAt(0) + MASK);
 };

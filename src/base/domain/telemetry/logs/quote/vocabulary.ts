@@ -1,42 +1,86 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * The words that a quote of a log line keeps even where they could be a person's name: with a capital letter, or in
- * quotes. A word that is missing here only costs one word of a message. Do not add a word that is also a common name,
- * such as "mark" or "page".
- */
+/** Says what kind of word a single word of a message is. */
 import { isListed } from '../../../text/redaction/ordinary-words.ts';
+import { MESSAGE_WORDS } from './message-words.ts';
 
-const WORDS = new Set(
-  `abort accept access acquire active add address admin alter api app application array assert authenticate bind block body
-  boot broker buffer build call cancel card cart caught cause channel checkout checksum class clause close cluster code command commit
-  configure conflict connect console constraint consumer container content core critical current customer date deadline
-  deadlock debug default delete deploy detail device directory disk domain down driver drop duplicate emerg engine entity
-  event exec execute exit export failing fatal fault flush foreign full gateway go group head health healthz heap hint import index
-  info init insert integer integrity inventory invoice io item job kernel kill level line list listen live liveness local lock
-  lost main many master max maximum memory metric migrate min model module near new node note notice number object offset
-  operator order out package panic parser patch payment peer permission ping pipe pod pool port primary process product
-  program protocol proxy public put query queue range readiness ready readyz record reference remote replica resolve resource
-  result return role root route row run runtime save schema search secret select sequence setup shop shutdown signal socket
-  space stack start startup state statement stop stream syntax system task temporary thread time timed trace traceback
-  transport try unavailable uncaught unexpected unhandled unique unsupported upstream view wait warn web worker
-  apache aws azure cassandra celery django docker dotnet elasticsearch etcd express flask flyway gunicorn hibernate hikari
-  java kafka kubernetes laravel linux liquibase mongo mongoose mysql nest nginx npgsql npm oracle patroni php postgres
-  prisma puma pydantic python rails redis sentinel sequelize sidekiq spring sqlalchemy sqlite ssl tcp tomcat udp unix uvicorn
-  errno err sqlstate dns oom os stderr stdout com org net`.split(/\s+/),
+const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/));
+
+/** Words that join the parts of a sentence. A value ends before them. */
+const GRAMMAR = setOf(
+  `a about after already an and are as at be because been before but by could did does due during for from had has have if in
+  into is it its of on or since so than that the then this to until via was were when which while with within without would`,
 );
 
-/** Endings that are common in English words, and rare in the names of people. */
-const WORD_ENDING =
-  /^\p{L}{3,}(?:[^r]ed|[ts]ions?|ments?|ities|ity|[ai]ble|[aeiou][^aeiou]ing|[^aeiou]ly|ness|ures?|ive|errors?|exceptions?|warning)$|n't$/iu;
-/** Technical terms that have digits, such as `int64`, `utf8` or `sha256`. */
-const TERM_WITH_DIGITS =
-  /^(?:(?:u?int|float|utf-?|sha-?|base|ipv|tcp|udp|https?|tlsv?|ssl|oauth|psycopg|mysql|sqlite|python|php|urllib|boto|log|slf|ext|amd|arm|latin|[vsh])\d{1,3}(?:j|mb4)?|x509|k8s|ec2|i18n)$/i;
+/** Words with which a program reports a failure, or says what to do about it. */
+const FAILURE = setOf(
+  `abort bad broken cancel cannot can't close conflict corrupt couldn't crash deadlock decline deny didn't doesn't duplicate eof err
+  error exceed exception exhaust exist exit expect expire fail failure fatal forbidden found full illegal incompatible incorrect
+  insufficient invalid isn't kill limit lock lost malformed mismatch missing must no not overflow panic panicked refuse reject require
+  reset revoke timed timeout too unable unauthorized unavailable undefined unexpected unknown unreachable unsupported violate
+  violation won't wrong`,
+);
 
-export const isListedWord = (word: string): boolean => {
+/** Words of messages that are also names of people or streets, or that belong to a diagnosis beside an unknown word. */
+const AMBIGUOUS = setOf(
+  `ack alias anchor an ansible arena bank bean best bill block book branch bridge can case cassandra chance chart child cloud cross day
+  deal dev django do early fast field free gate gem good grace grant hard high home hook hope jackson java jenkins job key king kong lang
+  large lead ledger link little lock long low lua main major mark marshal mask master max may min minor near negative old page
+  ping pip pool pop port positive post power price prior quick read ready rich rider ruby rust salt seal sharp short single skip small soon
+  speed spring square stage stock strange swift terminal ticket train true trust type wake walk weak web week well will wise`,
+);
+
+/** Nouns for a person, and for what describes one. */
+const PERSONAL = setOf(
+  `account address age amount applicant author balance beneficiary birth born buyer card city client contact customer cvc cvv
+  diagnosis dob driver email employee guest holder home iban login mail mailbox member merchant mobile otp owner passenger
+  passport patient payee payer people person phone pin postal postcode prescription profile recipient rider role salary score seller
+  sender ssn street student subscriber tenant totp user username zip`,
+);
+
+/** Personal words that look like forms of a known one. */
+const LOOK_ALIKES = setOf('abortion billings deportation deported fielding fired harding');
+
+const ENDINGS: readonly (readonly [RegExp, string])[] = [
+  [/ied?$/, 'y'],
+  [/(?:ly|ment|')$/, ''],
+  [/(?:(?<=[sxh])e|ed|ing|able|ion|ation)$/, ''],
+  [/(?:ed|ing|able|ion|ation)$/, 'e'],
+  [/(.)\1(?:ed|ing|able)$/, '$1'],
+];
+const PREFIX = /^(?:un|re|non|de|pre|sub|mis|auto)(?=.{4})/;
+const MIN_STEM = 3;
+
+const singularOf = (word: string): string => word.toLowerCase().replace(/(?<!s)s$/, '');
+
+/** Returns a word in lower case, and what its base form could be. */
+const formsOf = (word: string): readonly string[] => {
   const lower = word.toLowerCase();
-  const isInList = isListed(lower) || WORDS.has(lower) || WORDS.has(lower.replace(/s$/, ''));
-  return isInList || TERM_WITH_DIGITS.test(word);
+  const singular = singularOf(lower);
+  const stems = [singular, ...ENDINGS.map(([ending, rest]) => singular.replace(ending, rest))];
+  return [lower, ...stems.filter((stem) => stem !== lower && stem.length >= MIN_STEM)];
 };
 
-/** Returns whether a word is in a list, or has the ending of an ordinary English word. */
-export const isKnownWord = (word: string): boolean => isListedWord(word) || WORD_ENDING.test(word);
+/** Technical terms that have digits, such as `int64`, `utf8` or `sha256`. */
+const TERM_WITH_DIGITS =
+  /^(?:(?:u?int|float|utf-?|sha-?|base|ipv|tcp|udp|https?|tlsv?|ssl|oauth|psycopg|mysql|sqlite|python|php|urllib|boto|log|slf|ext|amd|arm|latin|[vshiuf])\d{1,3}(?:j|mb4)?|x509|x86|k8s|ec2|i18n)$/i;
+
+const isInVocabulary = (word: string): boolean =>
+  formsOf(word).some((form) => MESSAGE_WORDS.has(form) || isListed(form) || FAILURE.has(form));
+
+export const isKnownWord = (word: string): boolean =>
+  MESSAGE_WORDS.has(word) ||
+  TERM_WITH_DIGITS.test(word) ||
+  (!LOOK_ALIKES.has(word.toLowerCase()) &&
+    (isInVocabulary(word) || isInVocabulary(word.toLowerCase().replace(PREFIX, ''))));
+
+/** People write of themselves and of others, and programs do not. */
+export const isPronoun = (word: string): boolean =>
+  /^(?:[Ii](?:'m|'ve)?|[Mm]y|me|[Hh]e|[Ss]he|[Hh]er|[Hh]is|him)$/.test(word);
+
+export const isGrammar = (word: string): boolean => GRAMMAR.has(word.toLowerCase());
+export const isFailureWord = (word: string): boolean =>
+  formsOf(word).some((form) => FAILURE.has(form));
+export const isAmbiguous = (word: string): boolean =>
+  AMBIGUOUS.has(word.toLowerCase()) || AMBIGUOUS.has(singularOf(word));
+export const isPersonalNoun = (word: string): boolean =>
+  PERSONAL.has(word.toLowerCase()) || PERSONAL.has(singularOf(word));

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Removes user data from a log line, so that it can be quoted in an Incident. `withoutData` is the entry point, called by
- * log-text.ts and records.ts. It splits the line into tokens, and keeps a token only if it is known to be harmless.
- * Everything else becomes `*`. The other files in this folder have the rules for words and for addresses and paths.
+ * The filter for all text that a program has printed, and that is stored, sent or shown. `withoutData` is the entry point.
  *
- * Clients can write into logs, so every pattern must run in linear time.
+ * A token stays only if it is known to be the program's: a word of the vocabulary of messages, or a name, code, version or
+ * place that its form or position shows (words.ts, places.ts). Everything else becomes `*`, and takes the phrase or the
+ * clause around it along (clauses.ts). Clients can write into logs, so every pattern must run in linear time.
  */
 
 import { MASK } from '../../../text/redaction/rule.ts';
@@ -12,27 +12,22 @@ import { classifyError, errorPhrases } from '../error-classes.ts';
 import { serverIn } from '../error-place.ts';
 import { errorHas } from '../error-traits.ts';
 import { fieldsOf } from '../fields.ts';
+import { joined, type Piece, type PlacedPiece } from './clauses.ts';
 import {
   CONTEXT_CHARS,
   type Context,
   DROPPED,
+  followsFreeTextLabel,
   followsPersonalWord,
   keyKindOf,
   namesCode,
-  namesDatabaseUser,
 } from './context.ts';
 import { isBackendAddress, pathWithoutData, urlWithoutData } from './places.ts';
-import { isKnownWord } from './vocabulary.ts';
-import {
-  hasOnlyKnownWords,
-  isConstant,
-  isHarmlessWord,
-  isIdentifier,
-  isProgramFile,
-} from './words.ts';
+import { isAmbiguous, isFailureWord, isKnownWord } from './vocabulary.ts';
+import { isCode, isIdentifier, isVersion, knownPartsOf, pieceOfWord } from './words.ts';
 
 /** The facts that hold for a whole line. */
-type Line = Pick<Context, 'server' | 'isAboutFile'>;
+type Line = Omit<Context, 'before' | 'after'>;
 
 /** A quoted string. The closing quote is missing if the line was cut off. A `'` before a letter is an apostrophe. */
 const QUOTED = [
@@ -42,7 +37,7 @@ const QUOTED = [
   "`(?:[^`']|'(?=\\p{L}))*[`']?",
   '[“‘«„][^”’»“]*[”’»“]?',
 ].join('|');
-const WORD_CHAR = String.raw`[\p{L}\p{M}\p{N}_.+%@$/~]|-(?!>)`;
+const WORD_CHAR = String.raw`[\p{L}\p{M}\p{N}\p{So}_+%@$/~]|\.(?! |$)|-(?!>)`;
 const NO_WORD_AFTER = String.raw`(?![\p{L}\p{N}_@%]|\.\d)`;
 
 /** Matches the next token. The name of the matching group is the kind of the token. */
@@ -103,8 +98,12 @@ const ECHO =
 /** pydantic names the type of the input after it. */
 const END_OF_ECHO = /, input_type=\w+\]$/;
 
+/** The name of a document may have spaces. */
+const DOCUMENT_NAME =
+  /\b(file|document|upload|attachment)(:? )[^:"'/]{1,80}(?=\.(?:pdf|docx?|xlsx?|jpe?g|png)\b)/gi;
+
 const withoutEcho = (text: string): string =>
-  text.replace(ECHO, (whole, phrase: string) => {
+  text.replace(DOCUMENT_NAME, `$1$2${DROPPED}`).replace(ECHO, (whole, phrase: string) => {
     const gap = phrase.endsWith('=') ? '' : ' ';
     return phrase + gap + DROPPED + (END_OF_ECHO.exec(whole)?.[0] ?? '');
   });
@@ -112,7 +111,6 @@ const withoutEcho = (text: string): string =>
 /** These phrases say that a value follows, whatever it looks like. */
 const LITERAL_BEFORE =
   /(?:\b(?:value|entry|string|input|literal|parsing|like|got|received)|\b(?:syntax for|value for|literal for) [^:]{1,32}):? ?$/i;
-const MISSING_KEY = /(?:KeyError|key not found|array key|Undefined index):? $/i;
 /** Matches before the second part of a qualified name, such as `"public"."orders"`. */
 const QUALIFIER_BEFORE = /["`]\.$/;
 /** A driver's message in quotes can have quotes of its own, but nothing deeper is read. */
@@ -120,45 +118,67 @@ const MAX_DEPTH = 2;
 
 /** Returns whether quoted text is the name of something in code, a schema or the configuration. */
 const isQuotedName = (content: string, context: Context): boolean => {
-  if (!isIdentifier(content)) return false;
-  if (namesDatabaseUser(context)) return /^[a-z][\w-]*$/.test(content);
-  if (followsPersonalWord(context)) return false;
-  if (MISSING_KEY.test(context.before)) return /^[A-Z]+$|_/.test(content) || isKnownWord(content);
+  const isAddress = /^[\da-f]*:[\da-f:]+$/.test(content);
+  if (isAddress || !isIdentifier(content)) return false;
+  const isKnown = knownPartsOf(content) === content && !/^\d/.test(content);
+  if (followsPersonalWord(context)) return isKnown && !isAmbiguous(content);
   return (
-    namesCode(context) ||
-    isConstant(content) ||
-    isProgramFile(content) ||
-    hasOnlyKnownWords(content) ||
+    (isKnown && !(isAmbiguous(content) && /^[A-Z]/.test(content))) ||
+    namesCode(context, true) ||
+    isCode(content) ||
     QUALIFIER_BEFORE.test(context.before) ||
     // The name is compared or assigned, or qualifies another name: `"id" = `, `"public"."orders"`.
     /^(?: ?=|\.["`])/.test(context.after)
   );
 };
 
+/** Text before a command that the reader should run. */
+const COMMAND_BEFORE =
+  /\b(?:(?:re-?)?run(?:ning)?|execut(?:e|ing)|try|use)(?: the)?(?: command)?:? $/i;
+
+/** Keeps the program, options and known words of a command. */
+const commandOf = (content: string, context: Context): string =>
+  content.replace(/[^\s=<>:]+/g, (word, at: number) => {
+    if (word.includes('/')) return pathWithoutData(word, { ...context, before: '' });
+    const isProgram = at === 0 && /^[a-z]/.test(word) && isIdentifier(word);
+    return isProgram || isCode(word) ? word : knownPartsOf(word);
+  });
+
 /** Text before a quoted error message: `(1045, `, `error: `, `main.go:42] `. */
 const ERROR_BEFORE = /(?:\(\d{4}, |(?:error|exception)[:( ] ?|:\d+\] )$/i;
 
-const readsLikeError = (sentence: string, { before }: Context): boolean =>
-  ERROR_BEFORE.test(before) ||
-  classifyError(sentence).length > 0 ||
-  (sentence === sentence.toLowerCase() && sentence.split(' ').every(isKnownWord));
+const readsLikeError = (sentence: string): boolean => {
+  const words = sentence.match(/[\p{L}']{2,}/gu) ?? [];
+  return (
+    classifyError(sentence).length > 0 || (words.some(isFailureWord) && words.every(isKnownWord))
+  );
+};
 
 const isQuotedMessage = (content: string, context: Context): boolean =>
   keyKindOf(context) === 'Message' ||
-  /^(?:GET|HEAD|POST|PUT|PATCH|DELETE) \//.test(content) ||
-  (content.includes(' ') && readsLikeError(content, context));
+  /^(?:(?:GET|HEAD|POST|PUT|PATCH|DELETE) \/|field list$|\w+ clause$)/.test(content) ||
+  (content.includes(' ') && (ERROR_BEFORE.test(context.before) || readsLikeError(content)));
 
 /** A path, a URL, an address or a placeholder. These are scanned like unquoted text. */
 const PLACE = /^(?:\S*\/\S*|[\d.]{7,15}(?::\d+)?|[\w.-]+:\d{2,5}|\$\{[\w.-]+\})$/;
 
+const isHarmlessAnywhere = (content: string, { server, before }: Context): boolean =>
+  content === MASK ||
+  content === server ||
+  /^\W{0,2}$/.test(content) ||
+  // Prisma quotes the host and the port separately.
+  (before.endsWith('`:') && /^\d{2,5}$/.test(content));
+
 /** Keeps quoted text if it is a name, scans it if it is a message or a place, and drops it otherwise. */
 const quotedContent = (content: string, context: Context, depth: number): string => {
-  if (content === MASK || /^\W{0,2}$/.test(content) || content === context.server) return content;
-  // Prisma quotes the host and the port separately.
-  if (context.before.endsWith('`:') && /^\d{2,5}$/.test(content)) return content;
+  if (isHarmlessAnywhere(content, context)) return content;
   const keyKind = keyKindOf(context);
-  if (keyKind === 'Other' || LITERAL_BEFORE.test(context.before)) return DROPPED;
-  if (isQuotedName(content, context)) return content;
+  if (keyKind === 'Other' || followsFreeTextLabel(context)) return DROPPED;
+  if (isVersion(content, context) && !followsPersonalWord(context)) return content;
+  if (LITERAL_BEFORE.test(context.before)) return DROPPED;
+  if (isQuotedName(content.replace(/\(\)$/, ''), context)) return content;
+  if (COMMAND_BEFORE.test(context.before) && /^[a-z./][ -~]*$/.test(content))
+    return commandOf(content, context);
   const isScanned =
     PLACE.test(content) || keyKind === 'Technical' || isQuotedMessage(content, context);
   if (!isScanned || depth >= MAX_DEPTH) return DROPPED;
@@ -174,19 +194,32 @@ const quotedWithoutData = (token: string, context: Context, depth: number): stri
   return opening + quotedContent(content, context, depth) + closing;
 };
 
-const wordWithoutData = (token: string, context: Context): string => {
-  const [, word = token, dots = ''] = /^(.*[^.])(\.{1,3})$/s.exec(token) ?? [];
-  if (word.includes('/')) return pathWithoutData(word, context) + dots;
-  return (isHarmlessWord(word.replaceAll('’', "'"), context) ? word : DROPPED) + dots;
+/** The reason in the body of a response: `"message": "quota exceeded"`. */
+const REASON_IN_BODY = /["'](?:error|message|reason|detail)["']: ?["']([^"']{1,200})/i;
+
+/** Of a body, only a reason stays that reads like a program's error. */
+const groupWithoutData = (group: string, context: Context, depth: number): string => {
+  const reason = depth < MAX_DEPTH ? REASON_IN_BODY.exec(group)?.[1] : undefined;
+  const around = { ...context, before: '', after: '' };
+  const shown = reason && readsLikeError(reason) ? ` ${scanTokens(reason, around, MAX_DEPTH)}` : '';
+  return group.charAt(0) + DROPPED + shown + CLOSING[group.charAt(0)];
 };
 
-const tokenWithoutData = (match: RegExpExecArray, context: Context, depth: number): string => {
-  const { quoted, url, time, ip, word, group } = match.groups ?? {};
-  if (quoted !== undefined) return quotedWithoutData(quoted, context, depth);
-  if (url !== undefined) return urlWithoutData(url, context);
-  if (word !== undefined) return wordWithoutData(word, context);
-  if (ip !== undefined) return isBackendAddress(ip, context) ? ip : DROPPED;
-  return group ?? time ?? DROPPED;
+/** A time in the header of a line is that of the record. A later one with a date may be a birthday or an appointment. */
+const isTimeOfRecord = (time: string, { before }: Context): boolean =>
+  !/[a-z]{2} \w* ?$/.test(before) &&
+  (!/^\d{4}/.test(time) || /^\W*(?:(?:time|ts)\W+)?$/.test(before));
+
+const pieceOf = (match: RegExpExecArray, context: Context, depth: number): Piece => {
+  const { quoted, url, time, ip, word } = match.groups ?? {};
+  if (word?.includes('/') === false) return pieceOfWord(word.replaceAll('’', "'"), context);
+  let text = DROPPED;
+  if (quoted !== undefined) text = quotedWithoutData(quoted, context, depth);
+  else if (url !== undefined) text = urlWithoutData(url);
+  else if (word !== undefined) text = pathWithoutData(word, context);
+  else if (ip !== undefined && isBackendAddress(ip, context)) text = ip;
+  else if (time !== undefined && isTimeOfRecord(time, context)) text = time;
+  return { text, role: text === DROPPED ? 'Value' : 'Code' };
 };
 
 /**
@@ -197,24 +230,29 @@ const tokenWithoutData = (match: RegExpExecArray, context: Context, depth: numbe
 const scanTokens = (text: string, around: Line & Partial<Context>, depth: number): string => {
   const padded = (around.before ?? '') + text + (around.after ?? '');
   const offset = around.before?.length ?? 0;
-  let result = '';
+  const pieces: PlacedPiece[] = [];
   let position = 0;
-  for (;;) {
-    TOKEN.lastIndex = position;
+  for (let from = 0; ;) {
+    TOKEN.lastIndex = from;
     const match = TOKEN.exec(text);
-    if (match === null) return result + text.slice(position);
-    const token = match[0];
+    if (match === null) return joined(pieces) + text.slice(position);
     const start = match.index;
-    const end = start + token.length;
+    from = start + match[0].length;
     const context = {
       ...around,
       before: padded.slice(Math.max(0, offset + start - CONTEXT_CHARS), offset + start),
-      after: padded.slice(offset + end, offset + end + CONTEXT_CHARS),
+      after: padded.slice(offset + from, offset + from + CONTEXT_CHARS),
     };
-    const isValues = match.groups?.['group'] !== undefined && holdsValues(token, context);
-    result += text.slice(position, start);
-    result += isValues ? token + DROPPED + CLOSING[token] : tokenWithoutData(match, context, depth);
-    position = isValues ? endOfGroup(text, start) : end;
+    const isGroup = match.groups?.['group'] !== undefined;
+    if (match[0] === '-' || (isGroup && !holdsValues(match[0], context))) continue;
+    if (isGroup) from = endOfGroup(text, start);
+    const piece: Piece = isGroup
+      ? { text: groupWithoutData(text.slice(start, from), context, depth), role: 'Code' }
+      : pieceOf(match, context, depth);
+    // Quotes and brackets say where a value ends, so they need no label.
+    const isLabeled = !isGroup && !match.groups?.['quoted'] && followsFreeTextLabel(context);
+    pieces.push({ ...piece, gap: text.slice(position, start), isLabeled });
+    position = from;
   }
 };
 
@@ -229,6 +267,8 @@ const flattened = (line: string): string => {
   return [...level, ...distinct].join(': ').replace(/\p{C}/gu, ' ');
 };
 
+const ABOUT_VERSION = /version|revision|migrat|upgrade|\brequire[sd]\b|compatib|supported|release/i;
+
 /**
  * Returns the line with `*` in place of everything that may be user data.
  * @param masked one line that has already passed `redact`
@@ -237,11 +277,12 @@ export const withoutData = (masked: string): string => {
   const text = flattened(masked);
   const [errorClass, phrase = ''] = errorPhrases(text)[0] ?? [];
   const line = {
-    server: serverIn(text).host,
+    server: errorClass && serverIn(text).host,
     isAboutFile: errorHas(errorClass, 'isAboutFile'),
+    isAboutVersion: ABOUT_VERSION.test(text),
   };
   const quoteOf = (part: string): string =>
-    scanTokens(withoutEcho(part), line, 0).replace(/\*(?: \*)+/g, DROPPED);
+    scanTokens(withoutEcho(part), line, 0).replace(/\*(?:[,.]? \*)+/g, DROPPED);
   const quote = quoteOf(text);
   const hasReason = errorClass === undefined || classifyError(quote).includes(errorClass);
   // If the phrase that shows the error class was dropped with a body or a literal, it is appended.

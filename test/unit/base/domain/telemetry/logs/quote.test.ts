@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { shownTemplate, wordsOf } from '../../../../../../src/analysis/signals/logs/template.ts';
+import { nameOf } from '../../../../../../src/analysis/signals/logs/template.ts';
 import {
   exitReasonLines,
   maskedLines,
   quoteOf,
 } from '../../../../../../src/base/domain/telemetry/log-text.ts';
 import { classifyError } from '../../../../../../src/base/domain/telemetry/logs/error-classes.ts';
+import { nameWithoutData } from '../../../../../../src/base/domain/telemetry/logs/quote/span-name.ts';
 import { withoutData } from '../../../../../../src/base/domain/telemetry/logs/quote/without-data.ts';
 import { loggedErrors } from '../../../../../../src/base/domain/telemetry/logs/records.ts';
 import { ERROR_TEMPLATES, PERSONAL_DATA } from '../../../../../fixtures/error-lines.ts';
+import { PRIVATE_LINES } from '../../../../../fixtures/private-lines.ts';
 
 const FORMATS = [
   (text: string) => `2026-03-01 10:00:00 ERROR ${text}`,
@@ -88,6 +90,31 @@ it.each([
   expect(withoutData(line)).toBe(line);
 });
 
+const wordsIn = (text: string): readonly string[] => text.toLowerCase().match(/[\p{L}\d]+/gu) ?? [];
+
+it.each(PRIVATE_LINES)('keeps the error and no private word of %s', (marked) => {
+  const line = marked.replace(/[⟦⟧⟪⟫]/g, '');
+  const harmless = wordsIn(marked.replace(/⟦.*?⟧/g, ' '));
+  const quotes = [loggedErrors(line, 'error')[0]?.quote ?? '', quoteOf(maskedLines(line)[0] ?? '')];
+  for (const text of [...quotes, nameOf(line)]) {
+    const leaked = wordsIn(text).filter((word) => !harmless.includes(word));
+    expect(leaked, text).toEqual([]);
+  }
+  for (const [, error = ''] of marked.matchAll(/⟪(.*?)⟫/g))
+    for (const quote of quotes) expect(quote).toContain(error);
+});
+
+it.each([
+  ['GET /users/okafor/orders', 'GET /users/*/orders'],
+  ['/invite/okafor%40mail.test', '/invite/*'],
+  ['send the monthly invoice mail to Okafor', 'send the monthly invoice mail to *'],
+  ["SELECT id FROM people WHERE name = 'Okafor'", 'SELECT id FROM people WHERE name = ?'],
+  ['GET /users/{id}/wishlist', 'GET /users/{id}/wishlist'],
+  ['hipstershop.CartService/GetCart', 'hipstershop.CartService/GetCart'],
+])('names the span %s %s', (name, shown) => {
+  expect(nameWithoutData(name)).toBe(shown);
+});
+
 it('finds the server and the file in the line with its data', () => {
   const log = `ERROR {"dsn":"postgres://db:5432"} open /data/uploads/okafor/a.bin: no space left`;
   expect(loggedErrors(log)).toMatchObject([
@@ -107,7 +134,7 @@ it('names a reason that was inside a body', () => {
 
 it('drops data from the template of a new log pattern', () => {
   const lines = ['no account for Chidi Okafor', 'rejected: Failing row contains (7, okafor)'];
-  expect(lines.map((line) => shownTemplate(wordsOf(line)))).toEqual([
+  expect(lines.map((line) => nameOf(line))).toEqual([
     'no account for *',
     'rejected Failing row contains *',
   ]);

@@ -194,7 +194,7 @@ describe('the text of an error', () => {
   });
 
   it('is short', () => {
-    const text = spanOf('client', {}, thrown('Error', 'unquestionably '.repeat(999))).errorText?.(
+    const text = spanOf('client', {}, thrown('Error', 'authentication '.repeat(999))).errorText?.(
       0,
     );
     expect(text).toHaveLength(120);

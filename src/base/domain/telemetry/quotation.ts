@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Marks the quotes in sentences of the analysis. Those sentences are joined, shortened and stored in many fields, and the
+ * marks let a quote be taken out of all of them for a reader who may not see it.
+ */
+import { classifyError } from './logs/error-classes.ts';
+
+const MARKS = /[«»“”]/g;
+/** A quote that was shortened has an ellipsis, or nothing, in place of its closing mark. */
+const LOG_QUOTE = /«[^»…]*[»…]?/g;
+const ANY_QUOTE = /«[^»…]*[»…]?|“[^”…]*[”…]?/g;
+
+const unmarked = (text: string): string => text.replace(MARKS, '"').replaceAll('…', '...');
+
+/** @param text has passed `withoutData` */
+export const logQuote = (text: string): string => `«${unmarked(text)}»`;
+
+/** Quotes the error of a span or the summary of an alert. @param text has passed `withoutData` */
+export const textQuote = (text: string): string => `“${unmarked(text)}”`;
+
+export const hasQuote = (sentence: string): boolean => /[«“]/.test(sentence);
+
+/** Says what kind of error a quote had: `(missing file)`. */
+const classOf = (quote: string): string => {
+  const [name] = classifyError(quote);
+  return `(${name?.replace(/\B[A-Z]/g, ' $&').toLowerCase() ?? 'text not shown'})`;
+};
+
+const without = <T>(quotes: RegExp, data: T): T => {
+  if (typeof data === 'string') return data.replace(quotes, classOf) as T;
+  if (Array.isArray(data)) return data.map((each) => without(quotes, each)) as T;
+  if (data?.constructor !== Object) return data;
+  const entries = Object.entries(data).map(([name, each]) => [name, without(quotes, each)]);
+  return Object.fromEntries(entries);
+};
+
+/** Copies plain data, with the class of an error in place of each quote of a log. */
+export const withoutLogQuotes = <T>(data: T): T => without(LOG_QUOTE, data);
+
+/** The same for the quotes of logs, spans and alerts. */
+export const withoutQuotes = <T>(data: T): T => without(ANY_QUOTE, data);
