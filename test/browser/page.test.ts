@@ -429,5 +429,4 @@ it('shows the whole line of an error as plain text, or why it cannot', async () 
     expect.stringContaining(line),
     expect.stringContaining('pods/log'),
   ]);
-  await page.screenshot({ path: '/tmp/text/shot.png', fullPage: true }); // TMP
 });

@@ -20,11 +20,11 @@ export const textQuote = (text: string): string => `“${unmarked(text)}”`;
 
 export const hasQuote = (sentence: string): boolean => /[«“]/.test(sentence);
 
-/** Says what kind of error a quote had: `(missing file)`. */
-const classOf = (quote: string): string => {
-  const [name] = classifyError(quote);
-  return `(${name?.replace(/\B[A-Z]/g, ' $&').toLowerCase() ?? 'text not shown'})`;
-};
+/** Writes the name of an error class in plain words: `missing file`. */
+export const classText = (name: string): string => name.replace(/\B[A-Z]/g, ' $&').toLowerCase();
+
+const classOf = (quote: string): string =>
+  `(${classText(classifyError(quote)[0] ?? 'text not shown')})`;
 
 const without = <T>(quotes: RegExp, data: T): T => {
   if (typeof data === 'string') return data.replace(quotes, classOf) as T;

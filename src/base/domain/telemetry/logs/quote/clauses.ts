@@ -20,8 +20,8 @@ export interface Piece {
 export interface PlacedPiece extends Piece {
   /** The spaces and punctuation before it. */
   readonly gap: string;
-  /** It follows a label for free text. */
-  readonly isLabeled: boolean;
+  /** The kind of label that it follows. */
+  readonly label: 'Text' | 'TextOrError' | undefined;
 }
 
 const CLAUSE_BREAK = /[,;|()[\]=]|[:.!?] | - /;
@@ -39,7 +39,7 @@ const clausesOf = (pieces: readonly PlacedPiece[]): readonly (readonly PlacedPie
   const clauses: PlacedPiece[][] = [];
   for (const piece of pieces) {
     const last = clauses.at(-1);
-    if (last === undefined || piece.isLabeled || CLAUSE_BREAK.test(piece.gap))
+    if (last === undefined || piece.label !== undefined || CLAUSE_BREAK.test(piece.gap))
       clauses.push([piece]);
     else last.push(piece);
   }
@@ -61,37 +61,44 @@ const withPhrasesDropped = (clause: readonly PlacedPiece[]): readonly string[] =
   return clause.map((piece, at) => (isData[at] || isEnclosed(piece, at) ? DROPPED : piece.text));
 };
 
-/** What precedes a clause: a label for free text, or an unknown word and a colon, which may be one. */
-type Label = 'FreeText' | 'Unknown' | undefined;
+/** What precedes a clause. `Unknown` is an unknown word and a colon, which may be a label. */
+type Label = PlacedPiece['label'] | 'Unknown';
 
 const isData = (clause: readonly PlacedPiece[], label: Label): boolean => {
+  if (label === 'Text' || clause.some(isPronoun)) return true;
   const unknown = clause.filter(isUnknown).length;
+  if (unknown === 0 && label === undefined) return false;
   const hasFailure = clause.some(reportsFailure);
-  // Errors are chained with colons too: `cannot save comment: connection refused`.
-  if (label === 'FreeText') return !hasFailure || unknown > 0;
-  if (clause.some(isPronoun)) return true;
+  if (label === 'TextOrError') return !hasFailure || unknown > 0;
   if (hasFailure) return false;
   const words = clause.filter(({ role }) => role !== 'Grammar' && role !== 'Value');
-  return label === 'Unknown' || (unknown > 0 && unknown >= MAX_UNKNOWN_SHARE * words.length);
+  return label === 'Unknown' || unknown >= MAX_UNKNOWN_SHARE * words.length;
 };
+
+/** Of a clause that is data, only the verb of `search for * failed` stays, and code that follows no label. */
+const droppedClause = (clause: readonly PlacedPiece[], label: Label): readonly string[] =>
+  clause.map(({ text, role }, at) => {
+    const isVerdict = at > 0 && at === clause.length - 1 && text === 'failed';
+    return isVerdict || (role === 'Code' && (label ?? 'Unknown') === 'Unknown') ? text : DROPPED;
+  });
 
 /** Joins the pieces of a text, without the phrases and clauses that are data. */
 export const joined = (pieces: readonly PlacedPiece[]): string => {
   let result = '';
-  let label: Label;
+  /** The label of the last clause, if that was data and may go on. */
+  let open: Label;
   let previous: Piece | undefined;
   for (const clause of clausesOf(pieces)) {
-    const [{ gap = '', isLabeled = false } = {}] = clause;
-    if (isLabeled) label = 'FreeText';
-    else if (gap === ': ' && previous && isUnknown(previous)) label = 'Unknown';
-    else if (!WITHIN_TEXT.test(gap)) label = undefined;
+    const [{ gap = '', label: own = undefined } = {}] = clause;
+    const followsUnknown = gap === ': ' && previous !== undefined && isUnknown(previous);
+    const inherited: Label = WITHIN_TEXT.test(gap) ? open : undefined;
+    const label: Label = own ?? (followsUnknown ? 'Unknown' : inherited);
     const isDropped = isData(clause, label);
-    if (!isDropped) label = undefined;
-    if (clause.some(isPronoun)) label = 'FreeText';
-    const texts = isDropped
-      ? clause.map(({ text, role }) => (role === 'Code' && label !== 'FreeText' ? text : DROPPED))
-      : withPhrasesDropped(clause);
+    const texts = isDropped ? droppedClause(clause, label) : withPhrasesDropped(clause);
     result += clause.map((piece, at) => piece.gap + texts[at]).join('');
+    const isText = label === 'Text' || clause.some(isPronoun);
+    open = isDropped ? label : undefined;
+    if (isText) open = 'TextOrError';
     previous = clause.at(-1);
   }
   return result;

@@ -23,10 +23,10 @@ export interface Context {
 
 /** Nouns of code, schema and configuration that are followed by a name, even without quotes. */
 const CODE_NOUNS =
-  'relation|table|column|constraint|schema|database|keyspace|topic|queue|module|package|class|constant|method|function|symbol|bean|variable|directive|plugin|extension|library|configmap|namespace|(?:please|then|try) run(?:ning)?';
+  'relation|table|column|constraint|schema|database|keyspace|topic|queue|module|package|class|constant|method|function|symbol|bean|variable|directive|plugin|extension|library|configmap|namespace|field|(?:please|then|try) run(?:ning)?';
 /** Further words that are followed by a name in quotes, but otherwise by anything. */
 const BEFORE_QUOTED_NAME =
-  'index|db|sequence|view|procedure|trigger|type|collection|bucket|exchange|vhost|statement|for key|required key|enum|bean with name|attribute|property|field|argument|model|template|var|env|setting|option|flag|parameter|placeholder|driver|command|exec|thread|host|hostname|host name|server|server at|server on|upstream|service|container|pod|resource|secret|volume|module named|import name|reading|into|update|join|resolve|load such file --|import name \\S+ from';
+  'index|db|sequence|view|procedure|trigger|type|collection|bucket|exchange|vhost|statement|for key|required key|enum|bean with name|attribute|property|argument|model|template|var|env|setting|option|flag|parameter|placeholder|driver|command|exec|thread|host|hostname|host name|server|server at|server on|upstream|service|container|pod|resource|secret|volume|module named|import name|reading|into|update|join|resolve|load such file --|import name \\S+ from';
 const NAMES_CODE = new RegExp(
   String.raw`\b(?:${CODE_NOUNS}|(?:table|column|module|variable):) $|[a-z]::$`,
   'i',
@@ -53,11 +53,25 @@ const PERSONAL_PHRASE =
 export const followsPersonalWord = ({ before }: Context): boolean =>
   isPersonalNoun(NOUN_BEFORE.exec(before)?.[1] ?? '') || PERSONAL_PHRASE.test(before);
 
-/** A label for text that a person has written, such as `note: `, or the words before a search text. */
-const FREE_TEXT_BEFORE =
-  /(?:(?:\b|_)(?:q|query|search|terms?|keywords?|notes?|comment|subject|title|text|content|description|prompt|question|answer|reply|review|feedback|memo|remark|input|value|name|address|diagnosis|condition|says|said|wrote)(?::| ?=) ?|\b(?:(?:search\w*|results?|match(?:es)?|hits|suggestions?)(?: failed| found)? for|search (?:term|text|query)|searched|titled) )$/i;
+/** Labels for text that a person has written. */
+const TEXT_LABELS =
+  'q|search|terms?|keywords?|notes?|comment|subject|prompt|question|answer|reply|review|feedback|memo|remark|diagnosis|says|said|wrote';
+/** Labels for such text, or for a field whose error follows: `name: must not be blank`. */
+const FIELD_LABELS = 'query|title|text|content|description|input|value|name|address|condition';
+const SEARCH_PHRASES = String.raw`(?:search\w*|query|results?|match(?:es)?|hits|suggestions?)(?: failed| found)? for|search (?:term|text|query)|searched|titled`;
+const TEXT_BEFORE = new RegExp(
+  String.raw`(?:\b|_)(?:(?:${TEXT_LABELS}): ?|(?:${TEXT_LABELS}|${FIELD_LABELS}) ?= ?|(?:${SEARCH_PHRASES}) )$`,
+  'i',
+);
+const FIELD_BEFORE = new RegExp(String.raw`(?:\b|_)(?:${FIELD_LABELS}): ?$`, 'i');
+/** The label is the object of a step that has failed, so an error may follow: `cannot save comment: `. */
+const STEP_BEFORE = /\b(?:(?:to|not|cannot|can't) \w+|\w+ing|invalid)(?: the)? \w+: $/i;
 
-export const followsFreeTextLabel = ({ before }: Context): boolean => FREE_TEXT_BEFORE.test(before);
+/** Says whether the words before a token announce a person's text, or something that may also be an error. */
+export const labelOf = ({ before }: Context): 'Text' | 'TextOrError' | undefined => {
+  if (TEXT_BEFORE.test(before)) return STEP_BEFORE.test(before) ? 'TextOrError' : 'Text';
+  return FIELD_BEFORE.test(before) ? 'TextOrError' : undefined;
+};
 
 /** `key=`, `key => ` or `key:` without a space, as in `user:password` or a key of Redis. */
 const ASSIGNMENT = /([\w.-]*)["'`\])]?(?: ?=>? ?|(?<![:\d]):)$/;

@@ -39,7 +39,7 @@ const requestPath = (path: string): string => path.split('/').map(knownSegment).
 
 /** Directories of programs and their settings. Below `/var/lib` and the like, only the first name is a program's. */
 const PROGRAM_DIRECTORY =
-  /^\/(?:etc|usr|opt|lib|lib64|bin|sbin|proc|sys|dev|run|bitnami|var\/run)\/|\/(?:node_modules|site-packages|vendor|config)\//;
+  /^\/(?:etc|usr|opt|lib|lib64|bin|sbin|proc|sys|dev|run|bitnami|var\/run)\/|\/(?:node_modules|site-packages|vendor|config|bin)\//;
 const STATE_DIRECTORY = /^\/var\/(?:lib|log|cache)\//;
 /** The files below these directories belong to the program's users. */
 const USERS_DIRECTORY =

@@ -45,9 +45,12 @@ const ENDINGS: readonly (readonly [RegExp, string])[] = [
   [/(?:ly|ment|')$/, ''],
   [/(?:(?<=[sxh])e|ed|ing|able|ion|ation)$/, ''],
   [/(?:ed|ing|able|ion|ation)$/, 'e'],
+  // A short word with this ending is often a name: Parker, Walker.
+  [/(?<=.{6})[eo]r$/, ''],
+  [/(?<=.{6})[eo]r$/, 'e'],
   [/(.)\1(?:ed|ing|able)$/, '$1'],
 ];
-const PREFIX = /^(?:un|re|non|de|pre|sub|mis|auto)(?=.{4})/;
+const PREFIX = /^(?:un|re|non|de|pre|sub|mis|auto|over)(?=.{4})/;
 const MIN_STEM = 3;
 
 const singularOf = (word: string): string => word.toLowerCase().replace(/(?<!s)s$/, '');
@@ -62,7 +65,7 @@ const formsOf = (word: string): readonly string[] => {
 
 /** Technical terms that have digits, such as `int64`, `utf8` or `sha256`. */
 const TERM_WITH_DIGITS =
-  /^(?:(?:u?int|float|utf-?|sha-?|base|ipv|tcp|udp|https?|tlsv?|ssl|oauth|psycopg|mysql|sqlite|python|php|urllib|boto|log|slf|ext|amd|arm|latin|[vshiuf])\d{1,3}(?:j|mb4)?|x509|x86|k8s|ec2|i18n)$/i;
+  /^(?:(?:u?int|float|utf-?|sha-?|base|ipv|tcp|udp|https?|tlsv?|ssl|oauth|psycopg|mysql|sqlite|python|php|urllib|boto|log|slf|ext|amd|arm|latin|[vshiu])\d{1,3}(?:j|mb4)?|x509|x86|k8s|ec2|i18n)$/i;
 
 const isInVocabulary = (word: string): boolean =>
   formsOf(word).some((form) => MESSAGE_WORDS.has(form) || isListed(form) || FAILURE.has(form));

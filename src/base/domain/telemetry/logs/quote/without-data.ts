@@ -17,9 +17,9 @@ import {
   CONTEXT_CHARS,
   type Context,
   DROPPED,
-  followsFreeTextLabel,
   followsPersonalWord,
   keyKindOf,
+  labelOf,
   namesCode,
 } from './context.ts';
 import { isBackendAddress, pathWithoutData, urlWithoutData } from './places.ts';
@@ -77,7 +77,7 @@ const endOfGroup = (text: string, start: number): number => {
 
 /** Text before a bracket that announces values: `VALUES `, `params: `, `IN `, `=`. */
 const VALUES_BEFORE =
-  /(?:\b(?:values?|parameters|params|args|arguments|bindings|binds|row|record|input|data|body|payload|entry|map) ?:? ?|\bIN ?|=>? ?|\), ?)$/i;
+  /(?:\b(?:values?|parameters|params|args|arguments|bindings|binds|row|record|input|data|body|payload|entry|map|query|search) ?:? ?|\bIN ?|=>? ?|\), ?)$/i;
 /** `${DB_URL}`, `{}` */
 const PLACEHOLDER = /^(?:[A-Z][A-Z_]*|[a-z]+(?:[._-][a-z]+)+)?\}/;
 
@@ -102,15 +102,21 @@ const END_OF_ECHO = /, input_type=\w+\]$/;
 const DOCUMENT_NAME =
   /\b(file|document|upload|attachment)(:? )[^:"'/]{1,80}(?=\.(?:pdf|docx?|xlsx?|jpe?g|png)\b)/gi;
 
+/** Java appends the input to the name of the type. */
+const ENUM_VALUE = /(No enum constant [\w.$]{1,200}\.)\S+/;
+
 const withoutEcho = (text: string): string =>
-  text.replace(DOCUMENT_NAME, `$1$2${DROPPED}`).replace(ECHO, (whole, phrase: string) => {
-    const gap = phrase.endsWith('=') ? '' : ' ';
-    return phrase + gap + DROPPED + (END_OF_ECHO.exec(whole)?.[0] ?? '');
-  });
+  text
+    .replace(DOCUMENT_NAME, `$1$2${DROPPED}`)
+    .replace(ENUM_VALUE, `$1${DROPPED}`)
+    .replace(ECHO, (whole, phrase: string) => {
+      const gap = phrase.endsWith('=') ? '' : ' ';
+      return phrase + gap + DROPPED + (END_OF_ECHO.exec(whole)?.[0] ?? '');
+    });
 
 /** These phrases say that a value follows, whatever it looks like. */
 const LITERAL_BEFORE =
-  /(?:\b(?:value|entry|string|input|literal|parsing|like|got|received)|\b(?:syntax for|value for|literal for) [^:]{1,32}):? ?$/i;
+  /(?:\b(?:value|entry|string|input|literal|query|search|term|parsing|like|got|received)|\b(?:syntax for|value for|literal for) [^:]{1,32}):? ?$/i;
 /** Matches before the second part of a qualified name, such as `"public"."orders"`. */
 const QUALIFIER_BEFORE = /["`]\.$/;
 /** A driver's message in quotes can have quotes of its own, but nothing deeper is read. */
@@ -173,7 +179,7 @@ const isHarmlessAnywhere = (content: string, { server, before }: Context): boole
 const quotedContent = (content: string, context: Context, depth: number): string => {
   if (isHarmlessAnywhere(content, context)) return content;
   const keyKind = keyKindOf(context);
-  if (keyKind === 'Other' || followsFreeTextLabel(context)) return DROPPED;
+  if (keyKind === 'Other' || labelOf(context) !== undefined) return DROPPED;
   if (isVersion(content, context) && !followsPersonalWord(context)) return content;
   if (LITERAL_BEFORE.test(context.before)) return DROPPED;
   if (isQuotedName(content.replace(/\(\)$/, ''), context)) return content;
@@ -222,6 +228,10 @@ const pieceOf = (match: RegExpExecArray, context: Context, depth: number): Piece
   return { text, role: text === DROPPED ? 'Value' : 'Code' };
 };
 
+/** Quotes and brackets say where a value ends, so they need no label. */
+const labelOfToken = ({ groups = {} }: RegExpExecArray, context: Context) =>
+  (groups['group'] ?? groups['quoted']) === undefined ? labelOf(context) : undefined;
+
 /**
  * Replaces the data in a text, token by token.
  * @param around the facts about the line and, if the text is only a part of it, what comes before and after
@@ -249,9 +259,11 @@ const scanTokens = (text: string, around: Line & Partial<Context>, depth: number
     const piece: Piece = isGroup
       ? { text: groupWithoutData(text.slice(start, from), context, depth), role: 'Code' }
       : pieceOf(match, context, depth);
-    // Quotes and brackets say where a value ends, so they need no label.
-    const isLabeled = !isGroup && !match.groups?.['quoted'] && followsFreeTextLabel(context);
-    pieces.push({ ...piece, gap: text.slice(position, start), isLabeled });
+    pieces.push({
+      ...piece,
+      gap: text.slice(position, start),
+      label: labelOfToken(match, context),
+    });
     position = from;
   }
 };
@@ -267,7 +279,8 @@ const flattened = (line: string): string => {
   return [...level, ...distinct].join(': ').replace(/\p{C}/gu, ' ');
 };
 
-const ABOUT_VERSION = /version|revision|migrat|upgrade|\brequire[sd]\b|compatib|supported|release/i;
+const ABOUT_VERSION =
+  /version|revision|migrat|upgrade|\brequire[sd]\b|compatib|supported|release|too old|newer/i;
 
 /**
  * Returns the line with `*` in place of everything that may be user data.

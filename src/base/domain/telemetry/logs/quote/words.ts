@@ -77,7 +77,7 @@ const AMOUNT =
 const UNIT_AFTER =
   /^ ?(?:ms|millis\w*|seconds?|secs?|minutes?|bytes?|[KMG]i?B|rows|connections|attempts|retries|times|tokens)\b/i;
 const VERSION =
-  /^(?:[v^~]|[<>=]=?)?\d{1,4}(?:\.(?:\d{1,3}|x)){1,3}(?:[-+.]?(?:rc|alpha|beta|dev|post)\.?\d{0,2})?\+?$/;
+  /^(?:[v^~]|[<>=]=? ?)?\d{1,4}(?:\.(?:\d{1,3}|x)){1,3}(?:[-+.]?(?:rc|alpha|beta|dev|post)\.?\d{0,2})?\+?$/;
 /** The id of a migration is a time or a hash. */
 const REVISION = /^(?:V?\d{1,14}|(?=.*\d)[\da-f]{7,12})$/;
 const REVISION_BEFORE =
