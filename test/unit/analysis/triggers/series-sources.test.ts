@@ -159,7 +159,7 @@ it.each([
 ])('what names only its service, in the namespace %s, counts for it: %s', (namespace, counts) => {
   const cluster = new Cluster();
   const { engine, nowMs } = cluster;
-  const own = { trace: 1, id: 1, podUid: 'a-1', service: 'shop', claimsService: true };
+  const own = { trace: 1, id: 1, podUid: 'a-1', service: 'shop', claimsService: true } as const;
   const spans = spanRows([{ ...own, kind: 'server', startMs: nowMs - 100 }], new TestSymbols());
   engine.ingest({ ...EMPTY, signal: 'traces', spans, receivedAtMs: nowMs }, nowMs);
   cluster.sendPoint({ namespace, serviceName: 'shop' }, REQUESTS);
