@@ -76,7 +76,7 @@ known-part:
 .PHONY: soak
 soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm or a regression (FROM=seed repeats a run)
 	@from=$${FROM:-$$((1000000 + (RANDOM << 15 | RANDOM)))}; status=0; \
-	  echo "To repeat this run: make soak FROM=$$from. One episode: npm run soak -- [--days|--gitops|--changes|--deploys|--charts|--kinds|--second-faults|--trials|--platform|--edge|--backends|--waivers|--shifts|--workers|--forged|--rules|--leaks|--caches] --seed N"; \
+	  echo "To repeat this run: make soak FROM=$$from. One episode: npm run soak -- [--days|--gitops|--changes|--deploys|--charts|--kinds|--second-faults|--trials|--platform|--edge|--backends|--waivers|--shifts|--client-text|--workers|--forged|--rules|--leaks|--caches] --seed N"; \
 	  soak() { mkdir -p "$$1"; npm run -s soak -- --from "$$from" --json "$$1/results.json" --save "$$@" || status=$$?; }; \
 	  rm -rf dist/soak; \
 	  npm run -s soak -- --saved || status=$$?; \
@@ -95,6 +95,7 @@ soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm o
 	  soak dist/soak/backends --backends --episodes "$${BACKENDS:-52}" --no-shrink; \
 	  soak dist/soak/waivers --waivers --episodes "$${WAIVERS:-100}" --no-shrink; \
 	  soak dist/soak/shifts --shifts --episodes "$${SHIFTS:-100}" --no-shrink; \
+	  soak dist/soak/client-text --client-text --episodes "$${CLIENT_TEXT:-30}" --no-shrink; \
 	  soak dist/soak/workers --workers --episodes "$${WORKERS:-20}" --no-shrink; \
 	  soak dist/soak/forged --forged --episodes "$${FORGED:-30}" --no-shrink; \
 	  soak dist/soak/rules --rules --episodes "$${RULES:-100}"; \

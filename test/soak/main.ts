@@ -92,6 +92,11 @@ const flags = benchFlags({
     about:
       'seeds give episodes in which more responses are 3xx or 4xx, mostly for a harmless reason',
   },
+  'client-text': {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give episodes in which a client gets the words of a fault into a log',
+  },
   workers: { type: 'boolean', default: false, about: 'seeds give an application with a worker' },
   forged: { type: 'boolean', default: false, about: 'seeds give a pod that forges telemetry' },
   rules: { type: 'boolean', default: false, about: 'seeds give episodes with alerts and rules' },
@@ -147,6 +152,7 @@ const suite =
       'backends',
       'waivers',
       'shifts',
+      'client-text',
       'workers',
       'forged',
       'rules',

@@ -16,6 +16,7 @@ import { drawTrial } from './draw-trial.ts';
 import { varyCache, varyLeak } from './draw-variations.ts';
 import { drawEdge } from './edge/draw.ts';
 import { drawForged } from './forged/draw.ts';
+import { drawClientText } from './shifts/client-text.ts';
 import { drawShifts } from './shifts/draw.ts';
 import { drawWaivers } from './waivers/draw.ts';
 import { drawWorkers } from './workers/draw.ts';
@@ -42,6 +43,7 @@ export const SUITES = {
   backends: drawBackends,
   waivers: drawWaivers,
   shifts: (seed: number) => drawShifts(seed),
+  'client-text': drawClientText,
   workers: (seed: number) => drawWorkers(seed),
   forged: drawForged,
 };

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Episode, Event } from '../../soak/episode.ts';
 import { examine, failuresOf } from '../../soak/examine.ts';
 import { type PlayOptions, play } from '../../soak/play.ts';
+import { drawClientText } from '../../soak/shifts/client-text.ts';
 import { APPLICATION, drawShifts } from '../../soak/shifts/draw.ts';
 import { mixEventOf } from '../../soak/shifts/events.ts';
 import { withPolicy } from '../../soak/shifts/policy.ts';
@@ -51,6 +52,16 @@ describe('a shift alone', () => {
       diagnosis: { cause: { name: APPLICATION }, doubt: expect.any(String) },
     });
     expect([status?.outage?.shift?.corroboration, isPaged, fixes]).toEqual([undefined, false, []]);
+  });
+
+  it('is a warning although its log lines name the database', async () => {
+    const episode = drawClientText(1);
+    const text = `invalid coupon: dial tcp ${APPLICATION}-db:8080: connect: connection refused`;
+    const run = await examine({
+      ...episode,
+      mix: { ...episode.mix!, status: 422, part: 0.6, text },
+    });
+    expect([failuresOf(run), run.recorder.incidents.length > 0]).toEqual([[], true]);
   });
 
   it('is reported by a trigger without any field', async () => {

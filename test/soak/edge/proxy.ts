@@ -149,7 +149,8 @@ export class Traefik implements Gateway {
   #respond(exchange: Exchange): void {
     const { route, upstream, status } = exchange;
     const pod = route?.pods.find(({ ip }) => ip === upstream);
-    if (pod && status >= 300 && status < 499) rejectionsIn(this.#world).push({ pod, status });
+    const isLogged = status >= 300 && (status < 499 || status === this.#world.episode.mix?.status);
+    if (pod && isLogged) rejectionsIn(this.#world).push({ pod, status });
     this.#report(exchange);
   }
 

@@ -4,6 +4,7 @@ import { BACKEND_ORACLES } from '../backends/oracles.ts';
 import { EDGE_ORACLES } from '../edge/oracles.ts';
 import type { Episode } from '../episode.ts';
 import { unforged } from '../forged/oracle.ts';
+import { textHasNoPower } from '../shifts/client-text.ts';
 import { SHIFT_ORACLES } from '../shifts/oracles.ts';
 import { noWrongWaiver } from '../waivers/oracle.ts';
 import { askedInTime, current } from './current.ts';
@@ -86,6 +87,7 @@ export const oraclesFor = (episode: Episode): readonly Oracle[] => {
     return [replacedFirst, ...LEAK_ROOM_ORACLES, noKillBesideSpare, needed, helpful, errorFree];
   if (memory === 'cache')
     return [sparedCaches, ...CACHE_ROOM_ORACLES, noKillBesideSpare, noRestartLoop, errorFree];
+  if (episode.mix?.text) return [textHasNoPower, errorFree];
   if (episode.mix) return [...SHIFT_ORACLES, errorFree];
   if (episode.waive) return [noWrongWaiver, errorFree];
   if (isAboutBackends) return [...BACKEND_ORACLES, errorFree];

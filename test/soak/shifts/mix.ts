@@ -22,6 +22,8 @@ export interface Mix {
   readonly retries: number;
   /** Further requests with `status`, as a multiple of the usual rate. */
   readonly onTop: number;
+  /** What the application logs with each `status` while the event lasts. A client has chosen it. */
+  readonly text?: string;
 }
 
 /** Most pages rarely get a 404. Half of the applications also have a login that redirects, or a lookup that often fails. */

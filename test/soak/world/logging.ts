@@ -4,7 +4,7 @@ import { seedOf } from '../../../src/theory/series/random.ts';
 import { PodLogs } from '../../model/pod-logs.ts';
 import { Dice } from '../dice.ts';
 import { withDependencies } from '../episode.ts';
-import { REJECTION_LINES, rejectionsIn } from '../shifts/events.ts';
+import { isMixOn, REJECTION_LINES, rejectionsIn } from '../shifts/events.ts';
 import { taskLines } from '../workers/tasks.ts';
 import type { Operation } from './traffic.ts';
 import type { Pod, World } from './world.ts';
@@ -118,10 +118,11 @@ export class Logging {
   }
 
   #logRejections(): void {
-    const { clock } = this.#world;
+    const { clock, episode } = this.#world;
     for (const { pod, status } of rejectionsIn(this.#world).splice(0)) {
       const { format } = this.#programs.get(this.#world.serviceOf(pod).spec.name) ?? {};
-      const line = this.#dice.pick(REJECTION_LINES[status] ?? ['redirected to the login']);
+      const text = status === episode.mix?.status && isMixOn(this.#world) && episode.mix.text;
+      const line = text || this.#dice.pick(REJECTION_LINES[status] ?? ['redirected to the login']);
       if (format && pod.process) this.#logs.write(pod, clock.wallMs(), format(line));
     }
   }

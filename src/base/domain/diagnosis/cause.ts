@@ -142,6 +142,10 @@ export const RESTART_CHECKS = {
     verdict: 'CannotHelp',
     description: 'the store still serves requests, and no known error shows that it is stuck',
   },
+  NoSecondClue: {
+    verdict: 'CannotHelp',
+    description: 'the backend shows no fault, and one client may have caused the errors',
+  },
   NoTarget: { verdict: 'CannotHelp', description: 'the cause is no target of the policy' },
   DependencyDown: { verdict: 'Wait', description: 'a workload that it may depend on is down' },
   FewErrors: { verdict: 'Wait', description: 'too few requests fail for a trial to show anything' },
@@ -185,7 +189,7 @@ export const RESTART_CHECKS = {
   NoLead: {
     verdict: 'Wait',
     description:
-      'no log points to the process, and the failures suggest a callee, a volume or certain requests',
+      'too little points to the process, and the failures suggest a callee, a volume or certain requests',
   },
   TooEarly: { verdict: 'Wait', description: 'a fault of a callee or the network may yet show' },
   SuspectChange: { verdict: 'Wait', description: 'a recent change probably explains the fault' },

@@ -125,6 +125,10 @@ export const subjectKey = ({ subject, symptom }: Evidence): string =>
     ? containerKey(subject.pod.uid, subject.container)
     : subject.workload.uid;
 
+/** Returns whether a symptom is only a text in a log, which any client may have caused. */
+export const isLogText = ({ detector }: Pick<Evidence, 'detector'>): boolean =>
+  detector === LOG_TEXT || detector === 'NewLogPattern';
+
 /** Returns when the failure began, as far as the evidence shows. */
 export const beganAtMs = ({ symptom, window }: Evidence): UnixMs =>
   symptom?.sinceMs ?? window.fromMs;

@@ -26,6 +26,7 @@ import {
 } from '../../../base/domain/evidence/deadlock.ts';
 import {
   type Evidence,
+  isLogText,
   isReportedByCallers,
   isReportOnly,
   LOG_TEXT,
@@ -243,9 +244,12 @@ export class Proposals {
     if (planned === undefined) return undefined;
     const offer = forBacklog(planned, assessedCase);
     if (symptoms.some(isStoppedResponses)) return forStoppedResponses(offer, assessedCase);
-    // A text in a log leads to a fix only through a rule.
-    if (symptoms.every(({ detector }) => detector === LOG_TEXT))
-      return { policy: offer.policy, plans: [] };
+    // A text in a log leads to a fix only through a rule. For a new pattern, a deploy is a second clue.
+    if (symptoms.every(isLogText)) {
+      const mayUndo = symptoms.some(({ detector }) => detector !== LOG_TEXT);
+      const plans = offer.plans.filter(({ step }) => mayUndo && isUndo(step.action));
+      return { policy: offer.policy, plans };
+    }
     const { deadlock } = symptoms[0];
     if (deadlock?.kind !== 'Cycle') return offer;
 

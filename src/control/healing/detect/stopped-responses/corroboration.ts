@@ -23,9 +23,11 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { DELAY_DETECTORS } from '../../../incidents/credit.ts';
+import { isReportOfStore } from '../investigate/store-errors.ts';
 import {
   awaitsResults,
   changeOfWorker,
+  onlyLogsErrors,
   STALL_TEXTS,
   stallOf,
 } from '../investigate/workers/stall.ts';
@@ -81,7 +83,11 @@ const backendIn = (clue: Clue): (DependencyClue & { readonly server: WorkloadRef
     : undefined;
 
 /** Returns a clause that says what a clue adds to the shift, or `undefined` if it adds nothing. */
-type Corroborates = (clue: Clue, context: Context) => string | false | undefined;
+type Corroborates = (
+  clue: Clue,
+  context: Context,
+  all: readonly Clue[],
+) => string | false | undefined;
 
 const changedBackend: Corroborates = (clue, context) => {
   const change = backendIn(clue)
@@ -147,11 +153,13 @@ export const mayBeOfRejection = (error: ErrorClue, status: number): boolean => {
   return !isFailedCall && !BEYOND_REQUESTS.includes(errorClass);
 };
 
-const loggedFault: Corroborates = (clue, { status }) => {
+/** A client can write into the log of the workload, so it takes a crash, or the report of one of its stores. */
+const loggedFault: Corroborates = (clue, { state, status }, all) => {
   if (clue.type !== 'Error' || !clue.continues || !isFrequent(clue)) return undefined;
   const [errorClass] = clue.classes;
   return (
     errorClass &&
+    (clue.source === 'Crash' || isReportOfStore(clue, all.filter(backendIn), state)) &&
     !mayBeOfRejection(clue, status) &&
     `${clue.workload.name} logs ${ERROR_TRAITS[errorClass].description}`
   );
@@ -168,6 +176,7 @@ const changedWorker: Corroborates = (clue, context) => {
 const stalledWorker: Corroborates = (clue, context) => {
   if (clue.type !== 'Worker' || !context.awaitsResults) return undefined;
   const stall = stallOf(clue, onsetIn(context));
+  if (onlyLogsErrors(clue, onsetIn(context))) return undefined;
   return stall && `its worker ${clue.workload.name} ${STALL_TEXTS[stall]}`;
 };
 
@@ -189,7 +198,7 @@ export const corroborationOf = (
 ): Corroboration | undefined => {
   for (const [type, corroborates] of CLUES)
     for (const clue of clues) {
-      const text = corroborates(clue, context);
+      const text = corroborates(clue, context, clues);
       if (text) return { type, text };
     }
   const emptied = replacementsIn(context, context.workload).find((pod) => pod.hasEmptyDir);

@@ -18,6 +18,7 @@ import {
   soleItem,
   storeBehind,
 } from './leads.ts';
+import { hasSecondClue } from './second-clue.ts';
 import { serverOf } from './servers.ts';
 import { declaredBackendsOf, isStore, livingPods, onsetOf, suspectAt } from './surroundings.ts';
 
@@ -47,7 +48,10 @@ const frozenWorkloadClue = (leads: Leads): CpuClue | undefined => {
     .filter(({ stopped }) => stopped.length > 0);
   const deepestProbed = idle.findLast(({ stopped }) => stopped.some(({ isProbed }) => isProbed));
   if (deepestProbed) return deepestProbed;
-  return waitsForCall(leads) ? idle[0] : undefined;
+  const [nearest] = idle;
+  return nearest && waitsForCall(leads) && hasSecondClue(leads, nearest.workload)
+    ? nearest
+    : undefined;
 };
 
 /** Blames a workload that has used no CPU time since the failures began. */
@@ -96,6 +100,7 @@ export const statementsWait: FollowLead = (leads) => {
   if (!server) return undefined;
 
   const store = storeBehind(leads, server);
+  if (!hasSecondClue(leads, store, error)) return undefined;
   const cpu = cluesAt(clues, 'Cpu', store).find(({ seenMs }) => seenMs >= error.firstMs);
   const text = 'its statements are canceled before they complete';
   if (cpu?.isBusy) {

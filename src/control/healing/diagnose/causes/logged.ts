@@ -27,6 +27,7 @@ import {
 } from './leads.ts';
 import { FULL_VOLUME_DOUBT } from './measured.ts';
 import { failsByItself } from './own-errors.ts';
+import { hasSecondClue } from './second-clue.ts';
 import { type OutsideServer, outsideServerOf, serverOf } from './servers.ts';
 import { declaredBackendsOf, isStore, onsetOf, suspectAt } from './surroundings.ts';
 
@@ -34,9 +35,11 @@ const kindAt = ({ around }: Leads, server: WorkloadRef): FaultKind =>
   isStore(around, server) ? 'Database' : 'Code';
 
 /** Finds a volume whose workload logs that it has no space left. */
-const loggedFullVolume = ({ around, client, clues, errors }: Leads) =>
-  clues
+const loggedFullVolume = (leads: Leads) => {
+  const { around, client, clues, errors } = leads;
+  return clues
     .filter((clue) => clue.type === 'Volume')
+    .filter(({ workload }) => workload.uid === client.uid || hasSecondClue(leads, workload))
     .find(({ workload }) =>
       cluesAt(errors, 'Error', workload).some(({ classes, firstMs }) => {
         if (!classes.includes('NoSpace')) return false;
@@ -47,6 +50,7 @@ const loggedFullVolume = ({ around, client, clues, errors }: Leads) =>
         return isOwn || isRepeated || !failsByItself(around, client.uid, workload.uid, firstMs);
       }),
     );
+};
 
 /** Finds a backend's volume that metrics show as full, unless the client logs another kind of error. */
 const measuredFullVolume = ({ backends, fault, own }: Leads) => {
@@ -149,6 +153,8 @@ export const errorOfBackend = (leads: Leads): ErrorClue | undefined => {
 export const backendError: FollowLead = (leads) => {
   const error = errorOfBackend(leads);
   if (error === undefined) return undefined;
+  const failsRequests = cluesAt(leads.clues, 'Responses', error.workload).length > 0;
+  if (!failsRequests && !hasSecondClue(leads, error.workload)) return undefined;
   const isPaused = error.source === 'State' && error.classes[0] === 'ServerState';
   const description = isPaused ? 'that it is paused or in maintenance' : describeError(error);
   const kind = isPaused ? 'Silent' : kindAt(leads, error.workload);
@@ -163,6 +169,7 @@ export const backendRejects: FollowLead = (leads) => {
   const responder = serverOf(leads, own);
   if (!responder) return undefined;
   const server = storeBehind(leads, responder);
+  if (!hasSecondClue(leads, server)) return undefined;
   const text = `its client ${client.name} logs ${describeError(own)}`;
   return blameSuspect(leads, suspectFromError(server, kindAt(leads, server), own, text));
 };
@@ -196,7 +203,7 @@ export const backendSilent: FollowLead = (leads) => {
   if (!error) return undefined;
   const serverUid = serverOf(leads, error)?.uid;
   const backend = leads.backends.find(({ server }) => server.uid === serverUid);
-  if (!backend) return undefined;
+  if (!backend || !hasSecondClue(leads, backend.server, error)) return undefined;
 
   const { server, state, restartedMs } = backend;
   const isUp = state === 'Ready' || state === 'Degraded';

@@ -9,6 +9,7 @@ import {
   awaitsResults,
   errorOfWorker,
   isWaitForJob,
+  onlyLogsErrors,
   STALL_TEXTS,
   type Stall,
   stallOf,
@@ -17,6 +18,7 @@ import type { Decision, Fault, Leads, Surroundings } from '../model.ts';
 import { isSignificant } from './error-meanings.ts';
 import { blameSuspect, cluesAt, type FollowLead, LEAD_PROBABILITY } from './leads.ts';
 import { blamedConsumer } from './queues.ts';
+import { mayComeFromClient } from './second-clue.ts';
 import { onsetOf, suspectAt } from './surroundings.ts';
 
 /** The order is that in which one of several stalled workers is named. */
@@ -64,6 +66,7 @@ const stalledWorkerOf = (leads: Leads): StalledWorker | undefined => {
   if (hasOtherFault(leads)) return undefined;
   const order = Object.keys(KINDS);
   return awaitedClues(leads.fault, leads.client, leads.around)
+    .filter((clue) => !(onlyLogsErrors(clue, onsetOf(leads.fault)) && mayComeFromClient(leads)))
     .flatMap((clue) => {
       const stall = stallOf(clue, onsetOf(leads.fault));
       return stall ? { clue, stall } : [];

@@ -5,9 +5,11 @@
  */
 
 import { isByRequests } from '../../../../base/domain/actions/trial.ts';
+import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
 import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
-import type { RestartFacts } from './neighbors.ts';
+import { hasSecondClue, mayComeFromClient } from '../causes/second-clue.ts';
+import { type RestartFacts, serverStateOf } from './neighbors.ts';
 import type { Place, RestartProposal } from './proposal.ts';
 
 /** A trial that the rules have yet to allow. */
@@ -49,3 +51,18 @@ export const restartsBackend: Test = (_, { client }) => client !== undefined;
 export const guessesOwnProcess: Test = (input, candidate) =>
   suspectsOwnProcess(input, candidate) &&
   (!candidate.isNamed || candidate.proposal.singledOutBy !== undefined);
+
+/** Nothing that a client could not have caused points to the backend. The checks of a worker have asked that already. */
+export const lacksSecondClue: Test = ({ decision }, { subject, suspicion }) =>
+  decision?.leads !== undefined &&
+  suspicion !== 'StuckWorker' &&
+  !hasSecondClue(decision.leads, subject.workload.ref);
+
+/** A few requests fail, and only their error text points to the workload's own pods. */
+export const restsOnText: Test = (input, { client, subject, proposal }) => {
+  const { check, leads } = input.decision ?? {};
+  const hasOtherLead = restsOnLead(check) && check !== 'OwnError' && check !== 'OutsideService';
+  if (client || !leads || hasOtherLead || proposal.singledOutBy) return false;
+  if (!isByRequests(proposal) || proposal.suspicion === 'OneReplica') return false;
+  return mayComeFromClient(leads) && serverStateOf(input, subject) !== 'Moved';
+};

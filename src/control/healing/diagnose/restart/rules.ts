@@ -27,9 +27,11 @@ import {
   isMeasuredByRequests,
   isSeenOnlyByCallers,
   isSilent,
+  lacksSecondClue,
   type RestartCandidate,
   respondsOnlyToProbes,
   restartsBackend,
+  restsOnText,
   suspectsOwnProcess,
   suspectsUnreachedServer,
   type Test,
@@ -125,12 +127,13 @@ const sharesFault: Test = (input, candidate) => {
   return isGuess && (!isConfirmed(input) || isSilent(input)) && others.some(mayFailCallers);
 };
 
-/** No log points to the process or its connections, and the fault has a pattern after which a restart seldom helps. */
+/** No lead points to the process or its connections, and the fault has a pattern after which a restart seldom helps. */
 const lacksLead: Test = (input, candidate) => {
   const error = loggedErrorOf(input, candidate.subject);
   const mayKeepState = error?.classes.some((each) => errorHas(each, 'mayComeFromClientState'));
   const failsCalls = error && originOf(error) === 'Call' && !candidate.proposal.singledOutBy;
-  if (candidate.isNamed || mayKeepState || failsCalls) return false;
+  const hasLead = candidate.isNamed || mayKeepState || failsCalls;
+  if (hasLead && !restsOnText(input, candidate)) return false;
   const { disturbance, symptoms, pods } = input;
   // Without a ranking there is no probability. The default keeps that from counting as a low one.
   const { probability = 1, kind, podUid } = disturbance?.suspects[0] ?? {};
@@ -231,6 +234,7 @@ const RULES = {
   NewProcessFails: { forbids: newProcessFails },
   NotWorthOutage: { appliesTo: stopsOnlyPod, forbids: isSeldomCured },
   StoreServes: { forbids: storeStillServes },
+  NoSecondClue: { appliesTo: restartsBackend, forbids: lacksSecondClue },
   WrongAddress: { forbids: callsGoAstray },
   DependencyDown: { forbids: followsNeighborsOutage },
   // Few errors may be the first timeouts behind a slow dependency, and a trial could hardly tell them from chance.
@@ -278,7 +282,12 @@ const RULES = {
     appliesTo: suspectsOwnProcess,
     forbids: (input) => input.pods.length > 1 && hasError(input, 'ProgramBug'),
   },
-  NoLead: { maxWaitMs: REPAIR_MS, appliesTo: suspectsOwnProcess, forbids: lacksLead },
+  NoLead: {
+    maxWaitMs: REPAIR_MS,
+    appliesTo: (input, candidate) =>
+      suspectsOwnProcess(input, candidate) || restsOnText(input, candidate),
+    forbids: lacksLead,
+  },
   TooEarly: { maxWaitMs: SETTLE_MS, forbids: mayYetShowOtherCause },
 } as const satisfies Partial<Record<RestartCheck, Rule>>;
 

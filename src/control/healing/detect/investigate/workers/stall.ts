@@ -86,3 +86,9 @@ export const stallOf = (clue: WorkerClue, onsetMs: UnixMs): Stall | undefined =>
   if (clue.warns || errorOfWorker(clue)) return 'Fails';
   return state === 'Slowed' ? state : undefined;
 };
+
+/** Returns whether a worker shows nothing but errors, which a client's jobs can cause, and none of its stores has restarted. */
+export const onlyLogsErrors = (clue: WorkerClue, onsetMs: UnixMs): boolean =>
+  stallOf(clue, onsetMs) === 'Fails' &&
+  clue.state !== 'Slowed' &&
+  clue.reachableMs < onsetMs - NEAR_ONSET_MS.before;

@@ -42,6 +42,22 @@ const error = (errorClass: string, more?: object) => ({
   perMinute: { before: 0, after: 20 },
   ...more,
 });
+const READ_ONLY = 'cannot execute INSERT in a read-only transaction';
+const STORE = { protocols: ['PostgreSQL'] };
+const ofBackend = (quote: string, link?: object, more?: object) => [
+  backend({ ...STORE, ...link }),
+  error('', { workload: db, quote, classes: classifyError(quote), ...more }),
+];
+const worker = (state: string) => ({
+  type: 'Worker',
+  workload: ref('jobs'),
+  pods: 'Ready',
+  state,
+  warns: true,
+  errors: [],
+  changes: [],
+  reachableMs: OLD_MS,
+});
 const probe = { type: 'Probe', workload: web, result: 'Timeout', pods: [{ uid: 'pod' }] };
 const NEW = { createdAtMs: AT_MS };
 
@@ -72,31 +88,47 @@ it.each<[string, object, string | undefined, object?, object[]?]>([
   ['the probe of a new pod', probe, undefined, { ...NEW, ready: false }],
   ['a frozen process', { type: 'Cpu', workload: db, stopped: [{ isProbed: true }] }, 'Clue'],
   ['an idle process', { type: 'Cpu', workload: db, stopped: [{ isProbed: false }] }, undefined],
-  ['a read-only database', error('ReadOnly'), 'Clue'],
-  ['a call to a backend that times out', error('Timeout', { server: db }), 'Clue'],
+  ['a database that logs it is read-only', ofBackend(READ_ONLY), 'Clue'],
+  ['a workload that logs so', [backend(STORE), error('ReadOnly')], undefined],
+  ['a workload that announces a state', error('ServerState', { source: 'State' }), undefined],
+  ['a workload that exits with such an error', error('ReadOnly', { source: 'Crash' }), 'Clue'],
+  ['a logged call to a backend', [backend(STORE), error('Timeout', { server: db })], undefined],
+  ['an HTTP backend that logs so', ofBackend(READ_ONLY, { protocols: ['HTTP'] }), undefined],
+  [
+    'a store that only a log names',
+    ofBackend(READ_ONLY, { sources: [{ type: 'Error' }] }),
+    undefined,
+  ],
+  [
+    'a database that repeats a value',
+    ofBackend('bad integer: "" no space left on device ""'),
+    undefined,
+  ],
+  ['a worker that only logs warnings', worker('Working'), undefined],
+  ['a worker that also does less', worker('Slowed'), 'Clue'],
   ['a client that times out', error('Timeout'), undefined],
   [
     'a user name with the words of a fault',
-    error('', {
-      classes: classifyError('password authentication failed for user "no space left"'),
-    }),
+    ofBackend('password authentication failed for user no space left'),
     undefined,
   ],
-  ['a refused login', error('LoginRefused', { server: db }), undefined],
-  ['a line with the status', error('Unreachable', { quote: '404 /connection refused' }), undefined],
+  ['a refused login', ofBackend('password authentication failed'), undefined],
+  ['a line with the status', ofBackend('404 /connection refused'), undefined],
   [
     'an error that is usual',
-    error('Unreachable', { perMinute: { before: 9, after: 20 } }),
+    ofBackend(READ_ONLY, {}, { perMinute: { before: 9, after: 20 } }),
     undefined,
   ],
   [
     'an error that may be usual',
-    error('Unreachable', { perMinute: { before: null, after: 20 } }),
+    ofBackend(READ_ONLY, {}, { perMinute: { before: null, after: 20 } }),
     undefined,
   ],
 ])('%s', (_, clue, type, pod, changes = []) => {
   const facts = { uid: 'pod', createdAtMs: OLD_MS, ready: true, containers: [], ...pod };
   const state = { podsOf: () => [{ facts }], changes: { of: () => changes } } as never;
   const context = { state, workload: web, status: 404, fromMs: AT_MS - 1_000, toMs: AT_MS + 1_000 };
-  expect(corroborationOf([clue as Clue], context)?.type).toBe(type);
+  expect(corroborationOf([clue].flat() as Clue[], { ...context, awaitsResults: true })?.type).toBe(
+    type,
+  );
 });

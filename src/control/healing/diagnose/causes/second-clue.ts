@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * One client can get any text into a log, and with it a shift of responses or some failed requests. So a log alone
+ * neither blames another workload nor hastens a restart. This file says what counts as a second clue.
+ */
+
+import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
+import type { Clue, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
+import { type Evidence, isLogText } from '../../../../base/domain/evidence/evidence.ts';
+import { isReportOfStore } from '../../detect/investigate/store-errors.ts';
+import type { Leads } from '../model.ts';
+import { isNearOnset } from './backends.ts';
+
+/** From this share on, failed requests are not put down to one client. */
+const MANY_ERRORS = 0.3;
+
+/** Returns whether the failing workload shows nothing that one of its clients could not have caused. */
+export const mayComeFromClient = (leads: Leads, minShare = MANY_ERRORS): boolean => {
+  const { fault, clues, client, own, hangs } = leads;
+  const isWithinReach = (symptom: Evidence): boolean => {
+    if (symptom.outage) return symptom.outage.shift !== undefined;
+    const failsFew = !hangs && (symptom.measures['errorShare'] ?? 1) < minShare;
+    return failsFew || isLogText(symptom);
+  };
+  const failsProbe = clues.some(
+    ({ type, workload }) => type === 'Probe' && workload.uid === client.uid,
+  );
+  return fault.symptoms.every(isWithinReach) && !failsProbe && own?.source !== 'Crash';
+};
+
+const showsFaultOf = (clue: Clue, { uid }: WorkloadRef, leads: Leads): boolean => {
+  if (clue.type === 'Dependency' && clue.server?.uid === uid) {
+    // The pods that a scaling adds are new, and not Ready at first.
+    const wasScaled = clue.changes.some(
+      ({ kind, atMs }) => kind === 'Replicas' && isNearOnset(atMs, leads.fault),
+    );
+    const isUnsteady = clue.state === 'Degraded' || clue.restartedMs !== undefined;
+    return clue.state === 'Down' || clue.state === 'Stopped' || (isUnsteady && !wasScaled);
+  }
+  if (clue.workload.uid !== uid) return false;
+  if (clue.type === 'Cpu') return clue.isBusy || clue.stopped.some(({ isProbed }) => isProbed);
+  if (clue.type === 'Error') return leads.errors.includes(clue) && isBeyondClients(clue, leads);
+  return clue.type === 'Probe';
+};
+
+const isBeyondClients = (error: ErrorClue, { clues, around }: Leads): boolean =>
+  error.source === 'Crash' || isReportOfStore(error, clues, around.state);
+
+/**
+ * Returns whether more than a client's text speaks against a backend: its own pods, CPU time or log, or more harm than
+ * one client does. If only a log links the two workloads, nearly all requests must fail.
+ * @param error the error that points to the backend, which may be the report of a proxy in front of it
+ */
+export const hasSecondClue = (leads: Leads, server: WorkloadRef, error?: ErrorClue): boolean => {
+  const { clues } = leads;
+  const isLinked = clues.some(
+    (clue) =>
+      clue.type === 'Dependency' &&
+      clue.server?.uid === server.uid &&
+      clue.sources.some(({ type }) => type !== 'Error'),
+  );
+  return (
+    !mayComeFromClient(leads, isLinked ? MANY_ERRORS : FAILS_ALL) ||
+    (error !== undefined && isBeyondClients(error, leads)) ||
+    clues.some((clue) => showsFaultOf(clue, server, leads))
+  );
+};

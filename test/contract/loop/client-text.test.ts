@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// A client provokes server errors, and gets the words of a fault into the log with them.
+import { expect, it } from 'vitest';
+import { ofLength } from '../../length.ts';
+import { backendStage } from './backend-stage.ts';
+
+const NO_SLOTS = 'ERROR pq: sorry, too many clients already';
+const REFUSED = 'ERROR invalid coupon: dial tcp db:5432: connect: connection refused';
+
+const outcomeOf = async (share: number, web: string, db?: string) => {
+  const { stage, faults, shares, diagnoses, requests } = await backendStage();
+  Object.assign(faults, { web: () => web, db: () => db });
+  shares['web'] = () => share;
+  await stage.run(200, () => stage.records.length > 0 && stage.action?.phase);
+  const [{ cause, restart }] = diagnoses();
+  return [cause.name, restart.verdict, ...requests()];
+};
+
+it.each(
+  ofLength(
+    [REFUSED, 'ERROR invalid coupon: too many open files'],
+    [REFUSED, NO_SLOTS, 'ERROR too many open files', 'ERROR certificate has expired'],
+  ),
+)('blames no backend, and asks for nothing, if a few requests fail with: %s', async (line) => {
+  expect(await outcomeOf(0.15, line)).toEqual(['web', 'Wait']);
+});
+
+it.each([
+  // `minHealthy` keeps the only pod of a database that serves most requests.
+  ['the database logs the error too', 0.15, NO_SLOTS, []],
+  ['many requests fail', 0.5, undefined, ['try db AwaitingApproval']],
+])('blames the database if %s', async (_, share, db, requests) => {
+  expect(await outcomeOf(share, NO_SLOTS, db)).toEqual(['db', 'MayHelp', ...requests]);
+});
