@@ -75,6 +75,39 @@ it('withdraws the request for one member once the cause names another', async ()
   expect([stopped(), stage.records[0].status.phase]).toEqual([[], 'Blocked']);
 });
 
+it.each([
+  ['its name', 'ERROR failed to heartbeat to: peer=web-0.web:8201 error="i/o timeout"', 'web-0'],
+  ['no name', 'ERROR failed to heartbeat to node 5f3a: i/o timeout', undefined],
+])(
+  'does not blame the member that logs an error about a lost one, with %s',
+  async (_, line, pod) => {
+    const { stage, faults, shares, members, stopped } = await membersStage(actions, 3);
+    members[0]!.process!.failsProbesMs = 0;
+    faults['web'] = (each) => (each === members[2] ? line : undefined);
+    shares['web'] = () => 0.4;
+    await stage.run(120);
+    expect(stage.incident.diagnosis.cause.pod).toBe(pod);
+    expect(stage.records.filter(({ spec }) => spec.target.name !== 'web-0')).toEqual([]);
+    if (pod) await (await stage.asked()).decide();
+    expect(stopped()).toEqual(pod ? [pod] : []);
+  },
+);
+
+it('stops the member that the cause names only once the others are Ready', async () => {
+  const { stage, faults, members, stopped } = await membersStage(actions, 5);
+  faults['web'] = (pod) =>
+    pod === members[1] ? 'ERROR database disk image is malformed' : undefined;
+  const [request] = (await stage.asked()).records;
+  members[3]!.process!.failsProbesMs = 0;
+  await stage.run(5);
+  say(stage.server, request);
+  await stage.run(20);
+  expect(stopped()).toEqual([]);
+  members[3]!.process!.failsProbesMs = Infinity;
+  await stage.run(40, () => stopped().length > 0);
+  expect(stopped()).toEqual(['web-1']);
+});
+
 it.each([ROLL_ALL, RESTART_ONE])('lets the rule $name stop no other member first', async (rule) => {
   const { stage, freeze, stopped } = await membersStage([rule]);
   freeze(2, 0.6);

@@ -47,6 +47,8 @@ export interface ErrorClue {
   /** The kinds of server that its words or its port fit. Empty if they show none, or the workload's own kind. */
   readonly protocols?: readonly Protocol[];
   readonly pods: readonly PodRef[];
+  /** The other replicas whose name or address is in the error. The pods that log it are then only witnesses. */
+  readonly peers?: readonly PodRef[];
   /** The replicas whose log was read and does not have the error. Other replicas may not have been read. */
   readonly cleanPods: readonly PodRef[];
   /** The rate in each affected pod, before and after the onset. `before` is `null` if too little of the log was read. */

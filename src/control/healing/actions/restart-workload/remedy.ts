@@ -98,19 +98,15 @@ const replacementOf = (input: TrialInput): ObservedPod | undefined => {
     )[0];
 };
 
-/**
- * Evicts the pod, but waits if it may hold data and another replica has gone down since the guards ran. The one pod in
- * which the fault was found is evicted even then.
- */
+/** Evicts the pod, but waits if it may hold data and another replica has gone down since the guards ran. */
 const evictUnlessNeeded = (input: TrialInput, target: PodFacts): TrialStep => {
-  const { record, pods, workload, nowMs } = input;
-  const { trial, cause } = record.spec;
+  const { pods, workload, nowMs } = input;
   const members = {
     peers: pods.map(({ facts }) => facts),
     desiredReplicas: workload?.desiredReplicas ?? 0,
     nowMs,
   };
-  const whyWait = replacesOnePod(trial, cause) ? null : whyMemberStays(target, members);
+  const whyWait = whyMemberStays(target, members);
   return whyWait === null
     ? { kind: 'write', intent: evict({ target }, 0) }
     : { kind: 'wait', what: whyWait };

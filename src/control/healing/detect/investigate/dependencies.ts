@@ -19,6 +19,7 @@ import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { hasEnded } from '../availability/evictions.ts';
 import type { Link, Peers } from './peers.ts';
+import { podRefOf } from './pod-logs.ts';
 import { isRead, type Read, type Reader } from './reader.ts';
 import type { PodSettings, SettingHost } from './settings.ts';
 
@@ -231,6 +232,16 @@ const CALLED_NAME =
 export const withCalledName = (error: ErrorClue, peers: Peers): ErrorClue => {
   const host = CALLED_NAME.exec(textOfError(error))?.[1];
   return host && peers.isOutside(error.host ?? '') ? { ...error, host } : error;
+};
+
+/** Adds to an error the other replicas that it is about. */
+export const withPeers = (error: ErrorClue, { pods }: Consumer): ErrorClue => {
+  const words = `${textOfError(error)} ${error.host ?? ''}`.match(/[\w-]+(?:\.\d+)*/g) ?? [];
+  const named = new Set<string>([...words, error.host ?? '']);
+  const peers = pods
+    .filter(({ facts }) => error.pods.every(({ uid }) => uid !== facts.uid))
+    .filter(({ facts, ips }) => [facts.name, ...ips].some((each) => named.has(each)));
+  return peers.length > 0 ? { ...error, peers: peers.map(podRefOf) } : error;
 };
 
 /** Adds to an error the kinds of server that it fits, unless a store logs it in the words of its own kind. */

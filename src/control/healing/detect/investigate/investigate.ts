@@ -22,6 +22,7 @@ import {
   type Inquiry,
   outsideCluesOf,
   withCalledName,
+  withPeers,
   withProtocols,
   withServer,
 } from './dependencies.ts';
@@ -87,7 +88,7 @@ const examine = (
   const baselines = baselinesIn([...logs, ...knownBaselines], sinceMs);
   baselinesByWorkload.set(workload.uid, baselines);
   const compared = { workload, logs, baselines, sinceMs, onsetMs };
-  const logged = newErrors(compared);
+  const logged = newErrors(compared).map((each) => withPeers(each, subject));
   const errors = logged.map((each) => withProtocols(withCalledName(each, peers), peers, subject));
   // Read CPU use and the Events of probes, and find the backends.
   const measured = podsToRead(subject.pods, MEASURED_PODS);

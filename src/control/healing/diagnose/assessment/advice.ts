@@ -21,6 +21,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { failsSoundProbe, podOfLead } from '../causes/leads.ts';
 import { blamedConsumer, stepOnConsumer } from '../causes/queues.ts';
+import { isStore, livingPods } from '../causes/surroundings.ts';
 import { blamedWorker, STEPS_ON_WORKER } from '../causes/workers.ts';
 import type { Decision, Leads } from '../model.ts';
 
@@ -367,9 +368,17 @@ export const adviceOnLead = (decision: Decision): Advice | undefined => {
   const command = apiVersion === 'apps/v1' ? logs(`${kind.toLowerCase()}/${name}`) : undefined;
   // The lead has singled out one replica.
   if (pod !== undefined) {
+    const pods = livingPods(leads.around, party.workload.uid).map(({ facts }) => facts);
+    const out = pods.find((each) => !each.ready && each.name !== pod);
+    const isNeeded =
+      pods.some((each) => each.name === pod && each.ready) && isStore(leads.around, party.workload);
+    const then =
+      out && isNeeded
+        ? `but do not stop that pod while pod ${out.name} is not Ready`
+        : 'and replace that pod unless it has data that you need';
     return {
       subject: name,
-      text: `read the log of pod ${pod}, and replace that pod unless it has data that you need`,
+      text: `read the log of pod ${pod}, ${then}`,
       command: logs(`pod/${pod}`),
     };
   }

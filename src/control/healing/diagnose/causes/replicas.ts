@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The check `OneReplica`, for a fault that only one of several replicas has. It compares the replicas by their logged
- * errors, then by their response statuses, and then by their probes.
+ * errors, then by their response statuses, and then by their probes. An error about a peer points to that peer.
  */
 
 import { FAILS_ALL, FAILS_ALONE } from '../../../../base/domain/actions/trial.ts';
@@ -21,7 +21,7 @@ import {
   soleItem,
 } from './leads.ts';
 import { errorOfBackend } from './logged.ts';
-import { livingPods, onsetOf, suspectAt } from './surroundings.ts';
+import { isStore, livingPods, onsetOf, suspectAt } from './surroundings.ts';
 
 /** One replica that fails while others work. */
 interface Outlier {
@@ -76,10 +76,34 @@ const onlyPodWith = (leads: Leads, clue: ErrorClue | ResponseClue) => {
   return countsRequests && oddsAgainstChance < MIN_ODDS ? undefined : { pod, workingReplicas };
 };
 
+/** Returns the replicas that are not Ready, other than one. */
+const othersOut = ({ around, client }: Leads, { uid }: PodRef) =>
+  livingPods(around, client.uid).filter(({ facts }) => facts.uid !== uid && !facts.ready);
+
+/** A pod only witnesses a fault if its error names a peer, or if its calls fail while another member is out. */
+const isWitness = (leads: Leads, pod: PodRef): boolean => {
+  const { own: error, around, client } = leads;
+  if (!error?.pods.some(({ uid }) => uid === pod.uid)) return false;
+  if (error.peers) return true;
+  const callsUnknownHost = originOf(error) === 'Call' && error.server === undefined;
+  return callsUnknownHost && isStore(around, client) && othersOut(leads, pod).length > 0;
+};
+
+/** Finds the replica that the others' error is about. A log alone names none, so it must not be Ready either. */
+const outlierByPeers = (leads: Leads): Outlier | undefined => {
+  const { own: error, around, client } = leads;
+  const pod = soleItem(error?.peers ?? []);
+  if (!error || !pod || isNewPod(leads, pod)) return undefined;
+  const ready = livingPods(around, client.uid).filter(({ facts }) => facts.ready);
+  if (ready.length === 0 || ready.some(({ facts }) => facts.uid === pod.uid)) return undefined;
+  const behavior = 'is not Ready, and is named in the errors of its peers';
+  return { pod, workingReplicas: ready.length, behavior, errorClass: undefined };
+};
+
 const outlierByErrors = (leads: Leads): Outlier | undefined => {
   const { own: error } = leads;
   const outlier = error && onlyPodWith(leads, error);
-  if (!outlier) return undefined;
+  if (!outlier || isWitness(leads, outlier.pod)) return undefined;
   if (originOf(error) === 'Server' && isNewPod(leads, outlier.pod)) return undefined;
   return { ...outlier, behavior: `logs ${describeError(error)}`, errorClass: error.classes[0] };
 };
@@ -87,7 +111,7 @@ const outlierByErrors = (leads: Leads): Outlier | undefined => {
 const outlierByResponses = (leads: Leads): Outlier | undefined => {
   const [clue] = cluesAt(leads.clues, 'Responses', leads.client);
   const outlier = clue && onlyPodWith(leads, clue);
-  if (!outlier || isNewPod(leads, outlier.pod)) return undefined;
+  if (!outlier || isNewPod(leads, outlier.pod) || isWitness(leads, outlier.pod)) return undefined;
   const behavior = `responds with status ${clue.status}`;
   return { ...outlier, behavior, errorClass: classOfStatus(clue.status) };
 };
@@ -97,7 +121,8 @@ const outlierByResponses = (leads: Leads): Outlier | undefined => {
  * a failed probe, or log the client's main error.
  */
 const outlierByProbe = (leads: Leads): Outlier | undefined => {
-  const { clues, client, around, fault, own: error } = leads;
+  const { clues, client, around, fault, own } = leads;
+  const error = own?.pods.every((each) => isWitness(leads, each)) ? undefined : own;
   const probes = cluesAt(clues, 'Probe', client);
   const probe = probes.find(({ result }) => result === 'Status' || result === 'Timeout');
   const [pod] = probe?.pods ?? [];
@@ -130,7 +155,11 @@ export const oneReplica: FollowLead = (leads) => {
     ({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL && !(FAILS_ALONE in measures),
   );
   if (failsAll) return undefined;
-  const outlier = outlierByErrors(leads) ?? outlierByResponses(leads) ?? outlierByProbe(leads);
+  const outlier =
+    outlierByPeers(leads) ??
+    outlierByErrors(leads) ??
+    outlierByResponses(leads) ??
+    outlierByProbe(leads);
   if (outlier === undefined) return undefined;
   const text = `pod ${outlier.pod.name} ${outlier.behavior}, unlike ${counted(outlier.workingReplicas, 'other replica')}`;
   return blameSuspect(

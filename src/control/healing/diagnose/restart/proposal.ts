@@ -131,13 +131,13 @@ const podToRestart = (
   evidence: Evidence,
   onlyPodUid: string | undefined,
 ): PodFacts | undefined => {
-  const loggingPods = loggedErrorOf(input, subject)?.pods ?? [];
+  const { peers, pods: loggingPods = [] } = loggedErrorOf(input, subject) ?? {};
   // Each sign outweighs all that follow it.
   const scoreOf = ({ uid }: PodFacts): number => {
     const isRankedFirst = uid === input.disturbance?.suspects[0].podUid;
-    const logsError = loggingPods.some((pod) => pod.uid === uid);
+    const isInLog = (peers ?? loggingPods).some((pod) => pod.uid === uid);
     const hasSymptom = subject.workload.rollout !== null && uid === evidence.subject.pod.uid;
-    return 4 * Number(isRankedFirst) + 2 * Number(logsError) + Number(hasSymptom);
+    return 4 * Number(isRankedFirst) + 2 * Number(isInLog) + Number(hasSymptom);
   };
   const beganMs = beganAtMs(evidence);
   // A restart of its containers counts as a try, unless the pod may keep bad files, which only a new pod loses.

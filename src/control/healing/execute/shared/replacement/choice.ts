@@ -24,10 +24,10 @@ interface Members {
 
 const isUp = (pod: PodFacts, nowMs: UnixMs): boolean => pod.ready && !isCrashing(pod, nowMs);
 
-/** Says which other replica is faulty, down or missing; `null` if none is. `pod` must not be the faulty pod itself. */
+/** Says which other replica is faulty, down or missing; `null` if none is. */
 const whoIsOut = (pod: PodFacts, members: Members): string | null => {
   const { peers, desiredReplicas, faultyPod, nowMs } = members;
-  if (faultyPod !== undefined) return `pod ${faultyPod.name} has the fault`;
+  if (faultyPod && faultyPod.uid !== pod.uid) return `pod ${faultyPod.name} has the fault`;
   const others = peers.filter((each) => each.uid !== pod.uid && isLiving(each));
   const down = others.filter((each) => !isUp(each, nowMs)).map(({ name }) => name);
   if (down.length > 0) return `these pods are not Ready or keep crashing: ${nameList(down)}`;
@@ -36,12 +36,11 @@ const whoIsOut = (pod: PodFacts, members: Members): string | null => {
 };
 
 /**
- * Keeps a healthy pod while another replica is down, because losing two members can cost a store its quorum or its
- * data.
+ * Keeps a Ready pod while another replica is down, because losing two members can cost a store its quorum or its
+ * data. That also holds for the pod that the cause names, which may only be a witness.
  */
 const whyHealthyPodStays = (pod: PodFacts, members: Members): string | null => {
-  const isHealthy = isUp(pod, members.nowMs) && pod.uid !== members.faultyPod?.uid;
-  const out = isHealthy ? whoIsOut(pod, members) : null;
+  const out = isUp(pod, members.nowMs) ? whoIsOut(pod, members) : null;
   return out && `pod ${pod.name} works and may hold data, so it is not stopped while ${out}`;
 };
 
