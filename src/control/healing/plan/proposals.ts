@@ -9,7 +9,7 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { isRule } from '../../../api/remediation-rule.ts';
-import { isUndo, restoresTemplate } from '../../../base/domain/actions/action-traits.ts';
+import { isUndo, restoresTemplate, traitsOf } from '../../../base/domain/actions/action-traits.ts';
 import {
   asking,
   type Diagnosis,
@@ -189,7 +189,7 @@ export class Proposals {
       (each) => !isLoneShift(each.outage) && !isReportOnly(each),
     );
     if (first === undefined) return { policy: offer.policy, plans: [] };
-    const plans = withRules(offer.plans, {
+    const allPlans = withRules(offer.plans, {
       assessedCase: { ...assessedCase, symptoms: [first, ...others] },
       actions,
       history: () =>
@@ -203,6 +203,9 @@ export class Proposals {
         changes: this.#changeContext(watched, assessedCase, [evidence]),
       }),
     });
+    const plans = allPlans.flatMap((plan) =>
+      this.#unlessDependencyIsDown(plan, assessedCase, policies),
+    );
     // A rule with `addReplicas` has no plan. If it is at work, the offer says so, and does not look idle.
     if (plans.length === 0 && !offer.wait) {
       const wait = this.#replicaRuleState(assessedCase, policies);
@@ -218,6 +221,18 @@ export class Proposals {
   /** Returns whether the policy of an offer makes real changes, and does not only simulate them. */
   mayAct({ policy }: Offer): boolean {
     return isActingMode(modeOf(this.#ports, this.#options, policy));
+  }
+
+  /** While a dependency is down, a restart waits, and that of a rule asks. A trial has passed this check already. */
+  #unlessDependencyIsDown(
+    plan: Plan,
+    assessedCase: AssessedCase,
+    policies: Policies,
+  ): readonly Plan[] {
+    if (plan.trial || traitsOf(plan.step.action).effect !== 'Replaced') return [plan];
+    if (!this.#trialFacts(policies.get(plan.policyUid), assessedCase)?.isDependencyDown)
+      return [plan];
+    return plan.rule ? [asking(plan, 'OtherCause')] : [];
   }
 
   #replicaRuleState({ incident, symptoms }: AssessedCase, policies: Policies): Refusal | undefined {
@@ -383,12 +398,15 @@ export class Proposals {
     watched: WatchedPolicy | undefined,
     assessedCase: AssessedCase,
   ): PlanInput['trial'] {
-    const { remedies, state } = this.#ports;
+    const { remedies } = this.#ports;
     const hasTrialStep = watched?.policy.spec.actions.some((step) =>
       remedies.some(({ id, treats }) => treats === 'Trial' && id in step),
     );
-    if (!watched || !hasTrialStep) return undefined;
-    const context = trialContextOf(state, watched, assessedCase);
+    return hasTrialStep ? this.#trialFacts(watched, assessedCase) : undefined;
+  }
+
+  #trialFacts(watched: WatchedPolicy | undefined, assessedCase: AssessedCase): PlanInput['trial'] {
+    const context = watched && trialContextOf(this.#ports.state, watched, assessedCase);
     return context && trialFactsOf(context, this.#ports.clock.wallMs());
   }
 

@@ -84,7 +84,7 @@ const asSeenByClient = (subject: Place['subject'], { client, evidence }: Restart
   client ? { ...subject, symptoms: [evidence] } : subject;
 
 /** A crash loop (`Survival`) is dated by the onset of the whole fault. */
-const followsNeighborsOutage: Test = (input, { subject, proposal }) => {
+export const followsNeighborsOutage: Test = (input, { subject, proposal }) => {
   const sinceMs = proposal.measure === 'Survival' ? input.onsetMs : beganAtMs(proposal.evidence);
   return followsOutage(input, asSeenByClient(subject, proposal), sinceMs, isMeasured(proposal));
 };

@@ -28,7 +28,7 @@ import {
   proposalAt,
   type RestartProposal,
 } from './proposal.ts';
-import { isCausedByEnvironment, ruleAgainst } from './rules.ts';
+import { followsNeighborsOutage, isCausedByEnvironment, ruleAgainst } from './rules.ts';
 import type { TrialContext, TrialProposal } from './trial-context.ts';
 
 export interface Restart extends RestartVerdict {
@@ -123,11 +123,19 @@ const verdictOf = (input: RestartFacts, { place, proposal, rule }: Outcome): Res
     : verdictAgainst(rule ?? 'NoSuspicion');
 };
 
+/** Only the first rule that forbids a trial is reported, and that may hide the outage. */
+const isDependencyDown = (input: RestartFacts, { place, proposal, rule }: Outcome): boolean => {
+  if (rule === 'DependencyDown' || rule === 'StoreRecovering') return true;
+  return place && proposal ? followsNeighborsOutage(input, { ...place, proposal }) : false;
+};
+
 /** What the remedies that are tried on one pod get: the verdict, and not the ranking behind it. */
 export type TrialFacts = Omit<TrialContext, 'disturbance' | 'decision'> & {
   readonly restart: Restart;
   /** The fault is in a backend, or the backends are still being investigated. */
   readonly mayBeOfBackend: boolean;
+  /** A new pod would fail too. That binds every restart, and not only a trial. */
+  readonly isDependencyDown?: boolean;
 };
 
 export const trialFactsOf = (context: TrialContext, nowMs: UnixMs): TrialFacts => {
@@ -144,5 +152,10 @@ export const trialFactsOf = (context: TrialContext, nowMs: UnixMs): TrialFacts =
     outcome.place?.client !== undefined ||
     input.lead?.party.workload === null ||
     restartCheckOf(outcome.rule)?.mayBeOfBackend === true;
-  return { ...facts, restart: verdictOf(input, outcome), mayBeOfBackend };
+  return {
+    ...facts,
+    restart: verdictOf(input, outcome),
+    mayBeOfBackend,
+    isDependencyDown: isDependencyDown(input, outcome),
+  };
 };
