@@ -3,6 +3,7 @@ import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { misleadsHpa, setByVpa } from '../../diagnose/limits/objections.ts';
 import { amountText } from '../../diagnose/limits/resources.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
+import { verifiesRaisedMemory } from '../../execute/shared/raised-memory.ts';
 import { boundOf, limitFacts } from './bounds.ts';
 import { whyNodeUnknown } from './node-memory.ts';
 import { changeIn, memoryOf, type ResizeParams, wantedBytes } from './size.ts';
@@ -75,6 +76,14 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
         ? null
         : `${containerText(facts)} is already being resized to ${limitText}`;
     },
+  },
+  {
+    title: 'Has the verification of a raised memory limit ended?',
+    reason: 'TargetBusy',
+    objection: (facts) =>
+      facts.history.some(verifiesRaisedMemory)
+        ? `the memory limit of ${containerText(facts)} is not raised again while the last raise is being verified`
+        : null,
   },
   {
     title: 'Is the pod outside the analysis of an Argo Rollout?',

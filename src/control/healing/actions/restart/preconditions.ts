@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ActionSummary } from '../../../../base/domain/actions/healing.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { noFailedImage } from '../../execute/images/known.ts';
 import { jobPreconditions } from '../../execute/shared/data-jobs.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { verifiesRaisedMemory } from '../../execute/shared/raised-memory.ts';
 import { isNamedPod, noOtherMemberOut } from '../../execute/shared/replacement/choice.ts';
 import {
   blockingBudget,
@@ -17,9 +17,6 @@ import { rolloutObjection } from './exceptions.ts';
 import type { RestartParams } from './order.ts';
 import { notBusy, stillUnready } from './unready.ts';
 
-const verifiesRaisedMemory = ({ action, open, actedAtMs, trial }: ActionSummary): boolean =>
-  action === 'raiseLimit' && open && actedAtMs !== null && trial?.measure === 'Survival';
-
 /** What must hold before a pod is replaced. */
 export const preconditions: readonly Precondition<RestartParams>[] = [
   supportedOwner,
@@ -28,7 +25,6 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
   isNamedPod(),
   notBusy,
   {
-    // A process that grows into its new limit looks like a leak at first.
     title: 'For a leak: has the verification of a raised memory limit ended?',
     reason: 'TargetBusy',
     objection: ({ evidence, history, target }) =>

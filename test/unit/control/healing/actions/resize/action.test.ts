@@ -15,10 +15,12 @@ interface Case {
   readonly spec?: object;
   readonly status?: object;
   readonly params?: ResizeParams;
+  readonly history?: readonly object[];
 }
 
-const factsOf = ({ spec, status, params = {} }: Case): ActionFacts<ResizeParams> => ({
+const factsOf = ({ spec, status, params = {}, history = [] }: Case): ActionFacts<ResizeParams> => ({
   ...actFacts,
+  history: history as ActionFacts['history'],
   params,
   rawTarget: {
     spec: { containers: [OTHER, APP], ...spec },
@@ -40,6 +42,7 @@ const written = (each: Case): readonly string[] => {
     .map(({ path, value }) => `${path} ${value}`);
 };
 
+const RAISE = { action: 'raiseLimit', open: true, actedAtMs: NOW, trial: { measure: 'Survival' } };
 const LIMIT = '/spec/containers/1/resources/limits/memory';
 const restartedFor = (resourceName: string): Case => ({
   spec: {
@@ -54,6 +57,11 @@ const restartedFor = (resourceName: string): Case => ({
 describe('resize', () => {
   it.each<[string, Case, string[]]>([
     ['by half', {}, [`${LIMIT} 384Mi`]],
+    [
+      'after the verification of a raise',
+      { history: [{ ...RAISE, open: false }] },
+      [`${LIMIT} 384Mi`],
+    ],
     ['by what the policy says', { params: { byPercent: 10 } }, [`${LIMIT} 281Mi`]],
     ['to the ceiling at most', { params: { maxMemory: '0.3G' } }, [`${LIMIT} 286Mi`]],
     ['to the limit of the pod at most', { spec: limited('320Mi') }, [`${LIMIT} 320Mi`]],
@@ -78,6 +86,7 @@ describe('resize', () => {
 
   it.each<[string, Case]>([
     ['no memory limit of its own', { spec: { containers: [{ name: 'app' }], ...limited('1Gi') } }],
+    ['is being verified', { history: [RAISE] }],
     ['would be restarted', restartedFor('memory')],
     ['needs Kubernetes 1.33', { status: { containerStatuses: [{ name: 'app' }] } }],
     ['is already being resized to 1Gi', { spec: { containers: [{ ...APP, ...limited('1Gi') }] } }],
