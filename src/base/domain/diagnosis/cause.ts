@@ -149,7 +149,11 @@ export const RESTART_CHECKS = {
   NoTarget: { verdict: 'CannotHelp', description: 'the cause is no target of the policy' },
   DependencyDown: { verdict: 'Wait', description: 'a workload that it may depend on is down' },
   FewErrors: { verdict: 'Wait', description: 'too few requests fail for a trial to show anything' },
-  Recovering: { verdict: 'Wait', description: 'it or a possible backend has only just come back' },
+  Recovering: {
+    verdict: 'Wait',
+    description:
+      'the failures have ended, or none is known since it or a possible backend came back',
+  },
   Starting: { verdict: 'Wait', description: 'one of its containers has only just started' },
   WhichReplica: {
     verdict: 'Wait',

@@ -140,6 +140,16 @@ export const AFTERMATH_MS = 45_000;
 export const outlastedMs = (symptoms: readonly Pick<Evidence, 'symptom'>[]): UnixMs =>
   Math.max(...symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? [])) - AFTERMATH_MS;
 
+/** Returns whether requests have been seen to work for a while, although their alarm still fires. */
+export const haveFailuresEnded = ({
+  symptom,
+  newestSampleMs,
+  sampleIntervalMs,
+}: Evidence): boolean =>
+  symptom?.failingMs !== undefined &&
+  Math.max(symptom.failingMs, symptom.harmSeenMs ?? 0) <
+    newestSampleMs - sampleIntervalMs - AFTERMATH_MS;
+
 /** Returns the fields of the evidence's summary. Evidence about a container has none, so they are made from the summary. */
 export const observationIn = ({
   observed,

@@ -5,6 +5,7 @@
  */
 import { verifiedPhase } from '../../../../base/domain/actions/action-result.ts';
 import type { Plan, PlanStep } from '../../../../base/domain/actions/healing.ts';
+import { haveFailuresEnded } from '../../../../base/domain/evidence/evidence.ts';
 import { attemptsOf, deadlockIn, planForCause, planOn } from '../../plan/candidates.ts';
 import { planForLeaks } from '../../plan/leaks.ts';
 import type { CandidatePlan, PlanInput, Remedy, Steps } from '../../plan/remedy.ts';
@@ -50,6 +51,8 @@ const forSymptom = (problem: PlanInput, steps: Steps): readonly CandidatePlan[] 
   const plans = steps
     .flatMap((step) => planForCause(isCrashing ? { ...problem, diagnoses: [] } : problem, step))
     .filter((plan) => !isLeftToTrial(problem, plan))
+    // A pod that is not Ready fails no requests, because it gets none.
+    .filter((plan) => !(isGuess(problem, plan) && haveFailuresEnded(plan.diagnosis.evidence)))
     .map((plan) => ({ ...plan, ranking: { isGuess: isGuess(problem, plan) } }));
   // While a release is a suspect, the guards refuse an automatic restart. So it is also offered for approval, as a last
   // resort in case the release cannot be undone.

@@ -12,6 +12,7 @@ import { isRootOf, type Suspect } from '../../../../base/domain/diagnosis/distur
 import type { ErrorClass } from '../../../../base/domain/diagnosis/fault.ts';
 import {
   type Evidence,
+  haveFailuresEnded,
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
@@ -146,16 +147,22 @@ export const simultaneousIncidents = (input: RestartFacts): readonly Incident[] 
 };
 
 /**
- * Returns whether the subject or a neighbor has only just become Ready, and no request is known to have failed well
- * after that.
+ * Returns whether the failures have ended, or the subject or a neighbor has become Ready again and no request is known
+ * to have failed well after that.
  */
 export const mayBeRecovering = (
   input: RestartFacts,
   subject: TrialSubject,
-  { symptom }: Evidence,
+  evidence: Evidence,
 ): boolean => {
-  // The lower limit ends the wait if no failure is dated: a workload counts as just back only for about `SETTLE_MS`.
-  const lastFailureMs = Math.max(symptom?.failingMs ?? 0, input.nowMs - SETTLE_MS);
+  if (haveFailuresEnded(evidence)) return true;
+  const { symptom } = evidence;
+  // Slight or undated harm ends the wait too, but only `SETTLE_MS` later.
+  const harmMs = Math.min(
+    symptom?.harmSeenMs ?? symptom?.failingMs ?? Infinity,
+    input.nowMs - SETTLE_MS,
+  );
+  const lastFailureMs = Math.max(symptom?.failingMs ?? 0, harmMs);
   const neighbors = neighborsOf(input, subject);
   // The subject itself counts only if the time of the last failed request is known.
   const workloads = symptom?.failingMs ? [subject.workload, ...neighbors] : neighbors;
