@@ -140,7 +140,7 @@ describe.skipIf(skip !== undefined)('the install of README.md', () => {
       await shell('kubectl rollout status deployment/shop -n shop');
       expect(await field('configmap/shop', '.data.POOL_SIZE')).toBe('10');
       expect(await field('deployment/shop', '.status.readyReplicas')).toBe('2');
-      await shell('helm rollback shop -n shop --wait');
+      await shell('helm rollback shop 1 -n shop --wait');
     },
     10 * 60_000,
   );

@@ -143,7 +143,7 @@ const fixOfRelease = (of: Case, plan: RollbackPlan): ScanProblem['fix'] => {
       text: `${finding.fix}; or go back to revision ${plan.to.number}`,
       commands: undo(of, plan).map((words) => kubectl(words, workload.ref.namespace)),
     };
-  const step = ownerStep(plan.holder, lastManagerOf(plan), plan.from.number - plan.to.number > 1);
+  const step = ownerStep(plan.holder, lastManagerOf(plan));
   return {
     text: `${finding.fix}; or, because the release also changed ${last.otherHalf}, ${step?.purpose ?? 'deploy the whole previous version'}`,
     commands: step ? [step.command] : [],

@@ -83,9 +83,7 @@ it.concurrent.each(CASES)(
         'settings',
         ...workloads,
       ]);
-      expect(spec.approvalReason).toContain(
-        `helm rollback shop ${count > 0 ? 'REVISION ' : ''}-n ${name}`,
-      );
+      expect(spec.approvalReason).toContain(`helm rollback shop REVISION -n ${name}`);
       expect(await state()).toEqual(before);
     }
     if (next === 'repeat')

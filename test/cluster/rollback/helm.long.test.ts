@@ -53,7 +53,7 @@ it.concurrent.each(CASES)(
     await helm('upgrade', 'shop', chart, `--set=mode=${mode},image=crashes`);
 
     const { spec } = await shops.agree(name);
-    expect(spec.approvalReason).toContain(`helm rollback shop -n ${name}`);
+    expect(spec.approvalReason).toContain(`helm rollback shop REVISION -n ${name}`);
     const runsPrevious = async () =>
       (await podsOf(cluster, name)).some(
         (pod) =>

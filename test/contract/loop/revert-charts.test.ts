@@ -14,7 +14,7 @@ import {
 } from './chart-stage.ts';
 import { BAD, GOOD, MAPS, ours, RevertStage, WEB } from './revert-stage.ts';
 
-const ROLLBACK = 'helm rollback shop -n shop';
+const ROLLBACK = 'helm rollback shop REVISION -n shop';
 
 /** `api` and `worker` share their settings, and `blog` has none. */
 const chart = (tag: string, URL: string, adjust?: (parts: Json) => unknown): readonly Json[] => {

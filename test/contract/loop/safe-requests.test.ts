@@ -12,7 +12,7 @@ const annotations = {
   'meta.helm.sh/release-name': 'store',
   'meta.helm.sh/release-namespace': 'shop',
 };
-const ROLLBACK = 'helm rollback store -n shop';
+const ROLLBACK = 'helm rollback store REVISION -n shop';
 const JOBS = { group: 'batch', resource: 'jobs' };
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
 

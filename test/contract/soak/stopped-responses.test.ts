@@ -109,7 +109,9 @@ describe.each([
       expect(new Set(incidents.map(({ object }) => object.metadata.uid)).size).toBe(1);
       expect(status?.outage).toMatchObject({ reason: 'ResponsesStopped', workload: owner });
       expect(status?.changes?.filter(({ suspect }) => suspect)).toMatchObject([{ kind }]);
-      expect(status?.diagnosis?.advice).toMatch(new RegExp(`: helm rollback \\S+ -n ${owner}$`));
+      expect(status?.diagnosis?.advice).toMatch(
+        new RegExp(`: helm rollback \\S+ REVISION -n ${owner}$`),
+      );
       expect(status?.summary?.todo).toContain('helm rollback');
       expect(JSON.stringify(status)).not.toMatch(owner === PROXY ? /wiki|forum/ : /forum/);
       expect([records, pages.map(({ namespace }) => namespace)]).toEqual([[], [owner]]);

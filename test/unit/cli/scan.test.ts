@@ -217,7 +217,7 @@ describe('a bad release', () => {
       'a new checksum',
       { 'checksum/config': 'new' },
       3_600,
-      /^helm rollback store -n shop --kube-context=prod$/,
+      /^helm rollback store REVISION -n shop --kube-context=prod$/,
     ],
     ['an edited ConfigMap', {}, 1, /^helm rollback /],
     ['an old ConfigMap', {}, 3_600, /^kubectl rollout undo /],

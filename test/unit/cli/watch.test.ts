@@ -107,7 +107,7 @@ it('shows the values of a bad deploy, and the command that undoes it', async () 
     fields: expect.arrayContaining([
       expect.objectContaining({ path: 'data.PRICE_FORMAT', now: 'cents', after: 'decimal' }),
     ]),
-    steps: [{ command: 'helm rollback shop -n shop --kube-context=prod' }],
+    steps: [{ command: 'helm rollback shop REVISION -n shop --kube-context=prod' }],
   });
   const { advice, message } = (await incident()).incident.value ?? {};
   expect(advice?.text).toContain('homeostat setup');

@@ -17,7 +17,7 @@ import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
 import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
-import { undoStep } from '../../diagnose/changes/owner-command.ts';
+import { undoStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import { unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { addsSomething } from './edits.ts';
@@ -46,20 +46,18 @@ export const earlierReverts = ({ history, record, revert }: RevertInput) =>
 /**
  * Says what to do about Helm, which does not learn of a revert and keeps the bad values in its release. Returns
  * `undefined` if Helm did not make the deploy.
- * @param isRepeat the same values were reverted before, so Helm's previous revision may be bad too
  */
-const helmNote = (facts: RevertInput, isRepeat: boolean): string | undefined => {
+const helmNote = (facts: RevertInput): string | undefined => {
   const { deploy } = facts.revert ?? {};
   if (deploy?.origin?.kind !== 'Helm') return undefined;
-  const undoesSeveral = isRepeat || deploy.count > 1;
-  const command = `\`${undoStep(deploy, facts.workload.ref.namespace, undoesSeveral)?.command}\``;
+  const goBack = undoWhole(undoStep(deploy, facts.workload.ref.namespace));
   // With `--wait`, Helm waits only for Ready pods. A revert makes them Ready, so the bad upgrade would count as a
   // success.
   const helmMayBeWaiting =
     facts.peers.some((pod) => serves(pod) && !hasStartedSince(pod, deploy.fromMs)) &&
     !facts.peers.every(serves);
   if (helmMayBeWaiting)
-    return `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so if you can wait, let it fail instead and, unless it rolls back itself, run ${command}`;
+    return `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so if you can wait, let it fail instead and, unless it rolls back itself, ${goBack}`;
   // Helm 3 (whose writes have the operation `Update`) computes its patch on the client. So its next upgrade does not
   // remove a field that the revert added, and in a custom resource such as a Rollout it sees no restored value at all.
   const missesFields = editsOf(facts).some(
@@ -68,8 +66,8 @@ const helmNote = (facts: RevertInput, isRepeat: boolean): string | undefined => 
       (fields.some(addsSomething) || isUndoneByAbort(object.kind)),
   );
   return missesFields
-    ? `run ${command} before the next upgrade, which would keep some of the restored fields`
-    : `Helm keeps the changed values until you correct them or run ${command}`;
+    ? `Helm's next upgrade would keep some of the restored fields, so first ${goBack}`
+    : `Helm keeps the changed values until you correct them or ${goBack}`;
 };
 
 /** Words a clause with the names of the workloads that pass `test`; `false` if none does. */
@@ -171,11 +169,7 @@ export const whyAsk = (facts: RevertInput): Clauses => {
     ),
     because('GitConsent', gitNote(facts)),
     ...doubtsOf(facts, earlier?.name),
-    ...[
-      ...(revert?.notes ?? []),
-      ...consequencesOf(facts),
-      helmNote(facts, earlier !== undefined),
-    ].map(note),
+    ...[...(revert?.notes ?? []), ...consequencesOf(facts), helmNote(facts)].map(note),
   ];
   const maxFieldsLength = Math.max(MAX_LENGTH.fields, MAX_LENGTH.reason - clausesText(rest).length);
   const fields = fieldsText(writtenFields(editsOf(facts), revert?.key ?? ''), maxFieldsLength);

@@ -58,10 +58,7 @@ export const stepOfOwner = ({ revert, workload, deploy }: RevertInput): ManualSt
   const deployed = deploy?.changes.filter(
     (each) => isSameDeployer(each, toolDeploy) && isDuring(each, toolDeploy),
   );
-  return withRestart(
-    undoStep(toolDeploy, workload.ref.namespace, toolDeploy.count > 1),
-    deployed ?? [],
-  );
+  return withRestart(undoStep(toolDeploy, workload.ref.namespace), deployed ?? []);
 };
 
 /** Makes a check of one workload cover all of them. */
@@ -121,18 +118,18 @@ const immutableObject = (facts: RevertInput) =>
 const replaceConfigMapStep = (facts: RevertInput): ManualStep => {
   const { namespace, name } = immutableObject(facts) ?? facts.workload.ref;
   const ownerStep = stepOfOwner(facts);
+  const byTool = facts.revert?.deploy?.origin && ownerStep;
   const place = `-n ${namespace}`;
   const restarts = workloadsOf(facts).map(({ workload: { ref } }) =>
     isUndoneByAbort(ref.kind)
       ? `kubectl argo rollouts restart ${ref.name} ${place}`
       : `kubectl rollout restart ${ref.kind.toLowerCase()}/${ref.name} ${place}`,
   );
-  const deploy =
-    facts.revert?.deploy?.origin && ownerStep
-      ? `kubectl delete configmap/${name} ${place} && ${ownerStep.command}`
-      : `kubectl replace --force ${place} -f PREVIOUS_CONFIGMAP`;
+  const deploy = byTool
+    ? `kubectl delete configmap/${name} ${place} && ${byTool.command}`
+    : `kubectl replace --force ${place} -f PREVIOUS_CONFIGMAP`;
   return {
-    purpose: `replace ConfigMap ${name} with its previous version, and restart the pods that read it`,
+    purpose: `replace ConfigMap ${name} with its previous version, and restart the pods that read it${byTool ? `. For that, ${byTool.purpose}` : ''}`,
     command: [deploy, ...restarts.slice(0, MAX_RESTARTS)].join(' && '),
     loses: ownerStep?.loses ?? 'the changed values',
   };

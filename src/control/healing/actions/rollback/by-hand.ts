@@ -15,10 +15,10 @@ import { lastManagerOf } from './other-half.ts';
  * Returns the `helm rollback` that undoes the release; `undefined` for an abort, or if Helm did not make the release.
  */
 export const helmRollback = (plan: RollbackPlan): ManualStep | undefined => {
-  const { holder, from, to, isAbort } = plan;
+  const { holder, isAbort } = plan;
   const manager = lastManagerOf(plan);
   return !isAbort && originOf(holder, manager)?.kind === 'Helm'
-    ? ownerStep(holder, manager, from.number - to.number > 1)
+    ? ownerStep(holder, manager)
     : undefined;
 };
 

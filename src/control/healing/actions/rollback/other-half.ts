@@ -145,10 +145,8 @@ export const stepOfOwner = (facts: Facts) => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return undefined;
   // Restarts and undos with `kubectl rollout` are no deploys of the tool, so they are skipped.
-  const [last, ...earlier] = releasesOf(plan, facts).filter(
-    ({ manager }) => manager !== 'kubectl-rollout',
-  );
-  return ownerStep(plan.holder, last?.manager ?? '', earlier.length > 0);
+  const last = releasesOf(plan, facts).find(({ manager }) => manager !== 'kubectl-rollout');
+  return ownerStep(plan.holder, last?.manager ?? '');
 };
 
 const templatesOf = ({ from, to }: RollbackPlan) => ({ from: from.template, to: to.template });

@@ -7,7 +7,6 @@
 import { type IncidentDeploy, MAX_DEPLOY_OBJECTS } from '../../../../api/deploy.ts';
 import { CHANGE_LIMITS, type IncidentChange } from '../../../../api/incident-changes.ts';
 import { imagesIn, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
-import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import { type Deploy, isSameDeployer } from '../../../../base/domain/diagnosis/deploy.ts';
 import { migrationAmong, type SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
 import { timeText } from '../../../../base/domain/runtime/clock.ts';
@@ -58,21 +57,13 @@ export const deployOf = (
   const changes = bySameDeployer.flatMap((each) => each.changes);
   // The suspects go first, so that they are not among the objects that the limit cuts off.
   const objects = objectsIn([...changes.filter(isSuspect), ...changes]);
-  // After several deploys in a row, the previous revision is not known to be good.
-  const isRepeated = deploys.some(
-    (each) =>
-      each !== first &&
-      isSameDeployer(each, first) &&
-      each.toMs >= first.fromMs - BEFORE_MS.usual &&
-      each.changes.some(({ operation }) => operation !== 'Created'),
-  );
   const migration = migrationAmong(jobs, {
     newImages: imagesIn(changes, 'to'),
     oldImages: imagesIn(first.changes, 'from'),
     fromMs: first.fromMs,
     release: origin?.name,
   })?.name;
-  const step = withRestart(undoStep(first, namespace, isRepeated), changes);
+  const step = withRestart(undoStep(first, namespace), changes);
   const undo = migration ? afterMigration(`Job ${migration}`, step, namespace) : step;
   return {
     manager: first.manager.slice(0, CHANGE_LIMITS.manager),

@@ -6,6 +6,7 @@
 import type { ManualStep } from '../../../../api/replication.ts';
 import type { ChangeKind, ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { type Deployer, isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
+import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
 import { ARGOCD, originOf } from '../../../../kubernetes/objects/origin.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -27,23 +28,27 @@ const kubectlStep = (manager: string, namespace: string): ManualStep | undefined
 };
 
 /**
- * Returns `undefined` if no known tool made the deploy.
- * @param isRepeated several deploys followed each other, so the previous revision is not known to be good
+ * Without a revision, Helm takes the one before the last, even if that is the bad one. Revisions are in Secrets, which
+ * are not read, so the user has to look it up.
  */
+const helmStep = (name: string, namespace: string, fromMs: UnixMs | undefined): ManualStep => {
+  const before = fromMs === undefined ? '' : ` before the upgrade at ${timeText(fromMs)}`;
+  return {
+    purpose: `return to the last good REVISION${before}, which \`helm history ${name} -n ${namespace}\` lists (this deletes what that revision lacks, volume claims included)`,
+    command: `helm rollback ${name} REVISION -n ${namespace}`,
+    loses:
+      'all later changes, and the data of the claims and CRDs that they added. What hooks have changed stays',
+  };
+};
+
+/** Returns `undefined` if no known tool made the deploy. */
 export const undoStep = (
-  { manager, origin }: Deployer,
+  { manager, origin, fromMs }: Deployer & { readonly fromMs?: UnixMs },
   ownNamespace: string,
-  isRepeated = false,
 ): ManualStep | undefined => {
   if (origin === undefined) return kubectlStep(manager, ownNamespace);
   const { kind, namespace, name } = origin;
-  if (kind === 'Helm' && isRepeated)
-    return step(
-      'return to the last good revision, which `helm history` lists',
-      `helm rollback ${name} REVISION -n ${namespace}`,
-    );
-  if (kind === 'Helm')
-    return step('undo the whole upgrade with Helm', `helm rollback ${name} -n ${namespace}`);
+  if (kind === 'Helm') return helmStep(name, namespace, fromMs);
   if (kind === 'Application') {
     const application = namespace === ARGOCD ? name : `${namespace}/${name}`;
     return step(
@@ -77,16 +82,8 @@ export const withRestart = (
  * would undo a good upgrade.
  * @param manager the field manager that made the change
  */
-export const ownerStep = (
-  object: unknown,
-  manager: string,
-  isRepeated = false,
-): ManualStep | undefined =>
-  undoStep(
-    { manager, origin: originOf(object, manager) },
-    textAt(object, 'metadata', 'namespace'),
-    isRepeated,
-  );
+export const ownerStep = (object: unknown, manager: string): ManualStep | undefined =>
+  undoStep({ manager, origin: originOf(object, manager) }, textAt(object, 'metadata', 'namespace'));
 
 /**
  * Words the undo as the end of a refusal. Events and HealingActions need this, because they have no field for a manual
@@ -96,7 +93,7 @@ export const undoWhole = (undo: ManualStep | undefined): string =>
   undo === undefined ? 'deploy the whole previous version' : `${undo.purpose}: \`${undo.command}\``;
 
 /**
- * Replaces the purpose of an undo by a warning, because the previous version may not work with migrated data.
+ * Puts a warning before the purpose of an undo, because the previous version may not work with migrated data.
  * @param migrator what ran the migration, such as `Job migrate`
  */
 export const afterMigration = (
@@ -104,7 +101,7 @@ export const afterMigration = (
   undo: ManualStep | undefined,
   namespace: string,
 ): ManualStep => ({
-  purpose: `deploy a fix; go back only if the previous version works with the data that ${migrator} has left`,
+  purpose: `deploy a fix; go back only if the previous version works with the data that ${migrator} has left${undo ? `. For that, ${undo.purpose}` : ''}`,
   command: undo?.command ?? `kubectl get jobs,pods -n ${namespace}`,
   loses: 'data, if the previous version misreads it',
 });

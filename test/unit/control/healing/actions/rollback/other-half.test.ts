@@ -137,7 +137,7 @@ const named = (prefix: string, name = 'a') => ({
 });
 
 it.each([
-  ['helm', named('meta.helm.sh/release-'), 'helm rollback a -n b'],
+  ['helm', named('meta.helm.sh/release-'), 'helm rollback a REVISION -n b'],
   ['helm', named('meta.helm.sh/release-', 'a; true'), undefined],
   ['kubectl-set', named('meta.helm.sh/release-'), undefined],
   [
