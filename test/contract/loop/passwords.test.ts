@@ -29,7 +29,7 @@ import { ours, RevertStage } from './revert-stage.ts';
 const X = 'zorbquux';
 const LOG = printedCredentials(2, 24);
 /** Texts with personal values, which `LEAK` finds as it does the passwords. */
-const personalTexts = (seed: number, count: number): readonly string[] => {
+const personalTexts = (seed: number, count: number): Promise<readonly string[]> => {
   const name = fc.constantFrom('zorb quux', 'Zorb Quux', 'ZORB QUUX', 'zorb.quux', 'Quux, Zörb');
   const form = fc.constantFrom(
     'could not notify patient NAME: timeout',
@@ -43,7 +43,8 @@ const personalTexts = (seed: number, count: number): readonly string[] => {
   const text = fc.tuple(form, name).map(([line, value]) => line.replace('NAME', value));
   return fc.sample(text, { seed, numRuns: count });
 };
-const PRINTED = [...LOG, ...personalTexts(1, 8)];
+const PERSONAL = await personalTexts(1, 8);
+const PRINTED = [...LOG, ...PERSONAL];
 const LEAK_IN_CONTEXT = new RegExp(`(?:${LEAK.source})(?<=(.{0,120}))`, 'i');
 const EVENTS = { group: '', resource: 'events' };
 const OURS = ['incidents', 'healingactions', 'healingpolicies'].map(ours);
@@ -143,7 +144,7 @@ const ofMessages = async () => {
     'FailedMount',
     `mount -o user=a,pass=${X} failed: access denied`,
   );
-  for (const [index, text] of [...LOG.slice(0, 6), ...personalTexts(2, 3)].entries()) {
+  for (const [index, text] of [...LOG.slice(0, 6), ...PERSONAL.slice(0, 3)].entries()) {
     broken(`probe${index}`).event(
       `probe${index}-1`,
       'Unhealthy',
@@ -348,6 +349,7 @@ const ofTelemetry = async (
 it.each(Array.from({ length: ofLength(1, 10) }, (_, seed) => seed))(
   'no output has a password or a personal value from telemetry, seed %i',
   async (seed) => {
+    const personal = await personalTexts(seed, 6);
     const outputs = await ofTelemetry([
       [
         `cannot connect with config {User:app Pass:${X} Host:db}`,
@@ -357,7 +359,7 @@ it.each(Array.from({ length: ofLength(1, 10) }, (_, seed) => seed))(
       ],
       ...[1, 2, 3].map((index) => printedCredentials(10 * seed + index, 5)),
       ...['GET /users/zorb.quux', 'send invoice to Zorb Quux'].map((name, index) => [
-        ...personalTexts(2 * seed + index, 3),
+        ...personal.slice(3 * index, 3 * index + 3),
         name,
         '/customers/zorb',
       ]),

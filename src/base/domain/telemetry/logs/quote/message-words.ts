@@ -147,8 +147,8 @@ export const MESSAGE_WORDS: ReadonlySet<string> = new Set(
   unicode uninitialized union unique unit unix unpin unprocessable unquote unrecognised unsubscribe unwrap unzip upgrade upload
   upon upper upsert upstream uptime uri urllib us usable usage usr usual utc utf util utility uuid uvicorn vacuum validation
   validator validity var variant various varnish vat vault vcpu vector vehicle vendor verbose verification very vhost viable
-  video view violate violation virtual virus visibility visible vision visit vite vm voice void volatile vote voucher vs wait
-  wake wal walk wallet warehouse warm warmup warn watch watchdog watcher watermark way we we're weather web webhook webpack
+  video view violate violation virtual virus visibility visible vision visit visitor vite vm voice void volatile vote voucher vs
+  wait wake wal walk wallet warehouse warm warmup warn watch watchdog watcher watermark way we we're weather web webhook webpack
   websocket week weight well went weren't werkzeug whatever whether whitelist whitespace whole why wide widget width wifi
   wildcard window wire wishlist withdraw withdrawal word wordpress work worker workflow workload workspace worth wouldn't wrap
   wraparound wrapper writable writer written wrongpass wrongtype wrote ws wsdl wsgi www x xml xsd xslt yaml yarn year yield yml

@@ -73,7 +73,7 @@ export const isCode = (name: string): boolean => {
 
 /** `250ms`, `512Mi`, `80%`, `1m30.5s` */
 const AMOUNT =
-  /^\d{1,12}(?:\.\d{1,9})?(?:[nuµm]?s|[mhd]|[KMGT]i?B|[KMGT]i|[kmg]b|%)$|^(?:\d{1,3}[hm]){1,2}[\d.]{1,12}s$/;
+  /^\d{1,12}(?:\.\d{1,9})?(?:[nuµm]?s|[mhd]|[KMGT]i?B?|[kmg]b|%)$|^(?:\d{1,3}[hm]){1,2}[\d.]{1,12}s$/;
 const UNIT_AFTER =
   /^ ?(?:ms|millis\w*|seconds?|secs?|minutes?|bytes?|[KMG]i?B|rows|connections|attempts|retries|times|tokens)\b/i;
 const VERSION =
