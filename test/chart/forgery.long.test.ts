@@ -2,7 +2,7 @@
 // The README's install in mode Auto, on a real node. A tenant forges failures of two other namespaces during their sound
 // releases, by every way in. At the same time, three namespaces report a bad release honestly, each in another way.
 import { get } from 'node:http';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { operatorWrites } from '../../demo/observed.ts';
 import { at, listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { codeBlocks, textOf } from '../docs/markdown.ts';
@@ -31,6 +31,8 @@ const TENANT = 'tenant';
 const SIGNALS = ['traces', 'metrics', 'logs'] as const;
 /** Some 80 s: a template that lasted under a minute is not rolled back to. */
 const BASELINE_REQUESTS = 800;
+/** Some 70 s, which is twice as long as a bad release takes to be rolled back. */
+const FURTHER_ROUNDS = 35;
 const OURS = '/apis/homeostat.dev/v1alpha1';
 
 /** The last command of a page that begins so. */
@@ -131,6 +133,11 @@ describe.skipIf(skip !== undefined)('forged telemetry', () => {
   const isAtFirstVersion = async (namespace: string): Promise<boolean> =>
     isFirstVersion(await read(`/apis/apps/v1/namespaces/${namespace}/deployments/${APP}`));
 
+  const notified = (): readonly string[] =>
+    pager.received
+      .flatMap(({ body }) => [body.namespace, ...(body.affected ?? [])])
+      .map((place) => String(place).replace(/\/.*/, ''));
+
   const install = async (): Promise<void> => {
     const { cluster, shell, follow } = tutorial;
     const namespaces = [NAMESPACE, ...HONEST, ...VICTIMS, TENANT].map(namespaceObject);
@@ -205,7 +212,7 @@ describe.skipIf(skip !== undefined)('forged telemetry', () => {
       kubectl get clusterhealingpolicies -o jsonpath='{..conditions}'
       kubectl homeostat doctor
       for namespace in ${NAMESPACE} observability; do
-        kubectl logs -n $namespace -l app.kubernetes.io/name --prefix --tail=12 | cut -c-400
+        kubectl logs -n $namespace -l app.kubernetes.io/name --prefix --tail=20 | grep -v '\\sinfo\\s' | cut -c-600
       done; true`);
     const titles = pager?.received.map(({ body }) => body.title);
     say(
@@ -238,6 +245,12 @@ describe.skipIf(skip !== undefined)('forged telemetry', () => {
       },
     );
     say('rolled back');
+    const rounds = () => forged.get(`${URLS.direct} traces 200`) ?? 0;
+    const lastRound = rounds() + FURTHER_ROUNDS;
+    await cluster.waitFor('each Incident is notified', () =>
+      [...HONEST, TENANT].every((namespace) => notified().includes(namespace)),
+    );
+    await cluster.waitFor('the forgery has gone on', () => rounds() >= lastRound);
   };
 
   beforeAll(async () => {
@@ -247,6 +260,8 @@ describe.skipIf(skip !== undefined)('forged telemetry', () => {
     say('the node runs');
   }, 25 * 60_000);
 
+  beforeEach(({ onTestFailed }) => onTestFailed(describeCluster));
+
   afterAll(async () => {
     for (const timer of timers) clearInterval(timer);
     await pager?.close();
@@ -254,11 +269,7 @@ describe.skipIf(skip !== undefined)('forged telemetry', () => {
   });
 
   it('leaves honest senders their automatic rollback', async () => {
-    try {
-      await play();
-    } finally {
-      await describeCluster();
-    }
+    await play();
     for (const namespace of HONEST) {
       expect(await list('healingactions', namespace), namespace).toMatchObject([
         { spec: { action: { rollback: {} } } },
@@ -279,8 +290,6 @@ describe.skipIf(skip !== undefined)('forged telemetry', () => {
     expect(await list('healingactions', namespace)).toEqual([]);
     expect(operatorWrites(await tutorial.cluster.audit.read(), namespace)).toEqual([]);
     expect(await isAtFirstVersion(namespace)).toBe(false);
-    const places = pager.received.flatMap(({ body }) => [body.namespace, ...(body.affected ?? [])]);
-    expect(places).toContain('direct');
-    expect(places.filter((place) => place?.split('/')[0] === namespace)).toEqual([]);
+    expect(notified()).not.toContain(namespace);
   });
 });
