@@ -21,7 +21,7 @@ export interface IngestParts {
  * trace. The caller bounds how many jobs wait.
  */
 export class Ingest {
-  readonly senders = new SenderWatch();
+  readonly senders: SenderWatch;
   readonly #parts: IngestParts;
   readonly #columns = new Columns();
   #wanted = wantedSpanAttributes();
@@ -30,6 +30,7 @@ export class Ingest {
 
   constructor(parts: IngestParts) {
     this.#parts = parts;
+    this.senders = new SenderWatch(parts.normaliser.trustedNamespaces);
   }
 
   /**
@@ -59,7 +60,7 @@ export class Ingest {
         this.#columns,
       );
       if (outcome.kind !== 'decoded') return outcome;
-      const authority = job.isPolled ? 'polled' : job.speaksFor;
+      const authority = this.senders.authorityOf(job);
       const batch = normaliser.normalise(outcome.columns, job.receivedAtMs, authority);
       const offered = await sink.offer(job.isPolled ? { ...batch, isPolled: true } : batch);
       if (offered.kind === 'busy') {

@@ -7,26 +7,57 @@ import {
   UnheardTable,
 } from '../../base/domain/telemetry/unheard.ts';
 import type { SenderFacts } from './semantics/batch-draft.ts';
+import type { Authority } from './semantics/identity-claim.ts';
 import type { ExportJob } from './server/port-messages.ts';
 
 /** A new pod is unattributed until its address is known, so a sender counts only if it stays so without a long gap. */
 const UNATTRIBUTED = { lastsMs: 30_000, gapMs: 90_000, senders: 256 } as const;
 
+const MAX_FORWARDERS = 1_024;
+
+/** `NAMESPACE/SERVICEACCOUNT` of an unlisted pod. */
+const accountOf = ({ speaksFor, sender }: ExportJob): string | undefined =>
+  typeof speaksFor === 'object' && sender?.kind === 'pod'
+    ? `${sender.namespace}/${sender.serviceAccount}`
+    : undefined;
+
 /** The namespaces of a credential are its owner's choice, so nothing is missing there. */
-const unheardIn = ({ speaksFor, sender }: ExportJob, { unheard }: SenderFacts): UnheardSource[] => {
+const unheardIn = (job: ExportJob, { unheard }: SenderFacts): UnheardSource[] => {
   if (unheard.size === 0) return [];
-  if (speaksFor === '*')
+  if (job.speaksFor === '*')
     return [...unheard].flatMap(({ claim: { namespace } }) =>
       namespace === undefined ? [] : { name: namespace, dropped: 1 },
     );
-  return sender?.kind === 'pod'
-    ? [{ name: `${sender.namespace}/${sender.serviceAccount}`, dropped: unheard.size }]
-    : [];
+  const name = accountOf(job);
+  return name === undefined ? [] : [{ name, dropped: unheard.size }];
 };
 
 export class SenderWatch {
   readonly #unheard = new UnheardTable();
   readonly #unattributed = new Map<string, { readonly sinceMs: UnixMs; lastMs: UnixMs }>();
+  /** Unlisted ServiceAccounts of trusted namespaces that have passed on resources of other namespaces or of nodes. */
+  readonly #forwarders = new Set<string>();
+  readonly #trustedNamespaces: readonly string[];
+
+  constructor(trustedNamespaces: readonly string[]) {
+    this.#trustedNamespaces = trustedNamespaces;
+  }
+
+  /**
+   * What a request may report on. A proxy in a trusted namespace counts for all namespaces, and any tenant could pose
+   * as one through a Collector there that believes its senders. So a forwarder speaks for nothing until it is listed.
+   */
+  authorityOf(job: ExportJob): Authority {
+    if (job.isPolled) return 'polled';
+    return this.#forwarders.has(accountOf(job) ?? '') ? [] : job.speaksFor;
+  }
+
+  #noteForwarder(job: ExportJob, { unheard }: SenderFacts): void {
+    const account = unheard.values().some(({ isCutOff }) => isCutOff) ? accountOf(job) : undefined;
+    if (account === undefined || this.#forwarders.size >= MAX_FORWARDERS) return;
+    if (this.#trustedNamespaces.some((each) => account.startsWith(`${each}/`)))
+      this.#forwarders.add(account);
+  }
 
   /** Takes an accepted request. @returns the remedy to tell its sender, or nothing */
   note(job: ExportJob, facts: SenderFacts): string {
@@ -38,6 +69,7 @@ export class SenderWatch {
       else if (this.#unattributed.size < UNATTRIBUTED.senders)
         this.#unattributed.set(key, { sinceMs: nowMs, lastMs: nowMs });
     }
+    this.#noteForwarder(job, facts);
     const sources = unheardIn(job, facts);
     for (const each of sources) this.#unheard.note(each, nowMs);
     const [first] = sources;

@@ -48,6 +48,7 @@ const MAX_TOLD = 64;
  * was not accepted, `rollback`: the same request will come again.
  */
 export class Normaliser {
+  readonly trustedNamespaces: readonly string[];
   readonly #options: typeof DEFAULTS & NormaliserOptions;
   readonly #state: NormaliserState;
   readonly #told = new Map<string, UnixMs>();
@@ -58,6 +59,7 @@ export class Normaliser {
 
   constructor(options: NormaliserOptions = {}) {
     this.#options = { ...DEFAULTS, ...options };
+    this.trustedNamespaces = options.trustedNamespaces ?? [];
     this.#state = new NormaliserState(this.#options);
   }
 

@@ -21,7 +21,7 @@ const job = (metrics: Message[], change: Partial<ExportJob> = {}): ExportJob => 
 
 const ingestWith = (answers: (SinkAnswer | Error)[]) => {
   const batches: Batch[] = [];
-  const normaliser = new Normaliser();
+  const normaliser = new Normaliser({ trustedNamespaces: ['edge'] });
   const offer = async (batch: Batch): Promise<SinkAnswer> => {
     const answer = answers.shift() ?? { kind: 'accepted' };
     if (answer instanceof Error) throw answer;
@@ -37,6 +37,26 @@ const counter = (count: number, timeMs: number): Message[] => [
 ];
 
 describe('Ingest', () => {
+  it('stops hearing an unlisted sender of a trusted namespace once it passes on another namespace', async () => {
+    const { ingest, batches } = ingestWith([]);
+    const heardAs = async (namespace: string, serviceAccount: string, claimed = namespace) => {
+      const request = metricsRequest(counter(1, NOW + batches.length), {
+        'k8s.namespace.name': claimed,
+        'k8s.pod.name': 'p',
+      });
+      const body = Uint8Array.from(encode('ExportMetricsServiceRequest', request)).buffer;
+      const sender = { kind: 'pod', namespace, serviceAccount, pod: 'p' } as const;
+      await ingest.accept(job([], { body, sender, speaksFor: [namespace] }));
+      return batches.at(-1)?.metrics?.[0]?.series.claim.namespace;
+    };
+    expect(await heardAs('edge', 'otel')).toBe('edge');
+    for (const namespace of ['edge', 'shop']) await heardAs(namespace, 'otel', 'bank');
+    expect(await heardAs('edge', 'otel')).toBeUndefined();
+    expect(ingest.senders.status(NOW).unheard.map(({ name }) => name)).toContain('edge/otel');
+    expect(await heardAs('edge', 'traefik')).toBe('edge');
+    expect(await heardAs('shop', 'otel')).toBe('shop');
+  });
+
   it('gives the increments of a busy or failed offer again when the request comes again', async () => {
     for (const failure of [{ kind: 'busy', retryAfterMs: 5 } as const, new Error('full')]) {
       const { ingest, batches, normaliser } = ingestWith([{ kind: 'accepted' }, failure]);
