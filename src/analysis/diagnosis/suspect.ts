@@ -15,6 +15,7 @@ import {
   isCause,
   isConclusive,
   isEstablished,
+  isSymptom,
   type Nature,
   natureOf,
   SIGNIFICANT_PART,
@@ -168,6 +169,12 @@ const contrastsOf = ({ leading }: Candidate): Pick<Suspect, 'isOnlyDifferent' | 
 const isSlightDelay = (finding: Finding): boolean =>
   natureOf(finding) === 'delay' && (finding.excessMs ?? Infinity) < SIGNIFICANT_PART * TIMEOUT_MS;
 
+const ofLogs = (leading: readonly Finding[]): Pick<Suspect, 'isOnlyLogged'> => {
+  const reasons = leading.filter((each) => !isSymptom(each));
+  const isOnlyLogged = reasons.length > 0 && reasons.every(({ family }) => family === 'logs');
+  return isOnlyLogged ? { isOnlyLogged } : {};
+};
+
 export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> => {
   const { party, findings, leading } = candidate;
   const fault = kindOf(candidate);
@@ -203,6 +210,7 @@ export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> =>
   return {
     ...(isFact && { isFact }),
     ...(leading.every(isSlightDelay) && { isSlightDelay: true }),
+    ...ofLogs(leading),
     ...(pods && { pods }),
     ...(release && { release }),
     ...(flag && { flag }),

@@ -56,6 +56,8 @@ export interface Suspect {
   readonly isOnlyDifferent?: true;
   /** The only evidence is a delay that is far shorter than usual timeouts. */
   readonly isSlightDelay?: true;
+  /** Besides its symptoms, the only evidence is a log. */
+  readonly isOnlyLogged?: true;
   /** The uids of the workloads that report the fault, although their newest pods worked at first. */
   readonly startedWell?: readonly string[];
   /** From 0 to 1. */

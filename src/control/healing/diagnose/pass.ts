@@ -65,7 +65,7 @@ import { doubtByChanges, overruleRanking } from './changes/concluded.ts';
 import { IncidentChanges } from './changes/incident-changes.ts';
 import type { ChangeTracker } from './changes/tracker.ts';
 import { namespaceOf, workloadUidOf } from './faults/cases.ts';
-import { doubtSlightDelay, groupSymptoms } from './faults/group-symptoms.ts';
+import { doubtLoggedCause, doubtSlightDelay, groupSymptoms } from './faults/group-symptoms.ts';
 import { symptomKey } from './faults/problems.ts';
 import { actionsFor } from './faults/workload-history.ts';
 import type { Observations } from './grouping/observations.ts';
@@ -315,7 +315,7 @@ export class DiagnosisPass {
 /** The pure end of part 1: from symptoms and ranked faults to Incidents. */
 export const groupIntoIncidents = (seen: Observations, memory: Memory): Reconciled => {
   const grouped = groupSymptoms(seen.firing, seen.disturbances);
-  const doubted = grouped.map(doubtSlightDelay);
+  const doubted = grouped.map(doubtSlightDelay).map(doubtLoggedCause);
   const faults = checkBackends(doubted, seen.around);
   return reconcile({ faults, seen, memory, awaitsCpu: (fault) => awaitsCpu(fault, seen.around) });
 };

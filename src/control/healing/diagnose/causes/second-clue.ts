@@ -15,18 +15,25 @@ import { isNearOnset } from './backends.ts';
 /** From this share on, failed requests are not put down to one client. */
 const MANY_ERRORS = 0.3;
 
+/** Returns whether one client can cause a symptom. */
+export const isWithinReach = (symptom: Evidence, minShare = MANY_ERRORS): boolean => {
+  if (symptom.outage) return symptom.outage.shift !== undefined;
+  return (symptom.measures['errorShare'] ?? 1) < minShare || isLogText(symptom);
+};
+
 /** Returns whether the failing workload shows nothing that one of its clients could not have caused. */
 export const mayComeFromClient = (leads: Leads, minShare = MANY_ERRORS): boolean => {
   const { fault, clues, client, own, hangs } = leads;
-  const isWithinReach = (symptom: Evidence): boolean => {
-    if (symptom.outage) return symptom.outage.shift !== undefined;
-    const failsFew = !hangs && (symptom.measures['errorShare'] ?? 1) < minShare;
-    return failsFew || isLogText(symptom);
-  };
+  // A shift has responses, so it is no hang, whatever kind of fault it is ranked as.
+  if (hangs && fault.symptoms.some(({ outage }) => !outage)) return false;
   const failsProbe = clues.some(
     ({ type, workload }) => type === 'Probe' && workload.uid === client.uid,
   );
-  return fault.symptoms.every(isWithinReach) && !failsProbe && own?.source !== 'Crash';
+  return (
+    fault.symptoms.every((each) => isWithinReach(each, minShare)) &&
+    !failsProbe &&
+    own?.source !== 'Crash'
+  );
 };
 
 const showsFaultOf = (clue: Clue, { uid }: WorkloadRef, leads: Leads): boolean => {

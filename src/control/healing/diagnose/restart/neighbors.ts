@@ -228,6 +228,7 @@ const isOutsideCluster = (host: string, namespace: string): boolean => {
 export const serverStateOf = (input: RestartFacts, client: TrialSubject): ServerState => {
   const { uid, namespace } = client.workload.ref;
   const party = input.disturbance?.suspects[0].party;
+  if (party?.standsFor) return 'Unclear';
   const server = party?.workload;
   // A suspect that is no workload is named after the host that is called.
   if (party?.workload === null && isOutsideCluster(party.name, namespace)) return 'Outside';

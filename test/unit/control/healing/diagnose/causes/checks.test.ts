@@ -18,6 +18,7 @@ import {
 } from '../../../../../../src/control/healing/diagnose/causes/checks.ts';
 import { NO_CLUES } from '../../../../../../src/control/healing/diagnose/causes/surroundings.ts';
 import { separateUnlinked } from '../../../../../../src/control/healing/diagnose/causes/unlinked.ts';
+import { doubtLoggedCause } from '../../../../../../src/control/healing/diagnose/faults/group-symptoms.ts';
 import type { Surroundings } from '../../../../../../src/control/healing/diagnose/model.ts';
 import { decideCause } from '../../../../../../src/control/healing/diagnose/pass.ts';
 import {
@@ -286,6 +287,30 @@ it.each([
   );
   expect(fault?.suspects[0].kind).toBe(kind);
 });
+
+it.each([
+  [true, 0.15, false],
+  [true, 0.5, true],
+  [undefined, 0.15, true],
+] as const)(
+  'weighs a pod that only a log names (%s) at a share of %d',
+  (isOnlyLogged, errorShare, stays) => {
+    const cause = {
+      kind: 'Code',
+      probability: 1,
+      podUid: 'web-0',
+      ...(isOnlyLogged && { isOnlyLogged }),
+    } as const;
+    const { disturbance } = doubtLoggedCause({
+      symptoms: [{ ...failing('web'), measures: { errorShare } }],
+      disturbance: disturbanceAt([partyOf('web')], cause, 500_000),
+    });
+    expect([isSure(disturbance!), disturbance?.suspects[0].podUid !== null]).toEqual([
+      stays,
+      stays,
+    ]);
+  },
+);
 
 it('prefers a new error to a usual one that has risen less', () => {
   const usual = { count: 12, perMinute: { before: 1, after: 5 } };
