@@ -14,10 +14,14 @@ import type { Transport } from '../../kubernetes/client/transport/transport.ts';
 import { Reflector } from '../../kubernetes/client/watch/reflector.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { watchedForm } from '../../kubernetes/objects/trimmed.ts';
-import type { Config } from '../config.ts';
 
 export interface AddressFeedOptions {
-  readonly config: Pick<Config, 'otlpTrustedSenders' | 'otlpRelays' | 'watchNamespaces' | 'shard'>;
+  readonly config: {
+    readonly otlpTrustedSenders: readonly string[];
+    readonly otlpRelays: readonly string[];
+    readonly watchNamespaces: readonly string[];
+    readonly shard: string;
+  };
   readonly watches: Pick<Watches, 'onChange' | 'podsAge'>;
   readonly transport: Transport;
   readonly clock: Clock;

@@ -30,7 +30,6 @@ import type { IssuerKeys } from '../../ingestion/otlp/trust/issuer-keys.ts';
 import type { ReceiverSecurity } from '../../ingestion/otlp/trust/receiver-security.ts';
 import type { Notice } from '../../ingestion/otlp/trust/reloaded-files.ts';
 import { type Config, flagOf } from '../config.ts';
-import type { AddressFeed } from '../manager/address-feed.ts';
 import { AnalysisHost } from './analysis-host.ts';
 import type { AnalysisWorkerData } from './analysis-messages.ts';
 import { withHeapFloor, withReceiverFloor } from './gc-tuning.ts';
@@ -99,7 +98,7 @@ export interface TelemetryThreads {
   /** Brings the receiver the addresses of pods and nodes. */
   setAddresses(update: AddressUpdate): void;
   /** Whom the receiver asks about those. */
-  addresses: Pick<AddressFeed, 'resend' | 'prove'> | null;
+  addresses: { resend(): void; prove(namespace: string): Promise<void> } | null;
   /** Counters of both threads as plain numbers by dotted name; what a dead thread counted is missing. */
   counters(): Promise<Readonly<Record<string, number>>>;
   /** Stops receiving, finishes what was received, and ends both threads. */

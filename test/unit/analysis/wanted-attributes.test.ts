@@ -53,16 +53,13 @@ describe('Ingest.want', () => {
   it('has them decoded from the next request on, with those that everybody gets', async () => {
     const seen: (readonly string[])[] = [];
     const normaliser = new Normaliser();
+    const normalise = normaliser.normalise.bind(normaliser);
+    normaliser.normalise = (...of) => {
+      seen.push(of[0].wanted?.names ?? []);
+      return normalise(...of);
+    };
     const ingest = new Ingest({
-      normaliser: Object.assign(Object.create(normaliser), {
-        normalise: (...of: Parameters<Normaliser['normalise']>) => {
-          seen.push(of[0].wanted?.names ?? []);
-          return normaliser.normalise(...of);
-        },
-        commit: () => normaliser.commit(),
-        rollback: () => normaliser.rollback(),
-        warning: () => '',
-      }) as Normaliser,
+      normaliser,
       sink: { offer: () => Promise.resolve({ kind: 'accepted' }) },
       limitBytes: 1 << 20,
     });
