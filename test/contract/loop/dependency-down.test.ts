@@ -15,7 +15,7 @@ it.each([
 ])('restarts by %s while the database is %s', async (_, state, actions, modes) => {
   const { stage, faults } = await backendStage({
     replicas: 1,
-    policy: { actions, safety: { minHealthy: 0 } },
+    policy: { actions, safety: { minHealthy: 0, storm: { unhealthyAbove: '100%' } } },
     adjust: (container: Json) => Object.assign(container, { envFrom: [] }),
   });
   const [[web], [db]] = [stage.cluster.podsOf('web'), stage.cluster.podsOf('db')];
@@ -23,7 +23,7 @@ it.each([
   await stage.run(10);
   faults['web'] = (pod) => (pod === web ? '' : undefined);
   web!.process!.failsProbesMs = 0;
-  await stage.run(150, () => stage.records.length > 0);
-  const ofWeb = stage.records.filter(({ spec }) => spec.workload.name === 'web');
-  expect(ofWeb.map(({ spec }) => spec.mode)).toEqual(modes);
+  const ofWeb = () => stage.records.filter(({ spec }) => spec.workload.name === 'web');
+  await stage.run(150, () => ofWeb().length > 0);
+  expect(ofWeb().map(({ spec }) => spec.mode)).toEqual(modes);
 });
