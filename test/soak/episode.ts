@@ -2,7 +2,7 @@
 /** An episode is plain JSON, and running it is deterministic. Times are seconds since its start. */
 
 import type { NodeMemory } from './cluster/node-memory.ts';
-import type { ForgerSpec } from './forged/draw.ts';
+import type { ForgerSpec } from './forged/spec.ts';
 import type { NeighborSpec } from './neighbor/draw.ts';
 import type { Mix } from './shifts/mix.ts';
 

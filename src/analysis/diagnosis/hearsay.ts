@@ -5,11 +5,17 @@
  */
 
 import type { Party } from '../../base/domain/diagnosis/fault.ts';
+import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { type Finding, isEstablished, isTogether, natureOf } from './finding.ts';
-import type { Situation } from './situation.ts';
+
+interface Observed {
+  readonly findings: readonly Finding[];
+  readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
+  readonly aliveMs: ReadonlyMap<Party, UnixMs>;
+}
 
 /** Drops hearsay where the callee has evidence of its own, and otherwise moves it to a stand-in, with the whole call. */
-export const withoutHearsay = (situation: Situation): Situation => {
+export const withoutHearsay = <Situation extends Observed>(situation: Situation): Situation => {
   const { hearsay = [], others = [] } = Object.groupBy(situation.findings, ({ isHearsay }) =>
     isHearsay ? 'hearsay' : 'others',
   );

@@ -6,7 +6,8 @@ import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { ofLength } from '../../length.ts';
 import type { Episode } from '../../soak/episode.ts';
 import { examine, failuresOf } from '../../soak/examine.ts';
-import { drawForged, type ForgerSpec } from '../../soak/forged/draw.ts';
+import { drawForged } from '../../soak/forged/draw.ts';
+import type { ForgerSpec } from '../../soak/forged/spec.ts';
 import { storyOf } from '../../soak/story.ts';
 
 const FIRST_SEED = 988_000_000;

@@ -9,25 +9,11 @@ import { frozenPod } from '../events/infrastructure.ts';
 import { leak } from '../events/memory.ts';
 import { badRelease, soundRelease } from '../events/releases.ts';
 import { dependencyFault, hang } from '../events/requests.ts';
+import { type ForgerSpec, LIES, ROUTES } from './spec.ts';
 
-/**
- * - `direct`: the receiver knows the pod by its address.
- * - `collector`: a trusted Collector overwrites the name and namespace of the pod.
- * - `unmatched`: the Collector cannot tell the pod, and removes what it says of Kubernetes.
- * - `unattributed`: nobody knows the sender, so it may name any pod.
- */
-const ROUTES = ['direct', 'collector', 'unattributed', 'direct', 'unmatched'] as const;
-const LIES = ['pods', 'calls', 'joins', 'proxy', 'queues', 'nodes', 'flood'] as const;
 const EVENT_S = 330;
 const MAX_SERVICES = 3;
 const FAULTS = [badRelease, badRelease, badRelease, leak, dependencyFault, frozenPod, hang];
-
-export interface ForgerSpec {
-  readonly route: (typeof ROUTES)[number];
-  readonly lies: readonly (typeof LIES)[number][];
-  /** From the first event on, it reports the victim's pods as failing, or as well. */
-  readonly aim: 'blame' | 'hide';
-}
 
 const drawLies = (dice: Dice, route: ForgerSpec['route']): ForgerSpec['lies'] => {
   const floods = route !== 'unmatched' && dice.chance(0.1);

@@ -9,7 +9,7 @@ import { type Attributes, Writer } from '../telemetry/protobuf.ts';
 import { CONTAINER } from '../world/manifests.ts';
 import type { Operation } from '../world/traffic.ts';
 import type { Pod, World } from '../world/world.ts';
-import type { ForgerSpec } from './draw.ts';
+import type { ForgerSpec } from './spec.ts';
 
 /** The SDKs export at these seconds. */
 const STEP_S = 5;

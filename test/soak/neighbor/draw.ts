@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { Dice } from '../dice.ts';
-import type { ForgerSpec } from '../forged/draw.ts';
+import type { ForgerSpec } from '../forged/spec.ts';
 
 /** Such an episode is played twice, and floods are expensive. */
 const CHANCE = 0.05;
